@@ -44,6 +44,7 @@ ssize_t FileSystem::write(int fd, const iovec* pieces, int count, off_t offset) 
 int FileSystem::reserve(int fd, off_t offset, off_t bytes) {
     return ::fallocate(fd, FALLOC_FL_KEEP_SIZE, offset, bytes);
 }
+int FileSystem::extend(int fd, off_t offset, off_t bytes) { return ::fallocate(fd, 0, offset, bytes); }
 int FileSystem::fdatasync(int fd) { return ::fdatasync(fd); }
 int FileSystem::sync_tail(int, const MappedTail& tail) { return ::msync(tail.at_, tail.bytes(), MS_SYNC); }
 int FileSystem::fsync(int fd) { return ::fsync(fd); }
@@ -263,8 +264,10 @@ Result<void> Reservation::ensure(FileSystem& files, int fd, std::uint64_t from, 
         int result = 0;
         do {
             errno = effect.error;
-            result =
-                effect.error != 0 ? -1 : files.reserve(fd, static_cast<off_t>(from), static_cast<off_t>(wanted - from));
+            const auto begin = static_cast<off_t>(from);
+            const auto bytes = static_cast<off_t>(wanted - from);
+            if (effect.error != 0) result = -1;
+            else result = extends_ ? files.extend(fd, begin, bytes) : files.reserve(fd, begin, bytes);
         } while (result != 0 && errno == EINTR);
         if (result == 0) {
             end_ = wanted;

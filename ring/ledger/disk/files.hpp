@@ -60,6 +60,8 @@ public:
     virtual int make_folder(int folder, const char* name, mode_t mode);
     virtual ssize_t write(int fd, const iovec* pieces, int count, off_t offset);
     virtual int reserve(int fd, off_t offset, off_t bytes);  ///< FALLOC_FL_KEEP_SIZE
+    /// Reserves space, too, and the file's size covers it. The file never gets shorter.
+    virtual int extend(int fd, off_t offset, off_t bytes);
     virtual int fdatasync(int fd);
     /// As fdatasync, but only for this part of the file.
     virtual int sync_tail(int fd, const MappedTail& tail);
@@ -163,11 +165,16 @@ private:
 /// harmless.
 class Reservation {
 public:
+    Reservation() = default;
+    /// @param extends  the file's size covers what is reserved. Then a write does not change the size, which a sync
+    /// would have to write, too: a sync of one small round took 105 us, was 140.
+    explicit Reservation(bool extends) : extends_{extends} {}
     /// Makes sure that bytes up to `end` can be written without ENOSPC. `disk_full`, `io_failed`.
     [[nodiscard]] Result<void> ensure(FileSystem& files, int fd, std::uint64_t from, std::uint64_t end,
                                       std::string_view point, std::string_view what);
 
 private:
+    bool extends_ = false;
     std::uint64_t end_ = 0;
 };
 

@@ -29,6 +29,12 @@ void overwrite(const std::filesystem::path& path, std::uint64_t offset, std::str
     file.write(text.data(), static_cast<std::streamsize>(text.size()));
 }
 
+/// Where the last record of the first segment begins. The file is longer than its records.
+std::uint64_t last_record(const Folder& folder) {
+    std::ifstream file{folder.path() / ".anel/journal/1", std::ios::binary};
+    return std::string{std::istreambuf_iterator<char>{file}, {}}.rfind("ANLR");
+}
+
 /// Rounds 1 to 3, before the restart of the machine.
 void decide_three(const Folder& folder) {
     auto ledger = must_open(on(folder, 'A'));
@@ -103,8 +109,7 @@ BOOST_AUTO_TEST_CASE(rounds_below_the_durable_word_must_be_there) {
         must_append(*ledger, grant.segment, make_round(2));
         must_sync(*ledger, grant.segment, 2);
     }
-    const auto size = std::filesystem::file_size(folder.path() / ".anel/journal/1");
-    overwrite(folder.path() / ".anel/journal/1", size - 70, "rotten");
+    overwrite(folder.path() / ".anel/journal/1", last_record(folder) + record_header_bytes + 50, "rotten");
     auto ledger = FileLedger::open(on(folder, 'B'));
     BOOST_REQUIRE(!ledger);
     BOOST_TEST((ledger.error().code == ErrorCode::ledger_damaged));
@@ -112,16 +117,14 @@ BOOST_AUTO_TEST_CASE(rounds_below_the_durable_word_must_be_there) {
 
 BOOST_AUTO_TEST_CASE(an_unacked_tail_becomes_blanks) {
     const Folder folder;
-    std::uint64_t size = 0;
     {
         auto ledger = must_open(on(folder, 'A'));
         const auto grant = must_grant(*ledger, 0);
         must_append(*ledger, grant.segment, make_round(1));
-        size = std::filesystem::file_size(folder.path() / ".anel/journal/1");
         must_append(*ledger, grant.segment, make_round(2));
     }
     // The record of round 2 never reached the disk, its output did.
-    std::filesystem::resize_file(folder.path() / ".anel/journal/1", size);
+    std::filesystem::resize_file(folder.path() / ".anel/journal/1", last_record(folder));
     auto ledger = must_open(on(folder, 'B'));
     auto grant = must_grant(*ledger, 1);
     const std::string blank = std::string(text_of(2).size() - 1, ' ') + "\n";

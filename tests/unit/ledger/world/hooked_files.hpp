@@ -27,6 +27,10 @@ public:
         before_change();
         return FileSystem::reserve(fd, offset, bytes);
     }
+    int extend(int fd, off_t offset, off_t bytes) override {
+        before_change();
+        return FileSystem::extend(fd, offset, bytes);
+    }
     int fdatasync(int fd) override {
         before_change();
         return FileSystem::fdatasync(fd);

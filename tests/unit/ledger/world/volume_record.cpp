@@ -145,6 +145,20 @@ int VolumeRecord::reserve(int, off_t, off_t) {
     return fails(Call::reserve) ? -1 : 0;
 }
 
+int VolumeRecord::extend(int fd, off_t offset, off_t bytes) {
+    const std::scoped_lock guard{mutex_};
+    look();
+    if (fails(Call::reserve)) return -1;
+    ANEL_ASSERT(FileSystem::extend(fd, offset, bytes) == 0);
+    const auto file = index_of(fd);
+    const auto last = static_cast<std::uint64_t>(offset + bytes - 1);
+    if (last < files_[file].now.size()) return 0;
+    const Bytes zero(1);  // its place gives the file its size
+    put(files_[file].now, last, zero);
+    events_.emplace_back(Written{file, last, zero, false});
+    return 0;
+}
+
 int VolumeRecord::sync(int fd, off_t begin) {
     std::unique_lock lock{mutex_};
     look();

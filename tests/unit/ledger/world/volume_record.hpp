@@ -71,7 +71,7 @@ struct Fault {
 };
 
 /// The calls of any number of ledgers on one folder. Stores through maps are found by looking at the first page of each
-/// file whenever something else happens. Reserved space is not recorded: it shows in no byte and no size.
+/// file whenever something else happens. Reserved space is recorded only where the file's size covers it.
 class VolumeRecord final : public QuickDisk {
 public:
     struct File {
@@ -90,6 +90,7 @@ public:
     int make_folder(int folder, const char* name, mode_t mode) override;
     ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override;
     int reserve(int fd, off_t offset, off_t bytes) override;
+    int extend(int fd, off_t offset, off_t bytes) override;
     int fdatasync(int fd) override { return sync(fd); }
     int sync_tail(int fd, const MappedTail& tail) override { return sync(fd, tail.begin()); }
     int fsync(int fd) override { return sync(fd); }
