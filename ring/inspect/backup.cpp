@@ -79,7 +79,7 @@ public:
 
     Result<void> copy_whole(int from, int folder, const std::string& name) {
         const auto status = ANEL_TRY(status_of(from, name));
-        return copy(from, static_cast<std::uint64_t>(status.st_size), {}, folder, name);
+        return copy(from, status.bytes, {}, folder, name);
     }
 
 private:

@@ -146,7 +146,7 @@ Result<void> CheckpointThread::write(Job& job) {
 
 Result<void> CheckpointThread::check_folder() const {
     auto open = ANEL_TRY(status_of(view_.folders.checkpoint.get(), ".anel/checkpoint"));
-    if (!status_if_same(view_.folders.anel.get(), "checkpoint", open.st_ino)) {
+    if (!status_if_same(view_.folders.anel.get(), "checkpoint", open.inode)) {
         return failure(ErrorCode::modified_externally,
                        fmt::format(".anel/checkpoint was removed or replaced while the ring ran: {}",
                                    remedy::put_back(view_.folders.path)));

@@ -33,7 +33,7 @@ LedgerId FileLedger::id() const { return file_.identity().id; }
 Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes) const {
     auto status = ANEL_TRY(status_of(segment.fd(), "the journal"));
     const std::string name = fmt::format(".anel/journal/{}", segment.number().value);
-    if (status.st_nlink == 0) {
+    if (status.names == 0) {
         auto mark = newest_mark(files_, folders_, id());
         if (mark && *mark && (*mark)->segment > segment.number()) {
             return failure(ErrorCode::fenced, "the segment is sealed and trimmed");  // this node was paused
@@ -41,9 +41,9 @@ Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes
         return failure(ErrorCode::modified_externally,
                        fmt::format("{} was removed while the ring ran: {}", name, remedy::put_back(folders_.path)));
     }
-    if (static_cast<std::uint64_t>(status.st_size) < bytes) {
+    if (status.bytes < bytes) {
         return failure(ErrorCode::modified_externally,
-                       fmt::format("{} was shortened to {} bytes, {} were written: {}", name, status.st_size, bytes,
+                       fmt::format("{} was shortened to {} bytes, {} were written: {}", name, status.bytes, bytes,
                                    remedy::put_back(folders_.path)));
     }
     return file_.check_name(folders_);

@@ -33,7 +33,7 @@ Result<void> FileLedger::follow_segments() {
         auto status = ANEL_TRY(status_of(newest()->fd(), "the journal"));
         auto mark = ANEL_TRY(newest_mark(files_, folders_, id()));
         const bool passed = mark && mark->segment > newest()->number();
-        if (status.st_nlink > 0 && !passed) {
+        if (status.names > 0 && !passed) {
             return named > newest()->number() ? missing_segment(folders_, named) : Result<void>{};
         }
         break;  // it was trimmed meanwhile, or is about to be
@@ -85,7 +85,7 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
     // The sync thread gets a descriptor of its own, opened as soon as we know of the segment.
     auto own = ANEL_TRY(Segment::open(files_, folders_.journal.get(), number, id(), boot_, Access::write));
     const auto status = ANEL_TRY(status_of(segment->fd(), "the journal"));
-    if (!own || ANEL_TRY(status_of(own->fd(), "the journal")).st_ino != status.st_ino) {
+    if (!own || ANEL_TRY(status_of(own->fd(), "the journal")).inode != status.inode) {
         keep_segments(0);  // trimmed between the two looks
         return find_newest();
     }

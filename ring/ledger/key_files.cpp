@@ -41,7 +41,7 @@ Result<std::string> read_key(FileSystem& files, int folder, const std::string& n
     if (!fd || !fd->valid()) return fd ? Result<std::string>{} : forward_error(fd);
     auto status = status_of(fd->get(), name);
     if (!status) return forward_error(status);
-    std::string text(static_cast<std::size_t>(status->st_size), '\0');
+    std::string text(status->bytes, '\0');
     auto read = read_at(fd->get(), std::as_writable_bytes(std::span{text}), 0, name);
     return read ? Result<std::string>{std::move(text)} : forward_error(read);
 }

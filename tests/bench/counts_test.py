@@ -72,6 +72,7 @@ class Tracer:
         self.pids = [node.process.pid for node in ring.nodes]
         self.calls = None
         self.refusal = ""
+        self.table = ""
 
     def __enter__(self):
         self.file = tempfile.NamedTemporaryFile(mode="r", suffix=".strace")
@@ -90,7 +91,8 @@ class Tracer:
         if self.process.poll() is None:
             self.process.send_signal(signal.SIGINT)
             self.process.wait(20)
-            total = re.search(r"^\s*100\.00\s+\S+\s+(?:\S+\s+)?(\d+)\s+(?:\d+\s+)?total", self.file.read(), re.MULTILINE)
+            self.table = self.file.read()
+            total = re.search(r"^\s*100\.00\s+\S+\s+(?:\S+\s+)?(\d+)\s+(?:\d+\s+)?total", self.table, re.MULTILINE)
             self.calls = int(total.group(1))
         else:
             self.refusal = self.process.stderr.read().strip()
@@ -167,6 +169,16 @@ class Counts(unittest.TestCase):
         for what, cost in costs.items():
             self.assertLessEqual(cost, bounds[what], f"{what} for each message")
             self.assertGreater(cost, 0, what)
+
+    def test_a_round_does_not_ask_for_the_times_of_files(self):
+        """Since Linux 6.13 that makes a sync slower: see FileStatus in ring/ledger/disk/files.hpp."""
+        with Tracer(self.ring) as tracer:
+            push_single(self.clients[0], 100)
+        if tracer.calls is None:
+            self.skipTest(tracer.refusal)
+        calls = {row[-1]: row[3] for row in map(str.split, tracer.table.splitlines())}
+        self.assertGreaterEqual(int(calls["statx"]), 100)
+        self.assertLess(sum(int(calls.get(name, 0)) for name in ("stat", "fstat", "newfstatat")), 100)
 
     def test_a_message_that_is_a_round_of_its_own(self):
         costs = self.counted(lambda: push_single(self.clients[0], 100), 100)

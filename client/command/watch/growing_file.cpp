@@ -11,8 +11,8 @@ namespace anel::command {
 namespace {
 
 bool names(const std::filesystem::path& path, const FileIdentity& file) {
-    struct stat status {};
-    return ::stat(path.c_str(), &status) != 0 || status.st_ino == file.inode;
+    struct statx status {};  // without the times, which would slow the writer down: see FileStatus
+    return ::statx(AT_FDCWD, path.c_str(), 0, STATX_INO, &status) != 0 || status.stx_ino == file.inode;
 }
 
 class PlainFile final : public GrowingFile {
@@ -29,7 +29,7 @@ public:
     }
     [[nodiscard]] std::uint64_t size() const override {
         const auto status = status_of(file_.get(), "the file");
-        return status ? static_cast<std::uint64_t>(status->st_size) : 0;
+        return status ? status->bytes : 0;
     }
     [[nodiscard]] std::uint64_t begin() const override { return 0; }
     [[nodiscard]] std::uint64_t newest() const override { return 0; }

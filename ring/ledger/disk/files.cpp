@@ -8,6 +8,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/statvfs.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -21,6 +22,20 @@
 #include "ring/ledger/disk/fail_points.hpp"
 
 namespace anel {
+namespace {
+
+/// @param name  of a file in the folder `fd`; empty: `fd` itself   @return none: errno says why
+std::optional<FileStatus> status_at(int fd, const char* name) {
+    struct statx got {};
+    if (::statx(fd, name, AT_EMPTY_PATH, STATX_TYPE | STATX_NLINK | STATX_INO | STATX_SIZE, &got) != 0) return {};
+    return FileStatus{.bytes = got.stx_size,
+                      .names = got.stx_nlink,
+                      .inode = got.stx_ino,
+                      .device = makedev(got.stx_dev_major, got.stx_dev_minor),
+                      .is_regular = S_ISREG(got.stx_mode)};
+}
+
+}  // namespace
 
 Result<MappedTail> MappedTail::map(int fd, off_t begin, off_t end, std::string_view what) {
     MappedTail tail{nullptr, begin, end};
@@ -149,10 +164,9 @@ Result<BytesView> ReadAhead::get(const ReadAt& read, std::uint64_t offset, std::
     return BytesView{buffer_}.first(filled_).subspan(offset - begin_).first(std::min(bytes, begin_ + filled_ - offset));
 }
 
-Result<struct stat> status_of(int fd, std::string_view what) {
-    struct stat status {};
-    if (::fstat(fd, &status) != 0) return io_failure(fmt::format("look at {}", what), errno);
-    return status;
+Result<FileStatus> status_of(int fd, std::string_view what) {
+    if (const auto status = status_at(fd, "")) return *status;
+    return io_failure(fmt::format("look at {}", what), errno);
 }
 
 Result<Descriptor> open_existing(FileSystem& files, int folder, const std::string& name, int flags) {
@@ -211,10 +225,9 @@ Result<bool> is_named(int folder, const std::string& name) {
     return io_failure(fmt::format("look for {}", name), errno);
 }
 
-std::optional<struct stat> status_if_same(int folder, const char* name, std::uint64_t inode) {
-    struct stat status {};
-    if (::fstatat(folder, name, &status, 0) != 0 || status.st_ino != inode) return std::nullopt;
-    return status;
+std::optional<FileStatus> status_if_same(int folder, const char* name, std::uint64_t inode) {
+    const auto status = status_at(folder, name);
+    return status && status->inode == inode ? status : std::nullopt;
 }
 
 Result<void> fsync_folder(FileSystem& files, int folder, std::string_view what) {

@@ -19,7 +19,7 @@ std::set<std::uint64_t> holders_of(int fd) {
     const auto status = status_of(fd, "a locked file");
     if (!status) return holders;
     const std::string file =
-        fmt::format("{:02x}:{:02x}:{}", ::major(status->st_dev), ::minor(status->st_dev), status->st_ino);
+        fmt::format("{:02x}:{:02x}:{}", ::major(status->device), ::minor(status->device), status->inode);
     std::ifstream locks{"/proc/locks"};
     // "1: FLOCK  ADVISORY  READ 4711 08:01:131090 0 EOF"; "0" where the process is of another container.
     for (std::string line; std::getline(locks, line);) {

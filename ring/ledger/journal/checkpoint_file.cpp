@@ -72,7 +72,7 @@ Result<std::optional<Read>> read_one(FileSystem& files, const Folders& folders, 
     Read read{.header = header, .snapshot = {}};
     if (want == Want::sessions) {
         auto status = ANEL_TRY(status_of(fd.get(), what));
-        if (static_cast<std::uint64_t>(status.st_size) != sizeof(CheckpointHeader) + header.body_bytes) {
+        if (status.bytes != sizeof(CheckpointHeader) + header.body_bytes) {
             return std::optional<Read>{};
         }
         Bytes body(header.body_bytes);

@@ -57,7 +57,7 @@ Result<std::unique_ptr<Segment>> Segment::open(FileSystem& files, int journal, S
     if (!fd.valid()) return nullptr;
     // It was removed while it was opened, so its bytes may vanish at any time (Freeing).
     auto status = ANEL_TRY(status_of(fd.get(), what));
-    if (status.st_nlink == 0) return nullptr;
+    if (status.names == 0) return nullptr;
     std::unique_ptr<Segment> segment{new Segment};
     segment->fd_ = std::move(fd);
     auto& header = segment->header_ = ANEL_TRY(read_header<SegmentHeader>(segment->fd(), MappedPage::bytes, what));

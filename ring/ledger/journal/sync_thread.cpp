@@ -141,7 +141,8 @@ Result<Round> SyncThread::sync(Watched& watched) {
     }
     ANEL_TRY(write_again(watched, slots));
     const auto name = fmt::format(".anel/journal/{}", segment.number().value);
-    const off_t end = ANEL_TRY(status_of(segment.fd(), name)).st_size;  // after the records of all these slots
+    // The records of all these slots are before it.
+    const auto end = static_cast<off_t>(ANEL_TRY(status_of(segment.fd(), name)).bytes);
     if (!watched.records || watched.records->end() < end) {
         watched.records = ANEL_TRY(MappedTail::map(segment.fd(), Segment::records_begin, 2 * end, name));
     }

@@ -71,7 +71,7 @@ Result<std::uint64_t> count_block_sums(FileSystem& files, const Folders& folders
     auto fd = ANEL_TRY(open_existing(files, folders.anel.get(), blocks_name, O_RDONLY));
     if (!fd.valid()) return 0;
     auto status = ANEL_TRY(status_of(fd.get(), ".anel/blocks"));
-    return static_cast<std::uint64_t>(status.st_size) / sizeof(std::uint32_t);
+    return status.bytes / sizeof(std::uint32_t);
 }
 
 Result<void> write_block_sums(FileSystem& files, const Folders& folders, const BlockSums& sums) {

@@ -48,14 +48,14 @@ Result<Output::OpenFile*> Output::opened(std::uint64_t number) const {
 
 Result<std::uint64_t> Output::size() const {
     auto status = ANEL_TRY(status_of(open_.rbegin()->second.fd.get(), name));
-    return newest().base + static_cast<std::uint64_t>(status.st_size);
+    return newest().base + status.bytes;
 }
 
 Result<std::optional<std::uint64_t>> Output::size_of(const OutputFile& file) const {
     const auto* found = ANEL_TRY(opened(file.number));
     if (found == nullptr) return std::optional<std::uint64_t>{};
     const auto status = ANEL_TRY(status_of(found->fd.get(), finished_name(file.number)));
-    return std::optional{static_cast<std::uint64_t>(status.st_size)};
+    return std::optional{status.bytes};
 }
 
 Result<std::uint64_t> Output::begin() const {
@@ -209,7 +209,7 @@ Result<std::uint64_t> Output::checked_size(std::uint64_t bytes) const {
                         remedy::adopt(path_)));
     }
     const std::uint64_t least = bytes - std::min(bytes, newest().base);
-    const auto size = static_cast<std::uint64_t>(status->st_size);
+    const auto size = status->bytes;
     if (size < least) {
         return failure(ErrorCode::modified_externally,
                        fmt::format("output.txt was shortened to {} bytes, {} were written: {}", size, least,

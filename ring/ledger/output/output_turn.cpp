@@ -35,7 +35,7 @@ Result<Output::Found> Output::open_newest() {
     auto fd = ANEL_TRY(open_existing(*files_, data_, name, writable_ ? O_RDWR : O_RDONLY));
     if (!fd.valid()) return Found::none;
     const auto identity = ANEL_TRY(identity_of(fd.get(), name));
-    if (!S_ISREG(ANEL_TRY(status_of(fd.get(), name)).st_mode)) {
+    if (!ANEL_TRY(status_of(fd.get(), name)).is_regular) {
         return failure(ErrorCode::folder_unusable,
                        fmt::format("{} is not a regular file: move it away", (path_ / name).string()));
     }

@@ -63,7 +63,7 @@ Result<std::vector<OutputFile>> read_series(FileSystem& files, int anel) {
     const auto fd = ANEL_TRY(open_series(files, anel, O_RDONLY));
     if (!fd.valid()) return series;
     const auto status = ANEL_TRY(status_of(fd.get(), ".anel/series"));
-    Bytes bytes(static_cast<std::size_t>(status.st_size));
+    Bytes bytes(status.bytes);
     auto got = ANEL_TRY(read_at(fd.get(), bytes, 0, ".anel/series"));
     std::uint64_t last_good = 1;
     for (std::uint64_t at = 0; at + sizeof(Entry) <= got; at += entry_bytes) {

@@ -195,7 +195,7 @@ BOOST_AUTO_TEST_CASE(a_sync_covers_every_record_however_much_the_segment_has_gro
     struct Disk : FileSystem {
         std::atomic<int> right{0};
         int sync_tail(int fd, const MappedTail& tail) override {
-            const auto size = status_of(fd, "the segment")->st_size;
+            const auto size = static_cast<off_t>(status_of(fd, "the segment")->bytes);
             // Address space may be limited, so the map is not much larger than the file.
             const bool covers = tail.begin() == Segment::records_begin && tail.end() >= size && tail.end() <= 2 * size;
             if (covers) ++right;
