@@ -83,6 +83,10 @@ Client::Client(Options options) {
 Client::Client(std::unique_ptr<Shell> shell) : shell_{std::move(shell)} {}
 Client::~Client() = default;
 
+Outcome Client::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline) {
+    return shell_->send(payload, timestamp, deadline);
+}
+
 std::future<Outcome> Client::push(std::string_view payload, Timestamp timestamp) {
     auto promise = std::make_shared<std::promise<Outcome>>();
     auto future = promise->get_future();

@@ -29,7 +29,7 @@ enum class Farewell {
 /// A client of the ring, with a thread of its own. All functions may be called on any thread.
 ///
 ///     anel::client::Client client{{.nodes = {"127.0.0.1:5000", "127.0.0.1:5001"}, .client_id = "tea"}};
-///     auto outcome = client.push("hello", 1).get();
+///     auto outcome = client.send("hello", 1, std::chrono::seconds{10});
 ///     if (std::holds_alternative<anel::client::Durable>(outcome)) ...
 ///
 /// It connects to one node at a time, says hello, and pushes in batches. What is not acked is sent again. When the node
@@ -49,7 +49,14 @@ public:
     Client(const Client&) = delete;
     Client& operator=(const Client&) = delete;
 
+    /// Pushes one message and waits for its outcome: the quickest way for one message at a time. Not for callbacks,
+    /// which would wait for themselves.
     /// @param timestamp  orders the messages of a round; microseconds since 1970, unless you mean something else
+    /// @param deadline  If it passes while the window is full, the message is Refused. If it passes later, the outcome
+    /// is Unknown and the client goes on sending the message, so do not send it again. The call may take 5 ms longer,
+    /// and with `sync_outbox` until the outbox file is synced.
+    [[nodiscard]] Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
+    /// Pushes one message and does not wait for its outcome.
     /// @return ready when the outcome is known. For many messages a callback or post() costs less.
     [[nodiscard]] std::future<Outcome> push(std::string_view payload, Timestamp timestamp);
     /// `callback` is called once, on the client's thread, while no lock is held. It may push, and then never waits.

@@ -1,6 +1,8 @@
 #include "client/link.hpp"
 
 #include <fmt/format.h>
+#include <poll.h>
+#include <sys/epoll.h>
 
 namespace anel::client {
 namespace {
@@ -23,6 +25,12 @@ zmq::message_t message_of(const Blob& frame) {
     return message;
 }
 
+bool is_readable(zmq::socket_t& socket) {
+    int state = 0;
+    std::size_t size = sizeof state;
+    return zmq_getsockopt(socket.handle(), ZMQ_EVENTS, &state, &size) != 0 || (state & ZMQ_POLLIN) != 0;
+}
+
 }  // namespace
 
 std::optional<std::string> Link::open(const std::string& endpoint) {
@@ -37,6 +45,11 @@ std::optional<std::string> Link::open(const std::string& endpoint) {
     };
     try {
         dealer_.open(endpoint, prepare);
+        epoll_ = Descriptor{::epoll_create1(EPOLL_CLOEXEC)};
+        if (!epoll_.valid() || !watch(EPOLL_CTL_ADD, dealer_.socket(), EPOLLIN) ||
+            !watch(EPOLL_CTL_ADD, dealer_.monitor(), EPOLLIN)) {
+            throw zmq::error_t{};  // takes its text from errno
+        }
     } catch (const zmq::error_t& error) {
         close();
         return fmt::format("{}: {}", endpoint, error.what());
@@ -55,19 +68,26 @@ void Link::send(const Blob& frame) {
     }
 }
 
-void Link::add_to(std::vector<pollfd>& descriptors) {
-    if (!is_open()) return;
-    descriptors.push_back({dealer_.socket().get(zmq::sockopt::fd), POLLIN, 0});
-    descriptors.push_back({dealer_.monitor().get(zmq::sockopt::fd), POLLIN, 0});
+void Link::close() {
+    epoll_ = {};
+    dealer_.close();
 }
 
-bool Link::can_receive() {
-    const auto readable = [](zmq::socket_t& socket) {
-        int events = 0;
-        std::size_t size = sizeof events;
-        return zmq_getsockopt(socket.handle(), ZMQ_EVENTS, &events, &size) != 0 || (events & ZMQ_POLLIN) != 0;
-    };
-    return is_open() && (readable(dealer_.socket()) || readable(dealer_.monitor()));
+bool Link::watch(int operation, zmq::socket_t& socket, std::uint32_t wanted) {
+    epoll_event event{.events = wanted, .data = {}};
+    return ::epoll_ctl(epoll_.get(), operation, socket.get(zmq::sockopt::fd), &event) == 0;
+}
+
+void Link::mute() { watch(EPOLL_CTL_MOD, dealer_.socket(), 0); }
+void Link::unmute() { watch(EPOLL_CTL_MOD, dealer_.socket(), EPOLLIN); }
+
+bool Link::has_reply() { return is_open() && is_readable(dealer_.socket()); }
+bool Link::can_receive() { return has_reply() || (is_open() && is_readable(dealer_.monitor())); }
+
+std::optional<Input> Link::wait_for_reply(std::chrono::milliseconds at_most) {
+    pollfd socket{dealer_.socket().get(zmq::sockopt::fd), POLLIN, 0};
+    if (!has_reply()) (void)::poll(&socket, 1, milliseconds(at_most));
+    return next_reply();
 }
 
 std::optional<Input> Link::next_event() {

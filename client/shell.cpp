@@ -1,10 +1,12 @@
 #include "client/shell.hpp"
 
 #include <fmt/format.h>
+#include <poll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <csignal>
 #include <system_error>
 
@@ -15,7 +17,14 @@ Instant now() {
     return Instant{std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch())};
 }
 
+/// `milliseconds::max()` is how people say "for ever", and would overflow the clock.
+std::chrono::steady_clock::time_point after(std::chrono::milliseconds time) {
+    return std::chrono::steady_clock::now() + std::min<std::chrono::milliseconds>(time, std::chrono::years{100});
+}
+
 constexpr std::size_t replies_at_once = 256;
+/// A user's thread waits at the socket for this long. If an ack takes longer, it hardly matters which thread reads it.
+constexpr std::chrono::milliseconds quick_ack{5};
 
 /// Keeps signals from a thread while it uses a socket: they go to another thread, or come later. Otherwise libzmq fails in
 /// the middle of an operation, with EINTR.
@@ -77,11 +86,9 @@ tl::expected<Taken, Refused> Client::Shell::push(std::span<const std::string_vie
     std::unique_lock lock{mutex_};
     auto taken = add(timestamp, payloads);
     // A callback runs on the client's own thread. If it waited for room, it would wait for itself.
-    const bool of_callback = std::this_thread::get_id() == thread_.get_id();
+    const bool of_callback = is_own_thread();
     while (!taken && taken.error().code == "would_block" && options_.when_full == WhenFull::block && !of_callback) {
-        ++waiters_;
         changed_.wait(lock, [&] { return session_.has_room() || ended_; });
-        --waiters_;
         taken = add(timestamp, payloads);
     }
     if (!taken) return taken;
@@ -91,12 +98,35 @@ tl::expected<Taken, Refused> Client::Shell::push(std::span<const std::string_vie
     const auto written = written_;
     lock.unlock();
     if (wanted && (of_callback || !send_alone())) wake();
-    if (!to_sync || of_callback) return taken;
-    lock.lock();
-    ++waiters_;
-    changed_.wait(lock, [&] { return synced_ >= written || ended_; });
-    --waiters_;
+    wait_until_synced(written);
     return taken;
+}
+
+/// With `sync_outbox`, waits until so many records of the outbox file are on the disk.
+void Client::Shell::wait_until_synced(std::uint64_t written) {
+    if (!options_.sync_outbox || is_own_thread()) return;
+    std::unique_lock lock{mutex_};
+    changed_.wait(lock, [&] { return synced_ >= written || ended_; });
+}
+
+Outcome Client::Shell::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline) {
+    const auto until = after(deadline);
+    const auto outcome = std::make_shared<std::promise<Outcome>>();
+    auto future = outcome->get_future();
+    std::unique_lock lock{mutex_};
+    if (options_.when_full == WhenFull::block) {
+        changed_.wait_until(lock, until, [&] { return session_.has_room() || ended_; });
+    }
+    const auto taken = add(timestamp, {&payload, 1});
+    if (!taken) return taken.error();
+    callbacks_.push_back({taken->last, [outcome](const Outcome& told) { outcome->set_value(told); }});
+    const auto written = written_;
+    lock.unlock();
+    if (is_own_thread() || !send_alone(taken->last)) wake();
+    if (future.wait_until(until) == std::future_status::ready) return future.get();
+    wait_until_synced(written);
+    const auto why = trouble();
+    return Unknown{why.empty() ? "no ack came in time" : why, options_.outbox_file.has_value()};
 }
 
 /// Adds messages to the outbox file and to the session. A message is accepted when the file has it.
@@ -119,50 +149,60 @@ tl::expected<Taken, Refused> Client::Shell::add(Timestamp timestamp, std::span<c
 }
 
 /// Sends a message on the user's thread when nothing else is under way, so that it does not wait until the client's own
-/// thread is awake. @return false: that thread has to do it.
-bool Client::Shell::send_alone() {
+/// thread is awake.
+/// @param awaited  the caller waits for the outcome of this message, so it may as well read the ack
+/// @return false: the client's own thread has something to do.
+bool Client::Shell::send_alone(std::optional<Ordinal> awaited) {
     const std::unique_lock link{link_mutex_, std::try_to_lock};
-    if (!link) return false;
+    if (!link || link_news_ || !link_.is_open()) return false;
     const WithoutSignals quiet;
     Actions actions;
     {
         const std::lock_guard lock{mutex_};
         if (!session_.sends_alone()) return false;
         session_.step(Ticked{}, now(), actions);
+        // The ack must not lead to a callback of the user: those are called on the client's own thread.
+        if (options_.on_settled || session_.unsettled_messages() > 1 || awaited != session_.last_ordinal())
+            awaited.reset();
     }
+    if (awaited) link_.mute();
     for (const auto& action : actions) {
         if (const auto* send = std::get_if<SendFrame>(&action)) link_.send(send->frame);
     }
-    return !link_.can_receive();
+    if (awaited) await_ack();
+    return !link_news_ && !link_.has_reply();
+}
+
+/// Reads the answer to a lone message. Only the usual case is handled here: it is an ack, and no other message was
+/// pushed meanwhile. All else is left to the client's own thread.
+void Client::Shell::await_ack() {
+    link_news_ = link_.wait_for_reply(quick_ack);
+    link_.unmute();
+    const auto* replied = link_news_ ? std::get_if<Replied>(&*link_news_) : nullptr;
+    if (replied == nullptr || !std::holds_alternative<Ack>(replied->reply)) return;
+    std::unique_lock lock{mutex_};
+    if (session_.unsettled_messages() == 1) step(*std::exchange(link_news_, std::nullopt), std::move(lock));
 }
 
 bool Client::Shell::wait_for_room(std::chrono::milliseconds deadline) {
     std::unique_lock lock{mutex_};
-    ++waiters_;
-    const bool room = changed_.wait_for(lock, deadline, [&] { return session_.has_room() || ended_; });
-    --waiters_;
-    return room;
+    return changed_.wait_until(lock, after(deadline), [&] { return session_.has_room() || ended_; });
 }
 
 bool Client::Shell::flush(std::chrono::milliseconds deadline) {
     std::unique_lock lock{mutex_};
-    ++waiters_;
-    const bool settled =
-        changed_.wait_for(lock, deadline, [&] { return session_.unsettled_messages() == 0 && undelivered_ == 0; });
-    --waiters_;
-    return settled;
+    return changed_.wait_until(lock, after(deadline),
+                               [&] { return session_.unsettled_messages() == 0 && undelivered_ == 0; });
 }
 
 bool Client::Shell::close(std::chrono::milliseconds deadline, Farewell farewell) {
-    const auto until = std::chrono::steady_clock::now() + deadline;
+    const auto until = after(deadline);
     bool done = flush(deadline);
     if (farewell == Farewell::bye && done) {
         std::unique_lock lock{mutex_};
         leave_requested_ = true;
         wake();
-        ++waiters_;
         done = changed_.wait_until(lock, until, [&] { return ended_; });
-        --waiters_;
     }
     {
         const std::lock_guard lock{mutex_};
@@ -228,8 +268,7 @@ void Client::Shell::run() {
         }
         if (leave && !std::exchange(said_leave, true)) step(LeaveRequested{});
         if (stop) break;
-        std::vector<pollfd> descriptors{{wake_fd_.get(), POLLIN, 0}};
-        link_.add_to(descriptors);
+        std::array<pollfd, 2> descriptors{{{wake_fd_.get(), POLLIN, 0}, {link_.descriptor(), POLLIN, 0}}};
         const auto wait = link_.can_receive() ? 0 : poll_milliseconds();
         link.unlock();
         (void)::poll(descriptors.data(), descriptors.size(), wait);
@@ -239,8 +278,8 @@ void Client::Shell::run() {
             (void)!::read(wake_fd_.get(), &count, sizeof count);
             woken_ = false;
             if (wanted_node_) connect();
-            if (const auto news = std::exchange(link_news_, std::nullopt)) step(*news);
         }
+        if (const auto news = std::exchange(link_news_, std::nullopt)) step(*news);
         link_.receive(replies_at_once, [this](const Input& input) { step(input); });
     }
     Actions actions;
@@ -254,13 +293,12 @@ void Client::Shell::run() {
     changed_.notify_all();
 }
 
-void Client::Shell::step(const Input& input) {
+/// @param lock  of `mutex_`; it is given up before the actions are performed
+void Client::Shell::step(const Input& input, std::unique_lock<std::mutex> lock) {
     auto actions = std::exchange(spare_, {});
-    {
-        const std::lock_guard lock{mutex_};
-        session_.step(input, now(), actions);
-        for (const auto& action : actions) undelivered_ += std::holds_alternative<Settled>(action) ? 1 : 0;
-    }
+    session_.step(input, now(), actions);
+    for (const auto& action : actions) undelivered_ += std::holds_alternative<Settled>(action) ? 1 : 0;
+    lock.unlock();
     for (const auto& action : actions) perform(action);
     actions.clear();
     spare_ = std::move(actions);
@@ -370,7 +408,7 @@ void Client::Shell::sync_outbox() {
     if (!synced) lose_outbox(synced.error().text);
     lock.lock();
     synced_ = written;
-    if (waiters_ > 0) changed_.notify_all();
+    changed_.notify_all();
 }
 
 /// The outbox file cannot be written, so it cannot keep its promise. The client ends.
@@ -402,7 +440,7 @@ void Client::Shell::settled(const Settled& run) {
     }
     const std::lock_guard lock{mutex_};
     if (undelivered_ > 0) --undelivered_;
-    if (waiters_ > 0) changed_.notify_all();
+    changed_.notify_all();
 }
 
 }  // namespace anel::client

@@ -32,6 +32,7 @@ public:
     /// says why the first one was not.
     tl::expected<Taken, Refused> push(std::span<const std::string_view> payloads, Timestamp timestamp,
                                       Callback callback);
+    Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
     bool wait_for_room(std::chrono::milliseconds deadline);
     bool flush(std::chrono::milliseconds deadline);
     bool close(std::chrono::milliseconds deadline, Farewell farewell);
@@ -50,8 +51,11 @@ private:
     };
 
     void run();
-    bool send_alone();
-    void step(const Input& input);
+    bool send_alone(std::optional<Ordinal> awaited = std::nullopt);
+    void await_ack();
+    [[nodiscard]] bool is_own_thread() const { return std::this_thread::get_id() == thread_.get_id(); }
+    void step(const Input& input) { step(input, std::unique_lock{mutex_}); }
+    void step(const Input& input, std::unique_lock<std::mutex> lock);
     void perform(const Action& action);
     void connect();
     void settled(const Settled& settled);
@@ -59,6 +63,7 @@ private:
     template <class Write>
     void keep(Write write);
     void sync_outbox();
+    void wait_until_synced(std::uint64_t written);
     void lose_outbox(const std::string& why);
     void wake();
     int poll_milliseconds();
@@ -73,12 +78,11 @@ private:
     std::atomic<bool> woken_{false};
     Resolver resolver_;
     std::optional<Address> wanted_node_;  ///< the node to connect to, while its name is being looked up
-    std::optional<Input> link_news_;      ///< what connect() found out, for the session's next step
+    std::optional<Input> link_news_;      ///< what connect() or await_ack() found out, for the session's next step
     Actions spare_;                       ///< empty between two steps; keeps its room
 
     std::mutex mutex_;  ///< guards everything below
     std::condition_variable changed_;
-    std::size_t waiters_ = 0;
     std::optional<OutboxFile> outbox_;  ///< only the client's own thread syncs, replaces and closes it
     std::string outbox_trouble_;        ///< why the outbox file cannot be written any more
     std::uint64_t written_ = 0;         ///< how many records were written that a power cut must not take

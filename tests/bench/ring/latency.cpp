@@ -20,7 +20,7 @@ public:
     /// Pushes a message and waits for its ack. @return how long that took.
     steady_clock::duration push(client::Client& client) {
         const auto begun = steady_clock::now();
-        right_ = std::holds_alternative<client::Durable>(client.push(payload_, 1).get()) && right_;
+        right_ = std::holds_alternative<client::Durable>(client.send(payload_, 1, 1min)) && right_;
         return steady_clock::now() - begun;
     }
     /// Calls `one` for a third of the run and collects the times that it returns. The second before that does not

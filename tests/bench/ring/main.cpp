@@ -141,9 +141,9 @@ std::uint64_t descriptors_max() {
 }
 
 /// How many clients the limit of open files allows. Each has its own wake-up, a socket with a mailbox, a monitor with
-/// two, and a connection: six files.
+/// two, an epoll for both, and a connection: seven files.
 std::uint64_t clients_max() {
-    constexpr std::uint64_t of_a_client = 6;
+    constexpr std::uint64_t of_a_client = 7;
     constexpr std::uint64_t of_the_bench = 100;
     const auto all = descriptors_max();
     return all > of_the_bench ? (all - of_the_bench) / of_a_client : 0;

@@ -1,0 +1,51 @@
+"""Client::send of the C++ library, whose caller reads the ack itself. The program is senders.cpp."""
+
+import os
+import subprocess
+import unittest
+
+from common import BINARIES, Ring, main, wait_until
+
+
+class Send(unittest.TestCase):
+    def start(self, nodes, threads, deadline_ms):
+        self.ring = self.enterContext(Ring(BINARIES, nodes=nodes))
+        self.ring.wait_healthy()
+        command = [os.path.join(BINARIES, "senders"), self.ring.addresses(), str(threads), str(deadline_ms)]
+        self.program = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
+        self.addCleanup(self.program.kill)
+        self.wait_for_more()
+
+    def wait_for_more(self):
+        before = len(self.ring.output().messages)
+        wait_until(lambda: len(self.ring.output().messages) > before + 200, 60, "messages are written", 0.1)
+
+    def finish(self):
+        """Each message must be in the output once, in the order of its thread. @return all else that the program said."""
+        said = self.program.communicate(timeout=90)[0].splitlines()
+        self.assertEqual(self.program.returncode, 0)
+        counts = [line.split(b" sent ") for line in said if b" sent " in line]
+        sent = [b"%s %d" % (thread, number) for thread, count in sorted(counts) for number in range(int(count))]
+        self.assertEqual(sorted(self.ring.output().messages, key=lambda message: message.split()[0]), sent)
+        return [line for line in said if b" sent " not in line]
+
+    def test_each_message_is_written_once_while_nodes_die(self):
+        for threads in 1, 3:
+            with self.subTest(threads=threads):
+                self.start(3, threads, 2**63 - 1)  # milliseconds::max()
+                for node in self.ring.nodes[:2]:
+                    node.kill()
+                    self.wait_for_more()
+                self.assertEqual(self.finish(), [])
+
+    def test_a_message_that_misses_its_deadline_is_unknown_and_is_written_later(self):
+        self.start(1, 1, 500)
+        self.ring.nodes[0].pause()
+        self.assertRegex(self.program.stdout.readline(), rb"^0 \d+ unknown$")
+        self.ring.nodes[0].resume()
+        self.wait_for_more()
+        self.finish()
+
+
+if __name__ == "__main__":
+    main()

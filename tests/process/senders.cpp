@@ -1,0 +1,51 @@
+// senders NODES THREADS DEADLINE_MS: threads that share one client, and call Client::send until standard input ends.
+//
+// Thread 1 sends "1 0", "1 1", and so on. It prints a line for each message whose outcome is not Durable, and at last
+// "1 sent COUNT". Now and then it pushes with a callback instead. Exit code 1: one of those ran on a thread that sends.
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <thread>
+
+#include "client/client.hpp"
+
+using namespace anel::client;
+
+namespace {
+
+thread_local bool is_sender = false;
+
+void send_all(const std::stop_token& end, Client& client, int thread, std::chrono::milliseconds deadline) {
+    is_sender = true;
+    const auto callback = [](const Outcome&) {
+        if (is_sender) std::_Exit(1);
+    };
+    int count = 0;
+    while (!end.stop_requested()) {
+        const auto text = fmt::format("{} {}", thread, count);
+        if (count % 5 == 4 && client.push(text, 1, callback)) {
+            ++count;
+            continue;
+        }
+        const auto outcome = client.send(text, 1, deadline);
+        if (std::holds_alternative<Unknown>(outcome)) fmt::print("{} unknown\n", text);
+        if (const auto* refused = std::get_if<Refused>(&outcome)) fmt::print("{} {}\n", text, refused->code);
+        else ++count;
+    }
+    fmt::print("{} sent {}\n", thread, count);
+}
+
+}  // namespace
+
+int main(int count, char** arguments) {
+    if (count != 4) return 2;
+    std::setvbuf(stdout, nullptr, _IOLBF, 0);
+    Client client{{.nodes = parse_nodes(arguments[1]).value()}};
+    std::vector<std::jthread> threads;
+    for (int thread = 0; thread < std::stoi(arguments[2]); ++thread) {
+        threads.emplace_back(send_all, std::ref(client), thread, std::chrono::milliseconds{std::stoll(arguments[3])});
+    }
+    std::getchar();
+    threads.clear();
+    return client.close(std::chrono::minutes{1}) ? 0 : 3;
+}
