@@ -109,7 +109,9 @@ bool Clients::refuse_new_push(Client& client, const PushRequest& push) {
     const std::size_t size = push.messages.size();
     const bool window_full =
         client.pending_bytes > 0 && client.pending_bytes + size > config.client_limits.window_bytes;
-    if (!window_full && pending_bytes_ + size <= config.pending_bytes) return false;
+    // A client gets more only if as much stays free as it has already (dynamic thresholds, Choudhury and Hahne, 1998).
+    // Of 64 MiB, fifteen greedy clients get 4 MiB each, and 4 MiB are left for those that ask for little.
+    if (!window_full && pending_bytes_ + size + client.pending_bytes <= config.pending_bytes) return false;
     client.dropping = true;
     reply(client.connection, Busy{client.client_id, push.first, window_full ? 5U : 50U});
     return true;

@@ -1,6 +1,8 @@
 // Bids, what became of them, and the answers that clients are owed.
 #include "ring/core/clients/clients.hpp"
 
+#include <algorithm>
+
 #include "common/assert.hpp"
 
 namespace anel {
@@ -35,12 +37,16 @@ private:
 
 std::optional<Bid> Clients::make_bid(std::size_t room, bool token_is_empty) {
     ANEL_ASSERT(in_bid_ == 0);
+    const bool all_fit =
+        pending_bytes_ <= std::min(room, context_.config.bid_bytes) && pending_messages_ <= limits::bid_messages_max;
+    if (!all_fit) order_by_turns();
     Bid bid{context_.config.self, {}, {}};
     ChunkPacker packer{bid};
     std::size_t bytes = 0;
     std::size_t messages = 0;
     while (in_bid_ < queue_.size()) {
         const auto& pending = queue_[in_bid_];
+        turn_ = std::max(turn_, pending.turn);  // also if it does not fit, so that smaller ones cannot pass it for ever
         const std::size_t after = bytes + pending.frame.size();
         if (in_bid_ > 0 && after > context_.config.bid_bytes) break;
         messages += pending.messages();
@@ -56,6 +62,19 @@ std::optional<Bid> Clients::make_bid(std::size_t room, bool token_is_empty) {
     packer.flush();
     if (in_bid_ == 0) return std::nullopt;
     return bid;
+}
+
+/// Gives each client the same share of the bytes, by self-clocked fair queuing (Golestani, 1994). The turn of a request is
+/// its size plus the turn of the client's request before it. A client that had nothing waiting begins at `turn_`.
+///
+/// For example, `turn_` is 0 and "bulk" pushes eighty batches of 100,000 bytes: their turns are 100,000 to 8,000,000. A bid
+/// takes five and stops at the sixth, at turn 600,000. Now "tea" pushes 100 bytes. Its turn is 600,100, so it is the second
+/// in the next bid, and does not wait for fifteen rounds.
+void Clients::order_by_turns() {
+    const auto earlier = [](const Pending& left, const Pending& right) { return left.turn < right.turn; };
+    const auto newcomers = std::is_sorted_until(queue_.begin(), queue_.end(), earlier);
+    std::stable_sort(newcomers, queue_.end(), earlier);
+    std::inplace_merge(queue_.begin(), newcomers, queue_.end(), earlier);
 }
 
 /// Only pushes are copied. A copy of a push may come late and does no harm: its session has ended, belongs to another
@@ -98,12 +117,7 @@ void Clients::bid_round_closed(bool disk_full) {
 
 void Clients::bid_again() {
     ANEL_ASSERT(in_bid_ == 0);
-    auto waiting = std::move(queue_);
-    queue_.clear();
-    for (auto& pending : waiting) {
-        dequeued(pending);
-        if (!answer_if_decided(pending)) enqueue(std::move(pending));
-    }
+    drop_waiting([this](const Pending& pending) { return answer_if_decided(pending); });
     segment_state_due_ = true;
     recheck_at_ = context_.now.steady;
     serve_own_client();
@@ -272,6 +286,7 @@ void Clients::refuse_all(RejectCode code, std::string why) {
 
 void Clients::enqueue(Pending pending) {
     auto& client = *pending.client;
+    pending.turn = client.turn = std::max(turn_, client.pending_bytes > 0 ? client.turn : 0) + pending.cost();
     client.pending_bytes += pending.cost();
     if (pending.kind == Kind::bye) client.bye_waits = true;
     if (pending.kind == Kind::hello) ++hellos_;

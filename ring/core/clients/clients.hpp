@@ -49,7 +49,7 @@ public:
     /// Something is in a bid whose round is not closed.
     [[nodiscard]] bool has_bid() const { return in_bid_ > 0; }
 
-    /// Makes a bid of the frames that wait: at least one, and more up to `bid_bytes`.
+    /// Makes a bid of the frames that wait: at least one, and more up to `bid_bytes`. If not all fit, clients take turns.
     /// @param room  bytes that are left on the token. An empty token takes a first frame of any size.
     /// @return none if nothing waits or nothing fits: the vote is "none".
     [[nodiscard]] std::optional<Bid> make_bid(std::size_t room, bool token_is_empty);
@@ -129,6 +129,7 @@ private:
         std::uint64_t look = 0;        ///< for a client in `to_judge_`: the first look that can judge its hello
         Round ack_owed_for;            ///< the last round for which it was owed an ack
         std::size_t pending_bytes = 0;
+        std::uint64_t turn = 0;      ///< of its last request
         std::size_t references = 0;  ///< from queue_, owed_ and to_judge_
         std::list<Client>::iterator self;
     };
@@ -142,6 +143,7 @@ private:
         ClientSequence first;
         ClientSequence last;
         Blob frame;
+        std::uint64_t turn = 0;  ///< a lower one is bid first: see order_by_turns()
         [[nodiscard]] std::size_t messages() const { return kind == Kind::push ? last.value - first.value + 1 : 0; }
         [[nodiscard]] std::size_t cost() const { return frame.size() + sizeof(Pending); }
     };
@@ -186,6 +188,7 @@ private:
 
     // clients.cpp: bids, what became of them, and the answers
     void enqueue(Pending pending);
+    void order_by_turns();
     void dequeued(const Pending& pending);
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
     void drop_written();
@@ -215,6 +218,7 @@ private:
     std::unordered_map<Key, std::list<Client>::iterator, KeyHash> by_key_;  ///< keys point into clients_
     std::deque<Pending> queue_;
     std::size_t in_bid_ = 0;                   ///< how many at the front of queue_ are in the open round
+    std::uint64_t turn_ = 0;                   ///< of the request at which the last bid stopped
     std::size_t hellos_ = 0;                   ///< how many of queue_ are hellos
     std::vector<Pending> closed_bid_;          ///< used by bid_round_closed() alone; keeps its room
     std::map<Round, std::vector<Owed>> owed_;  ///< answers, by the round that has to be durable first

@@ -4,19 +4,6 @@
 using namespace anel;
 using namespace anel::testing;
 
-namespace {
-
-NodeConfig small() {
-    auto config = one_of_three();
-    config.client_limits = {.message_bytes = 1000, .batch_bytes = 4000, .window_bytes = 8000};
-    config.bid_bytes = 2000;
-    config.pending_bytes = 20'000;
-    config.clients = 4;
-    return config;
-}
-
-}  // namespace
-
 BOOST_AUTO_TEST_SUITE(clients)
 
 BOOST_AUTO_TEST_CASE(a_welcome_comes_only_after_the_hello_is_decided_durable_and_the_table_is_fresh) {
@@ -127,60 +114,6 @@ BOOST_AUTO_TEST_CASE(a_gap_is_refused_once_and_names_the_expected_sequence) {
     desk.arrive("c", push("id", 7, 4, {"four"}));
     desk.run();
     BOOST_TEST(desk.context.sessions.find("id")->last.value == 4U);
-}
-
-BOOST_AUTO_TEST_CASE(a_full_window_is_busy_once_and_drops_until_the_expected_batch_comes) {
-    Desk desk{small()};
-    desk.greet("c", "id", 7);
-    std::uint64_t next = 1;
-    std::vector<Busy> busy;
-    while (busy.empty() && next < 100) {
-        desk.arrive("c", push("id", 7, next, {std::string(900, 'x')}));
-        busy = desk.said_of<Busy>();
-        ++next;
-    }
-    const std::uint64_t refused = next - 1;
-    BOOST_REQUIRE_EQUAL(busy.size(), 1U);
-    BOOST_TEST(busy.front().first.value == refused);
-    BOOST_TEST(busy.front().retry_after_ms > 0U);
-    BOOST_TEST(desk.clients.pending_bytes() <= small().client_limits.window_bytes + 200 * refused);
-    desk.arrive("c", push("id", 7, refused + 1, {"later"}));
-    desk.arrive("c", push("id", 7, refused + 2, {"later"}));
-    BOOST_TEST(desk.silent());
-    desk.run();
-    BOOST_TEST(desk.context.sessions.find("id")->last.value == refused - 1);
-    static_cast<void>(desk.said());
-    desk.arrive("c", push("id", 7, refused + 1, {"later"}));
-    BOOST_TEST(desk.silent());
-    desk.arrive("c", push("id", 7, refused, {"again"}));
-    desk.arrive("c", push("id", 7, refused + 1, {"later"}));
-    desk.run();
-    BOOST_TEST(desk.context.sessions.find("id")->last.value == refused + 1);
-}
-
-BOOST_AUTO_TEST_CASE(the_pending_bytes_of_all_clients_together_are_bounded) {
-    auto config = small();
-    config.pending_bytes = 5000;
-    Desk desk{config};
-    desk.greet("a", "a", 1);
-    desk.greet("b", "b", 2);
-    for (std::uint64_t sequence = 1; sequence <= 3; ++sequence) {
-        desk.arrive("a", push("a", 1, sequence, {std::string(900, 'x')}));
-        desk.arrive("b", push("b", 2, sequence, {std::string(900, 'x')}));
-    }
-    BOOST_TEST(!desk.said_of<Busy>().empty());
-    BOOST_TEST(desk.clients.pending_bytes() <= 5000U);
-}
-
-BOOST_AUTO_TEST_CASE(a_batch_as_large_as_the_window_is_taken_when_nothing_else_waits) {
-    auto config = small();
-    config.client_limits = {.message_bytes = 7000, .batch_bytes = 7999, .window_bytes = 4000};
-    Desk desk{config};
-    desk.greet("c", "id", 7);
-    desk.arrive("c", push("id", 7, 1, {std::string(7000, 'x')}));
-    BOOST_TEST(desk.silent());
-    desk.run();
-    BOOST_TEST(desk.said_of<Ack>().size() == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(of_two_instances_that_greet_at_two_nodes_in_one_round_one_is_told_conflict) {
@@ -393,38 +326,6 @@ BOOST_AUTO_TEST_CASE(refuse_all_refuses_what_waits_and_what_comes_and_accept_all
     BOOST_TEST((desk.only<Ack>().last.value == 1U));
 }
 
-BOOST_AUTO_TEST_CASE(a_bid_has_one_batch_of_any_size_and_further_ones_up_to_bid_bytes) {
-    Desk desk{small()};
-    desk.greet("c", "id", 7);
-    desk.arrive("c", push("id", 7, 1, {std::string(900, 'a'), std::string(900, 'a'), std::string(900, 'a')}));
-    desk.arrive("c", push("id", 7, 4, {std::string(900, 'b')}));
-    desk.arrive("c", push("id", 7, 5, {std::string(900, 'c')}));
-    desk.arrive("c", push("id", 7, 6, {std::string(900, 'd')}));
-    auto first = desk.clients.make_bid(1'000'000, false);
-    BOOST_REQUIRE(first);
-    BOOST_TEST(first->entries.size() == 1U);  // larger than bid_bytes, but the first
-    desk.decide({*first});
-    desk.clients.bid_round_closed(false);
-    auto second = desk.clients.make_bid(1'000'000, false);
-    BOOST_REQUIRE(second);
-    BOOST_TEST(second->entries.size() == 2U);
-    std::size_t sum = 0;
-    for (const auto& entry : second->entries) sum += entry.bytes;
-    BOOST_TEST(sum == second->bytes());
-    BOOST_TEST(sum <= small().bid_bytes);
-}
-
-BOOST_AUTO_TEST_CASE(a_full_token_gets_no_bid_and_an_empty_one_a_batch_of_any_size) {
-    Desk desk;
-    desk.greet("c", "id", 7);
-    desk.arrive("c", push("id", 7, 1, {std::string(9000, 'a')}));
-    BOOST_TEST(!desk.clients.make_bid(8999, false).has_value());
-    BOOST_TEST(!desk.clients.has_bid());
-    BOOST_TEST(!desk.clients.make_bid(0, false).has_value());
-    BOOST_TEST(desk.clients.make_bid(0, true).has_value());
-    BOOST_TEST(desk.clients.has_bid());
-}
-
 BOOST_AUTO_TEST_CASE(small_and_large_frames_of_a_bid_come_back_byte_for_byte_in_order) {
     Desk desk;
     desk.greet("c", "id", 7);
@@ -454,7 +355,7 @@ BOOST_AUTO_TEST_CASE(small_and_large_frames_of_a_bid_come_back_byte_for_byte_in_
 }
 
 BOOST_AUTO_TEST_CASE(disk_full_refuses_what_was_bid_and_what_waits_behind_it_once) {
-    Desk desk{small()};
+    Desk desk{small_limits()};
     desk.greet("c", "id", 7);
     for (std::uint64_t sequence = 1; sequence <= 5; ++sequence) {
         desk.arrive("c", push("id", 7, sequence, {std::string(900, 'x')}));
@@ -482,7 +383,7 @@ BOOST_AUTO_TEST_CASE(disk_full_at_a_hello_lets_the_client_greet_again) {
 }
 
 BOOST_AUTO_TEST_CASE(after_a_view_change_what_is_written_is_dropped_and_the_rest_is_bid_again) {
-    Desk desk{small()};
+    Desk desk{small_limits()};
     desk.greet("c", "id", 7);
     desk.arrive("c", push("id", 7, 1, {std::string(900, 'a')}));
     desk.arrive("c", push("id", 7, 2, {std::string(900, 'b')}));
@@ -514,44 +415,6 @@ BOOST_AUTO_TEST_CASE(a_bid_that_was_not_decided_is_bid_again_in_the_same_order) 
     desk.run();
     BOOST_TEST(desk.context.sessions.find("id")->last.value == 2U);
     BOOST_TEST(desk.only<Ack>().last.value == 2U);
-}
-
-BOOST_AUTO_TEST_CASE(the_clients_a_node_remembers_are_bounded_and_the_idlest_is_forgotten) {
-    Desk desk{small()};
-    for (int index = 0; index < 50; ++index) {
-        const auto id = std::to_string(index);
-        desk.greet(id, id, 7);
-    }
-    BOOST_TEST(desk.clients.known() <= small().clients);
-    desk.arrive("0", push("0", 7, 1, {"x"}));
-    BOOST_TEST((desk.only<Reject>().code == RejectCode::hello_first));
-    desk.arrive("49", push("49", 7, 1, {"x"}));
-    BOOST_TEST(desk.silent());
-}
-
-BOOST_AUTO_TEST_CASE(more_clients_than_can_be_remembered_at_once_are_told_to_come_again) {
-    Desk desk{small()};
-    for (int index = 0; index < 50; ++index) desk.arrive(std::to_string(index), hello(std::to_string(index), 7));
-    BOOST_TEST(desk.clients.known() <= small().clients);
-    BOOST_TEST(desk.said_of<Busy>().size() == 50 - small().clients);
-}
-
-BOOST_AUTO_TEST_CASE(a_flood_of_greetings_of_one_client_costs_one_entry) {
-    Desk desk{small()};
-    for (int index = 0; index < 1000; ++index) desk.arrive("c", hello("id", 7));
-    desk.words();
-    for (int index = 0; index < 1000; ++index) desk.arrive("c", hello("id", 7));
-    desk.words();
-    const auto bid = desk.clients.make_bid(1'000'000, true);
-    BOOST_REQUIRE(bid);
-    BOOST_TEST(bid->entries.size() == 1U);
-}
-
-BOOST_AUTO_TEST_CASE(a_flood_of_byes_costs_no_more_than_the_window) {
-    Desk desk{small()};
-    desk.greet("c", "id", 7);
-    for (int index = 0; index < 10'000; ++index) desk.arrive("c", bye("id", 7));
-    BOOST_TEST(desk.clients.pending_bytes() <= small().client_limits.window_bytes);
 }
 
 BOOST_AUTO_TEST_CASE(client_ids_of_the_nodes_are_not_given_to_clients) {

@@ -40,6 +40,16 @@ inline NodeConfig one_of_three(std::uint64_t self = 0) {
     return config;
 }
 
+/// Limits that a few messages reach.
+inline NodeConfig small_limits() {
+    auto config = one_of_three();
+    config.client_limits = {.message_bytes = 1000, .batch_bytes = 4000, .window_bytes = 8000};
+    config.bid_bytes = 2000;
+    config.pending_bytes = 20'000;
+    config.clients = 4;
+    return config;
+}
+
 struct Desk {
     Context context;
     Clients clients{context};

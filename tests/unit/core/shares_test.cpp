@@ -1,0 +1,184 @@
+// How much of a node each client gets: of its memory, and of each bid.
+#include "tests/unit/core/world/desk.hpp"
+
+using namespace anel;
+using namespace anel::testing;
+
+BOOST_AUTO_TEST_SUITE(shares)
+
+BOOST_AUTO_TEST_CASE(a_full_window_is_busy_once_and_drops_until_the_expected_batch_comes) {
+    Desk desk{small_limits()};
+    desk.greet("c", "id", 7);
+    std::uint64_t next = 1;
+    std::vector<Busy> busy;
+    while (busy.empty() && next < 100) {
+        desk.arrive("c", push("id", 7, next, {std::string(900, 'x')}));
+        busy = desk.said_of<Busy>();
+        ++next;
+    }
+    const std::uint64_t refused = next - 1;
+    BOOST_REQUIRE_EQUAL(busy.size(), 1U);
+    BOOST_TEST(busy.front().first.value == refused);
+    BOOST_TEST(busy.front().retry_after_ms > 0U);
+    BOOST_TEST(desk.clients.pending_bytes() <= small_limits().client_limits.window_bytes + 200 * refused);
+    desk.arrive("c", push("id", 7, refused + 1, {"later"}));
+    desk.arrive("c", push("id", 7, refused + 2, {"later"}));
+    BOOST_TEST(desk.silent());
+    desk.run();
+    BOOST_TEST(desk.context.sessions.find("id")->last.value == refused - 1);
+    static_cast<void>(desk.said());
+    desk.arrive("c", push("id", 7, refused + 1, {"later"}));
+    BOOST_TEST(desk.silent());
+    desk.arrive("c", push("id", 7, refused, {"again"}));
+    desk.arrive("c", push("id", 7, refused + 1, {"later"}));
+    desk.run();
+    BOOST_TEST(desk.context.sessions.find("id")->last.value == refused + 1);
+}
+
+BOOST_AUTO_TEST_CASE(the_pending_bytes_of_all_clients_together_are_bounded) {
+    auto config = small_limits();
+    config.pending_bytes = 5000;
+    Desk desk{config};
+    desk.greet("a", "a", 1);
+    desk.greet("b", "b", 2);
+    for (std::uint64_t sequence = 1; sequence <= 3; ++sequence) {
+        desk.arrive("a", push("a", 1, sequence, {std::string(900, 'x')}));
+        desk.arrive("b", push("b", 2, sequence, {std::string(900, 'x')}));
+    }
+    BOOST_TEST(!desk.said_of<Busy>().empty());
+    BOOST_TEST(desk.clients.pending_bytes() <= 5000U);
+}
+
+BOOST_AUTO_TEST_CASE(a_batch_as_large_as_the_window_is_taken_when_nothing_else_waits) {
+    auto config = small_limits();
+    config.client_limits = {.message_bytes = 7000, .batch_bytes = 7999, .window_bytes = 4000};
+    Desk desk{config};
+    desk.greet("c", "id", 7);
+    desk.arrive("c", push("id", 7, 1, {std::string(7000, 'x')}));
+    BOOST_TEST(desk.silent());
+    desk.run();
+    BOOST_TEST(desk.said_of<Ack>().size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_bid_has_one_batch_of_any_size_and_further_ones_up_to_bid_bytes) {
+    Desk desk{small_limits()};
+    desk.greet("c", "id", 7);
+    desk.arrive("c", push("id", 7, 1, {std::string(900, 'a'), std::string(900, 'a'), std::string(900, 'a')}));
+    desk.arrive("c", push("id", 7, 4, {std::string(900, 'b')}));
+    desk.arrive("c", push("id", 7, 5, {std::string(900, 'c')}));
+    desk.arrive("c", push("id", 7, 6, {std::string(900, 'd')}));
+    auto first = desk.clients.make_bid(1'000'000, false);
+    BOOST_REQUIRE(first);
+    BOOST_TEST(first->entries.size() == 1U);  // larger than bid_bytes, but the first
+    desk.decide({*first});
+    desk.clients.bid_round_closed(false);
+    auto second = desk.clients.make_bid(1'000'000, false);
+    BOOST_REQUIRE(second);
+    BOOST_TEST(second->entries.size() == 2U);
+    std::size_t sum = 0;
+    for (const auto& entry : second->entries) sum += entry.bytes;
+    BOOST_TEST(sum == second->bytes());
+    BOOST_TEST(sum <= small_limits().bid_bytes);
+}
+
+BOOST_AUTO_TEST_CASE(a_full_token_gets_no_bid_and_an_empty_one_a_batch_of_any_size) {
+    Desk desk;
+    desk.greet("c", "id", 7);
+    desk.arrive("c", push("id", 7, 1, {std::string(9000, 'a')}));
+    BOOST_TEST(!desk.clients.make_bid(8999, false).has_value());
+    BOOST_TEST(!desk.clients.has_bid());
+    BOOST_TEST(!desk.clients.make_bid(0, false).has_value());
+    BOOST_TEST(desk.clients.make_bid(0, true).has_value());
+    BOOST_TEST(desk.clients.has_bid());
+}
+
+BOOST_AUTO_TEST_CASE(the_clients_a_node_remembers_are_bounded_and_the_idlest_is_forgotten) {
+    Desk desk{small_limits()};
+    for (int index = 0; index < 50; ++index) {
+        const auto id = std::to_string(index);
+        desk.greet(id, id, 7);
+    }
+    BOOST_TEST(desk.clients.known() <= small_limits().clients);
+    desk.arrive("0", push("0", 7, 1, {"x"}));
+    BOOST_TEST((desk.only<Reject>().code == RejectCode::hello_first));
+    desk.arrive("49", push("49", 7, 1, {"x"}));
+    BOOST_TEST(desk.silent());
+}
+
+BOOST_AUTO_TEST_CASE(more_clients_than_can_be_remembered_at_once_are_told_to_come_again) {
+    Desk desk{small_limits()};
+    for (int index = 0; index < 50; ++index) desk.arrive(std::to_string(index), hello(std::to_string(index), 7));
+    BOOST_TEST(desk.clients.known() <= small_limits().clients);
+    BOOST_TEST(desk.said_of<Busy>().size() == 50 - small_limits().clients);
+}
+
+BOOST_AUTO_TEST_CASE(a_flood_of_greetings_of_one_client_costs_one_entry) {
+    Desk desk{small_limits()};
+    for (int index = 0; index < 1000; ++index) desk.arrive("c", hello("id", 7));
+    desk.words();
+    for (int index = 0; index < 1000; ++index) desk.arrive("c", hello("id", 7));
+    desk.words();
+    const auto bid = desk.clients.make_bid(1'000'000, true);
+    BOOST_REQUIRE(bid);
+    BOOST_TEST(bid->entries.size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_flood_of_byes_costs_no_more_than_the_window) {
+    Desk desk{small_limits()};
+    desk.greet("c", "id", 7);
+    for (int index = 0; index < 10'000; ++index) desk.arrive("c", bye("id", 7));
+    BOOST_TEST(desk.clients.pending_bytes() <= small_limits().client_limits.window_bytes);
+}
+
+BOOST_AUTO_TEST_CASE(a_small_message_does_not_wait_for_the_whole_window_of_another_client) {
+    Desk desk;
+    desk.greet("bulk", "bulk", 1);
+    desk.greet("tea", "tea", 2);
+    for (std::uint64_t first = 1; first <= 80; ++first)
+        desk.arrive("bulk", push("bulk", 1, first, {std::string(100'000, 'x')}));
+    for (std::uint64_t round = 1; round <= 16; ++round) {
+        desk.arrive("tea", push("tea", 2, round, {"milk"}));
+        if (round == 8) desk.view_change();
+        desk.round();
+        BOOST_TEST(desk.context.sessions.find("tea")->last.value == round);
+        BOOST_TEST(desk.context.sessions.find("bulk")->last.value == 5 * round);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(clients_that_all_have_much_get_the_same_bytes_whatever_their_batches) {
+    Desk desk;
+    desk.greet("a", "a", 1);
+    desk.greet("b", "b", 2);
+    for (std::uint64_t first = 1; first <= 80; ++first)
+        desk.arrive("a", push("a", 1, first, {std::string(100'000, 'x')}));
+    for (std::uint64_t first = 1; first <= 800; ++first)
+        desk.arrive("b", push("b", 2, first, {std::string(10'000, 'x')}));
+    while (desk.context.sessions.find("a")->last.value < 40) desk.round();
+    const auto of_b = desk.context.sessions.find("b")->last.value;
+    BOOST_TEST((of_b > 370 && of_b < 430), of_b);
+}
+
+BOOST_AUTO_TEST_CASE(small_messages_cannot_pass_a_batch_for_ever_that_needs_a_bid_of_its_own) {
+    Desk desk;
+    desk.greet("bulk", "bulk", 1);
+    desk.greet("tea", "tea", 2);
+    desk.arrive("bulk", push("bulk", 1, 1, {std::string(900'000, 'x')}));
+    for (std::uint64_t round = 1; round <= 2; ++round) {
+        desk.arrive("tea", push("tea", 2, round, {"milk"}));
+        desk.round();
+    }
+    BOOST_TEST(desk.context.sessions.find("bulk")->last.value == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(greedy_clients_leave_room_for_one_that_has_nothing_waiting) {
+    Desk desk{small_limits()};
+    for (const auto* id : {"a", "b", "c", "tea"}) desk.greet(id, id, 1);
+    for (std::uint64_t first = 1; first <= 100; ++first) {
+        for (const auto* id : {"a", "b", "c"}) desk.arrive(id, push(id, 1, first, {std::string(100, 'x')}));
+    }
+    BOOST_TEST(desk.said_of<Busy>().size() == 3U);
+    desk.arrive("tea", push("tea", 1, 1, {std::string(1000, 'x')}));
+    BOOST_TEST(desk.silent());
+}
+
+BOOST_AUTO_TEST_SUITE_END()
