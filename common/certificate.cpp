@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <charconv>
 #include <cstring>
 #include <fstream>
 #include <optional>
@@ -18,6 +19,8 @@ namespace {
 constexpr std::size_t key_characters = 40;
 constexpr std::size_t name_characters_max = 40;
 constexpr std::size_t file_bytes_max = 64 * 1024;
+/// Bytes a second. A full batch of the libraries then takes five seconds; after eight they would leave the node.
+constexpr std::uint64_t rate_least = 50'000;
 constexpr std::string_view letters_and_digits = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 tl::unexpected<Error> malformed(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
@@ -150,6 +153,14 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
                     fmt::format("rights '{}': push, read, or both with a comma between are allowed", wanted->second));
             }
             (right == "push" ? rights.push : rights.read) = true;
+        }
+    }
+    if (const auto rate = metadata.find("rate"); rate != metadata.end()) {
+        const auto& text = rate->second;
+        const auto* end = text.data() + text.size();
+        if (std::from_chars(text.data(), end, rights.rate).ptr != end || rights.rate < rate_least) {
+            return malformed(
+                fmt::format("rate '{}': a whole number of bytes a second is allowed, at least {}", text, rate_least));
         }
     }
     return rights;

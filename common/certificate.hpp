@@ -48,11 +48,12 @@ struct ClientRights {
     std::vector<std::string> ids{};  ///< client ids that it may use; "alice/*" stands for all that begin with "alice/"
     bool push = true;
     bool read = true;  ///< the output, from the feeds of nodes
+    std::uint64_t rate = 0;  ///< bytes a second that it may push at each node; 0: no limit
 
     [[nodiscard]] bool may_use(std::string_view client_id) const;
 };
-/// Reads `ids` and `rights` of the metadata. Without `ids` they are the name and all that begins with "NAME/"; without
-/// `rights` the client has both.
+/// Reads `ids`, `rights` and `rate` of the metadata. Without `ids` they are the name and all that begins with "NAME/";
+/// without `rights` the client has both.
 /// @param name  of the client, which is that of its file
 [[nodiscard]] Result<ClientRights> rights_of(const Certificate& certificate, std::string_view name);
 

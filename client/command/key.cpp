@@ -22,6 +22,7 @@ struct KeyOptions {
     std::string data = default_data_folder();
     std::string ids;
     std::string rights;
+    std::string rate;
     bool open = false;
     bool json = false;
 };
@@ -44,6 +45,7 @@ Result<Certificate> make_certificate(const KeyOptions& options) {
     Certificate made{pair->shown, pair->secret, {}};
     made.metadata["ids"] = options.ids.empty() ? fmt::format("{0}, {0}/*", options.name) : options.ids;
     if (!options.rights.empty()) made.metadata["rights"] = options.rights;
+    if (!options.rate.empty()) made.metadata["rate"] = options.rate;
     const auto rights = rights_of(made, options.name);
     if (!rights) return failure(ErrorCode::bad_configuration, "--" + rights.error().text);
     return made;
@@ -104,10 +106,12 @@ int list_keys(const Folders& folders, const std::vector<std::string>& names, con
             exit_code = fail("key", fmt::format("{} is not let in: {}", name, client.error().text), exit_failed);
             continue;
         }
-        const auto& [ids, push, read] = client->rights;
+        const auto& [ids, push, read, rate] = client->rights;
         const auto* may = !push ? "read" : read ? "push, read" : "push";
-        if (!options.json) fmt::print("{}: may {} as {}\n", name, may, fmt::join(ids, ", "));
+        const auto limit = rate == 0 ? "" : fmt::format("; {} bytes a second at each node", rate);
+        if (!options.json) fmt::print("{}: may {} as {}{}\n", name, may, fmt::join(ids, ", "), limit);
         list.push_back({{"name", name}, {"ids", ids}, {"push", push}, {"read", read}});
+        if (rate != 0) list.back()["rate"] = rate;
     }
     if (options.json) print_json(list);
     else if (names.empty()) fmt::print("no client has a key: the ring serves everybody\n");
@@ -157,6 +161,8 @@ void add_key(CommandLine& app) {
                 "new: client ids that it may use, with commas between; a * may end one (default: NAME, NAME/*)")
         .value("LIST");
     command.option("--rights", &options->rights, "new: push, or read for the output (default: both)").value("LIST");
+    command.option("--rate", &options->rate, "new: bytes a second that it may push at each node (default: no limit)")
+        .value("BYTES");
     command.flag("--open", &options->open, "remove: also the last key, after which the ring serves everybody");
     command.flag("--json", &options->json, "list: print JSON");
     command.footer(

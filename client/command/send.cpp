@@ -195,7 +195,8 @@ void print_advice(const SendOptions& options, const Client& client, const Tally:
     advise(any_begins_with("ledger_away"), "look at the servers that ANEL_LEDGER names; the ring goes on by itself");
     advise(any_begins_with("wrong_name"), "leave --id out, or take one that the key is for; anel key list shows them");
     advise(any_begins_with("key_needed"), "name your key with --key; anel key new makes one");
-    advise(any_begins_with("busy"), "the ring has more than it can write now; try again with a longer --retry-for");
+    advise(any_begins_with("busy"),
+           "the ring has more than it can write now, or your key has a rate; try again with a longer --retry-for");
     advise(!result.unknown.empty(),
            "look in output.txt which messages of unknown outcome stand there, and send the others again");
     if (!result.unknown.empty() && !options.outbox.empty()) {

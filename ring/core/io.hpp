@@ -9,6 +9,7 @@
 #include "common/blob.hpp"
 #include "common/client_protocol.hpp"
 #include "common/instant.hpp"
+#include "ring/core/clients/rates.hpp"
 #include "ring/core/messages.hpp"
 
 namespace anel {
@@ -75,6 +76,7 @@ struct LinkDropped {
 struct ClientArrived {
     Connection connection;
     Blob frame;
+    Rate rate{};  ///< of the sender's key
 };
 /// SIGTERM: this node is to finish what it took, and to leave the ring.
 struct LeaveAsked {};

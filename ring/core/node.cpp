@@ -194,7 +194,7 @@ private:
         if (token_handler_.stays_here()) context_.act(SendLink{link, ack});
     }
     void handle(const ClientArrived& arrived) {
-        clients_.arrived(arrived.connection, arrived.frame);
+        clients_.arrived(arrived.connection, arrived.frame, arrived.rate);
         work_waits_ = true;
     }
     void handle(const LeaveAsked&) {

@@ -53,6 +53,7 @@ std::optional<ClientArrived> ClientPort::next() {
         }
         arrived->connection.has_key = has_keys_;
         if (!admits(*arrived, client, descriptor)) continue;
+        if (client != nullptr && client->rights.rate != 0) arrived->rate = {client->name, client->rights.rate};
         ++counters_.received;
         return arrived;
     }

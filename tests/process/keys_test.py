@@ -2,6 +2,7 @@
 
 import os
 import sys
+import time
 import unittest
 
 import zmq
@@ -91,6 +92,19 @@ class Keys(unittest.TestCase):
             ring.start()
             with anel.Client(ring.addresses(), key=ring.key("bob")) as client:
                 client.send("after a restart the nodes have the same key", timeout=30)
+
+    def test_a_key_with_a_rate_is_slowed_down_and_loses_nothing(self):
+        with RingWithKeys(nodes=1) as ring:
+            ring.anel_key("new", "alice", "--rate", "500000")
+            self.assertEqual(ring.anel("key", "list", "--data", ring.data).stdout,
+                             "alice: may push, read as alice, alice/*; 500000 bytes a second at each node\n")
+            lines = [f"{number:01000}" for number in range(2000)]
+            begun = time.monotonic()
+            done = ring.anel("send", "--quiet", "--key", ring.key("alice"), "-", input="\n".join(lines) + "\n")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            # 2 MB take four seconds, less the first second's worth and the last batch.
+            self.assertGreater(time.monotonic() - begun, 2.4)
+            self.assertEqual(ring.output().messages, [line.encode() for line in lines])
 
 
 if __name__ == "__main__":

@@ -94,9 +94,9 @@ void Clients::refuse_after_end(Client& client, const Session& ended) {
                session ? another_instance(*session) : no_session});
 }
 
-/// Refuses a push that is new to its session, if messages before it are missing or this node has no room for it.
-/// @return whether it did.
-bool Clients::refuse_new_push(Client& client, const PushRequest& push) {
+/// Refuses a push that is new to its session, if messages before it are missing, this node has no room for it, or
+/// its key has used up its rate. @return whether it did.
+bool Clients::refuse_new_push(Client& client, const PushRequest& push, const Rate& rate) {
     if (push.first > client.accepted.next()) {
         reject(client, push.first, RejectCode::gap, expected_text(client.accepted.next()));
         return true;
@@ -111,9 +111,12 @@ bool Clients::refuse_new_push(Client& client, const PushRequest& push) {
         client.pending_bytes > 0 && client.pending_bytes + size > config.client_limits.window_bytes;
     // A client gets more only if as much stays free as it has already (dynamic thresholds, Choudhury and Hahne, 1998).
     // Of 64 MiB, fifteen greedy clients get 4 MiB each, and 4 MiB are left for those that ask for little.
-    if (!window_full && pending_bytes_ + size + client.pending_bytes <= config.pending_bytes) return false;
+    const bool has_room = !window_full && pending_bytes_ + size + client.pending_bytes <= config.pending_bytes;
+    const auto wait =
+        has_room ? rates_.take(rate, size, context_.now.steady) : std::chrono::milliseconds{window_full ? 5 : 50};
+    if (wait.count() == 0) return false;
     client.dropping = true;
-    reply(client.connection, Busy{client.client_id, push.first, window_full ? 5U : 50U});
+    reply(client.connection, Busy{client.client_id, push.first, static_cast<std::uint64_t>(wait.count())});
     return true;
 }
 

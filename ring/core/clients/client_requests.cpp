@@ -5,20 +5,22 @@
 
 namespace anel {
 
-void Clients::arrived(const Connection& connection, const Blob& frame) {
+void Clients::arrived(const Connection& connection, const Blob& frame, const Rate& rate) {
     if (is_plain_text(frame.bytes())) {
         if (refusal_) {
             context_.act(ReplyClient{connection, TextError{refusal_->code, refusal_->why}});
             return;
         }
-        for (const auto& own : own_client_.text_arrived(connection, frame)) handle_request(own_connection(), own);
+        for (const auto& own : own_client_.text_arrived(connection, frame, rate)) {
+            handle_request(own_connection(), own);
+        }
     } else {
-        handle_request(connection, frame);
+        handle_request(connection, frame, rate);
     }
     serve_own_client();
 }
 
-void Clients::handle_request(const Connection& connection, const Blob& frame) {
+void Clients::handle_request(const Connection& connection, const Blob& frame, const Rate& rate) {
     const auto request = decode_request(frame.bytes(), context_.config.client_limits);
     if (!request) {
         const auto& bad = request.error();
@@ -30,7 +32,7 @@ void Clients::handle_request(const Connection& connection, const Blob& frame) {
     }
     std::visit(Overloaded{
                    [&](const HelloRequest& hello) { handle_hello(connection, hello); },
-                   [&](const PushRequest& push) { handle_push(connection, frame, push); },
+                   [&](const PushRequest& push) { handle_push(connection, frame, push, rate); },
                    [&](const ByeRequest& bye) { handle_bye(connection, bye); },
                    [&](const StatusRequest&) {},  // the shell answers these two
                    [&](const NodesRequest&) {},
@@ -40,7 +42,7 @@ void Clients::handle_request(const Connection& connection, const Blob& frame) {
 
 // --- push and bye --------------------------------------------------------------------------------
 
-void Clients::handle_push(const Connection& connection, const Blob& frame, const PushRequest& push) {
+void Clients::handle_push(const Connection& connection, const Blob& frame, const PushRequest& push, const Rate& rate) {
     auto* client = find_welcomed(connection, push.client_id, push.instance, push.first);
     if (!client) return;
     clients_.splice(clients_.end(), clients_, client->self);
@@ -59,7 +61,7 @@ void Clients::handle_push(const Connection& connection, const Blob& frame, const
     }
     if (refuse_by_session(*client, push.first)) return;
     if (push.last() <= client->accepted) return;  // taken already: its ack will come
-    if (refuse_new_push(*client, push)) return;
+    if (refuse_new_push(*client, push, rate)) return;
     client->dropping = false;
     client->accepted = push.last();
     // The node that writes its round may run an older program, which reads the usual form alone.

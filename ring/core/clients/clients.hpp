@@ -39,10 +39,10 @@ namespace anel {
 /// client_refusals.cpp why a client is refused, and clients.cpp the rest.
 class Clients {
 public:
-    explicit Clients(Context& context) : context_{context}, own_client_{context} {}
+    explicit Clients(Context& context) : context_{context}, own_client_{context, rates_} {}
 
     /// One frame of a client. It is refused at once, or answered when that is earned, with a welcome or an ack.
-    void arrived(const Connection& connection, const Blob& frame);
+    void arrived(const Connection& connection, const Blob& frame, const Rate& rate = {});
 
     /// Something waits that is in no bid.
     [[nodiscard]] bool has_work() const { return in_bid_ < queue_.size(); }
@@ -163,9 +163,9 @@ private:
     };
 
     // client_requests.cpp: what happens to a request when it comes
-    void handle_request(const Connection& connection, const Blob& frame);
+    void handle_request(const Connection& connection, const Blob& frame, const Rate& rate = {});
     void handle_hello(const Connection& connection, const HelloRequest& hello);
-    void handle_push(const Connection& connection, const Blob& frame, const PushRequest& push);
+    void handle_push(const Connection& connection, const Blob& frame, const PushRequest& push, const Rate& rate);
     void handle_bye(const Connection& connection, const ByeRequest& bye);
     void judge_later(Client& client, Greeting greeting);
     void judge_hello(Client& client);
@@ -182,7 +182,7 @@ private:
     [[nodiscard]] bool refuse_overtaken(Client& client);
     [[nodiscard]] bool refuse_by_session(Client& client, ClientSequence first);
     void refuse_after_end(Client& client, const Session& ended);
-    [[nodiscard]] bool refuse_new_push(Client& client, const PushRequest& push);
+    [[nodiscard]] bool refuse_new_push(Client& client, const PushRequest& push, const Rate& rate);
     void refuse_untaken(const Pending& pending, bool disk_full, std::set<const Client*>& told);
     void reject(Client& client, ClientSequence sequence, RejectCode code, std::string text);
 
@@ -211,6 +211,7 @@ private:
     void serve_own_client();
 
     Context& context_;
+    Rates rates_;
     OwnClient own_client_;
     std::deque<ClientReply> own_replies_;
 

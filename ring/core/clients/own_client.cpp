@@ -10,10 +10,10 @@ std::string anonymous_client_id(NodeId node, Incarnation incarnation) {
     return fmt::format("{}{}:{:016x}", anonymous_prefix, node.value, incarnation.value);
 }
 
-OwnClient::OwnClient(Context& context)
-    : context_{context}, client_id_{anonymous_client_id(context.config.self, context.incarnation)} {}
+OwnClient::OwnClient(Context& context, Rates& rates)
+    : context_{context}, rates_{rates}, client_id_{anonymous_client_id(context.config.self, context.incarnation)} {}
 
-std::vector<Blob> OwnClient::text_arrived(const Connection& connection, const Blob& text) {
+std::vector<Blob> OwnClient::text_arrived(const Connection& connection, const Blob& text, const Rate& rate) {
     const auto refuse = [&](RejectCode code, std::string why) {
         context_.act(ReplyClient{connection, TextError{code, std::move(why)}});
         return std::vector<Blob>{};
@@ -27,6 +27,10 @@ std::vector<Blob> OwnClient::text_arrived(const Connection& connection, const Bl
     if (!is_utf8(text.text())) return refuse(RejectCode::malformed, "plain text must be UTF-8");
     if (!waiting_.empty() && waiting_bytes_ + text.size() > limits.window_bytes)
         return refuse(RejectCode::busy, "try again in a moment");
+    if (const auto wait = rates_.take(rate, text.size(), context_.now.steady).count(); wait > 0) {
+        return refuse(RejectCode::busy, fmt::format("{} may push {} bytes a second; try again in {} ms", rate.key_name,
+                                                    rate.bytes_per_second, wait));
+    }
     const bool numbered = greeting_ == Greeting::welcomed;
     if (numbered) last_ = last_.next();
     waiting_.push_back({connection, numbered ? last_ : ClientSequence{}, text, {}});

@@ -25,10 +25,10 @@ namespace anel {
 /// "hi" as its message 1. A round gives it the ledger sequence 42. When the ack comes, the sender reads `OK 42`.
 class OwnClient {
 public:
-    explicit OwnClient(Context& context);
+    OwnClient(Context& context, Rates& rates);
 
     /// One frame of plain text. @return the frames that this client says to its node now.
-    [[nodiscard]] std::vector<Blob> text_arrived(const Connection& connection, const Blob& text);
+    [[nodiscard]] std::vector<Blob> text_arrived(const Connection& connection, const Blob& text, const Rate& rate);
     [[nodiscard]] std::vector<Blob> replied(const ClientReply& reply);
     /// A round was applied. Notes which ledger sequences it gave to the messages of this client.
     void note_sequences(const RoundResult& result);
@@ -52,6 +52,7 @@ private:
     void refuse_from(ClientSequence first, RejectCode code, const std::string& why);
 
     Context& context_;
+    Rates& rates_;
     std::string client_id_;
     Greeting greeting_ = Greeting::none;
     ClientSequence last_;  ///< the last one that was given to a message

@@ -89,7 +89,9 @@ BOOST_AUTO_TEST_CASE(a_client_has_its_name_as_client_id_unless_its_file_says_mor
 
 BOOST_DATA_TEST_CASE(rights_that_cannot_be_read_are_refused,
                      data::make({"    ids = \"\"", "    ids = \"a,,b\"", "    ids = \"*a\"", "    rights = \"\"",
-                                 "    rights = \"write\"", "    rights = \"push read\""})) {
+                                 "    rights = \"write\"", "    rights = \"push read\"", "    rate = 0",
+                                 "    rate = -1", "    rate = 1M", "    rate = \"\"",
+                                 "    rate = 99999999999999999999"})) {
     BOOST_TEST(!rights_of(*parse_certificate(with(sample)), "alice"));
 }
 

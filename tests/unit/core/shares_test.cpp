@@ -1,4 +1,4 @@
-// How much of a node each client gets: of its memory, and of each bid.
+// How much of a node each client gets: of its memory, of each bid, and of each second.
 #include "tests/unit/core/world/desk.hpp"
 
 using namespace anel;
@@ -179,6 +179,31 @@ BOOST_AUTO_TEST_CASE(greedy_clients_leave_room_for_one_that_has_nothing_waiting)
     BOOST_TEST(desk.said_of<Busy>().size() == 3U);
     desk.arrive("tea", push("tea", 1, 1, {std::string(1000, 'x')}));
     BOOST_TEST(desk.silent());
+}
+
+BOOST_AUTO_TEST_CASE(all_client_ids_and_texts_of_a_key_share_its_rate) {
+    Desk desk;
+    for (const auto* id : {"alice/1", "alice/2", "bob"}) desk.greet(id, id, 1);
+    const Rate alice{"alice", 1000};
+    const auto push_600 = [&](const char* id, std::uint64_t first, const Rate& rate) {
+        desk.clients.arrived(Desk::line(id), push(id, 1, first, {std::string(595, 'x')}), rate);  // and 5 of msgpack
+    };
+    push_600("alice/1", 1, alice);
+    push_600("alice/1", 1, alice);  // a repeat costs nothing
+    push_600("alice/2", 1, alice);
+    push_600("bob", 1, {"bob", 1000});
+    BOOST_TEST(desk.silent());
+    push_600("alice/1", 2, alice);
+    push_600("alice/1", 3, alice);
+    BOOST_TEST((desk.only<Busy>() == Busy{"alice/1", {2}, 1200}));
+    desk.clients.arrived(Desk::line("text"), Blob::copy("milk"), alice);
+    BOOST_TEST(desk.only<TextError>().text == "alice may push 1000 bytes a second; try again in 1200 ms");
+
+    desk.tick(std::chrono::hours{1});  // a long pause earns no more than a short one
+    for (std::uint64_t first = 2; first <= 4; ++first) push_600("alice/1", first, alice);
+    BOOST_TEST(desk.only<Busy>().first.value == 4U);
+    desk.run();
+    BOOST_TEST(desk.context.sessions.find("alice/1")->last.value == 3U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

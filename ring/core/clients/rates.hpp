@@ -1,0 +1,44 @@
+// How fast the clients with one key may push at this node.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "common/instant.hpp"
+
+namespace anel {
+
+/// All connections and client ids of a key share its rate.
+struct Rate {
+    std::string key_name{};
+    std::uint64_t bytes_per_second = 0;  ///< 0: no limit
+    friend auto operator<=>(const Rate&, const Rate&) = default;
+};
+
+/// A leaky bucket for each key, kept as the time when it will be empty (the generic cell rate algorithm, ITU-T I.371).
+/// A batch of any size is taken while the bucket holds less than a second's worth.
+///
+/// For example, alice may push 1000 bytes a second, and pushes three batches of 600 at once. The first two are taken. Then
+/// her bucket needs 1.2 s to get empty, and the third is told to wait for so long.
+class Rates {
+public:
+    /// Counts the bytes if they may be taken now. @return zero, or how long the client has to wait.
+    [[nodiscard]] std::chrono::milliseconds take(const Rate& rate, std::size_t bytes, Instant now) {
+        if (rate.bytes_per_second == 0) return {};
+        auto& empty_at = empty_at_[rate];
+        if (empty_at >= now + std::chrono::seconds{1})
+            return std::chrono::ceil<std::chrono::milliseconds>(empty_at - now);
+        empty_at =
+            std::max<Fine>(empty_at, now) + std::chrono::nanoseconds{bytes * 1'000'000'000 / rate.bytes_per_second};
+        return {};
+    }
+
+private:
+    using Fine =
+        std::chrono::time_point<MonotonicTime, std::chrono::nanoseconds>;  ///< a message may cost less than 1 us
+    std::map<Rate, Fine> empty_at_;  ///< a key whose rate was changed has a new bucket
+};
+
+}  // namespace anel
