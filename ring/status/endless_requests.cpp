@@ -6,8 +6,10 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
+#include <array>
 #include <cstdlib>
 #include <filesystem>
+#include <utility>
 
 #include "ring/transport/sockets.hpp"
 
@@ -16,21 +18,41 @@ namespace {
 
 constexpr std::uint64_t request_bytes_max = 65'536;  ///< with all headers
 
+/// Whether the empty line that ends a request waits to be read.
+bool is_complete(int descriptor) {
+    std::array<char, 8192> unread{};
+    const auto got = recv(descriptor, unread.data(), unread.size(), MSG_PEEK | MSG_DONTWAIT);
+    return got > 0 && std::string_view{unread.data(), static_cast<std::size_t>(got)}.ends_with("\r\n\r\n");
+}
+
+template <class Value>
+bool read_option(int descriptor, int level, int name, Value& value) {
+    socklen_t length = sizeof value;
+    return getsockopt(descriptor, level, name, &value, &length) == 0;
+}
+
 }  // namespace
 
-void end_endless_requests(std::uint16_t port, bool crowded) {
+void EndlessRequests::end(bool crowded) {
+    const std::lock_guard lock{mutex_};
+    auto complete_before = std::exchange(complete_, {});
     std::error_code error;
     for (const auto& entry : std::filesystem::directory_iterator{"/proc/self/fd", error}) {
         const int descriptor = std::atoi(entry.path().filename().c_str());
         int unread = 0;
         tcp_info info{};
-        socklen_t length = sizeof info;
-        const bool connected = ioctl(descriptor, SIOCINQ, &unread) == 0;  // not a socket that listens
-        if (!connected || getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &length) != 0) continue;
+        std::uint64_t socket = 0;
+        // The ioctl fails for the socket that listens.
+        if (local_port(descriptor) != port_ || ioctl(descriptor, SIOCINQ, &unread) != 0) continue;
+        if (!read_option(descriptor, IPPROTO_TCP, TCP_INFO, info)) continue;
+        if (!read_option(descriptor, SOL_SOCKET, SO_COOKIE, socket)) continue;
+        const std::uint64_t received = info.tcpi_bytes_received;
+        const bool complete = received > 0 && (complete_before[socket] == received || is_complete(descriptor));
+        if (complete) complete_[socket] = received;
         // The times are in milliseconds, back from now.
-        const bool says_more = info.tcpi_data_segs_out == 0 || info.tcpi_last_data_recv < info.tcpi_last_data_sent;
-        const bool endless = info.tcpi_bytes_received > request_bytes_max || (crowded && unread == 0 && says_more);
-        if (endless) cut_connection(descriptor, port);
+        const bool says_more =
+            !complete && (info.tcpi_data_segs_out == 0 || info.tcpi_last_data_recv < info.tcpi_last_data_sent);
+        if (received > request_bytes_max || (crowded && unread == 0 && says_more)) cut_connection(descriptor, port_);
     }
 }
 

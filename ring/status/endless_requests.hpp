@@ -3,12 +3,26 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <mutex>
 
 namespace anel {
 
-/// Ends the connections to this port of this process that have said far more than a request has.
-/// @param crowded  All threads are busy and others wait. Then all are ended for whose next byte a thread may wait. A
-/// request that is being answered at that moment is ended as well, and has to be sent again.
-void end_endless_requests(std::uint16_t port, bool crowded);
+/// Watches the connections to one port of this process.
+class EndlessRequests {
+public:
+    explicit EndlessRequests(std::uint16_t port) : port_{port} {}
+
+    /// Ends the connections that have said far more than a request has. Call it after a connection was accepted and
+    /// before a thread reads it: only then it can see that the request is complete. May be called on any thread.
+    /// @param crowded  All threads are busy and others wait. Then all are ended for whose next byte a thread may wait.
+    void end(bool crowded);
+
+private:
+    std::uint16_t port_;
+    std::mutex mutex_;
+    /// The size of each request that was seen complete, by the kernel's number for its socket (SO_COOKIE).
+    std::map<std::uint64_t, std::uint64_t> complete_;
+};
 
 }  // namespace anel

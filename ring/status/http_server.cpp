@@ -71,23 +71,23 @@ bool same_token(std::string_view left, std::string_view right) {
 /// The threads that answer, and that no endless request may keep.
 class Answerers final : public httplib::TaskQueue {
 public:
-    Answerers(std::size_t threads, std::uint16_t port) : threads_{threads}, port_{port}, pool_{threads} {}
+    Answerers(std::size_t threads, EndlessRequests& endless) : threads_{threads}, endless_{endless}, pool_{threads} {}
     auto enqueue(std::function<void()> serve)
         -> decltype(std::declval<httplib::TaskQueue&>().enqueue(std::function<void()>{})) override {
-        if (++connections_ > 1) end_endless_requests(port_, connections_ > threads_);
+        endless_.end(++connections_ > threads_);
         return pool_.enqueue([this, serve = std::move(serve)] {
             serve();
             --connections_;
         });
     }
     void on_idle() override {
-        if (connections_ > 0) end_endless_requests(port_, connections_ > threads_);
+        if (connections_ > 0) endless_.end(connections_ > threads_);
     }
     void shutdown() override { pool_.shutdown(); }
 
 private:
     std::size_t threads_;
-    std::uint16_t port_;
+    EndlessRequests& endless_;
     std::atomic<std::size_t> connections_{0};  ///< being served, or waiting for a thread
     httplib::ThreadPool pool_;
 };
@@ -99,8 +99,8 @@ void say(httplib::Response& response, int status, const std::string& text) {
 
 class Server final : public HttpServer {
 public:
-    Server(std::string token, PictureStream& pictures, Handler handler)
-        : token_{std::move(token)}, pictures_{pictures}, handler_{std::move(handler)} {}
+    Server(std::uint16_t port, std::string token, PictureStream& pictures, Handler handler)
+        : endless_{port}, token_{std::move(token)}, pictures_{pictures}, handler_{std::move(handler)} {}
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
     ~Server() override {
@@ -115,7 +115,7 @@ public:
     int listen(const std::string& host, std::uint16_t port) {
         auto& place = *places_.emplace_back(std::make_unique<Place>());
         auto& server = place.server;
-        set_up(server, port);
+        set_up(server);
         errno = 0;
         bool bound = server.bind_to_port(host == "*" ? "::" : host, port);
         // The machine may have no IPv6.
@@ -134,7 +134,7 @@ private:
         std::thread thread;
     };
 
-    void set_up(httplib::Server& server, std::uint16_t port) {
+    void set_up(httplib::Server& server) {
         server.set_socket_options(set_options);
         server.set_tcp_nodelay(true);
         // One request for each connection: an open connection occupies a thread even while it is silent.
@@ -144,8 +144,8 @@ private:
         server.set_write_timeout(patience);
         server.set_payload_max_length(body_bytes_max);
         server.set_idle_interval(std::chrono::seconds{1});
-        server.new_task_queue = [this, port] {
-            return new Answerers{threads_for_answers + pictures_.viewers_max(), port};
+        server.new_task_queue = [this] {
+            return new Answerers{threads_for_answers + pictures_.viewers_max(), endless_};
         };
         server.set_pre_routing_handler([this](const httplib::Request& request, httplib::Response& response) {
             answer(request, response);
@@ -222,6 +222,7 @@ private:
         });
     }
 
+    EndlessRequests endless_;
     std::string token_;
     PictureStream& pictures_;
     Handler handler_;
@@ -232,7 +233,7 @@ private:
 
 Result<std::unique_ptr<HttpServer>> HttpServer::start(const std::vector<std::string>& hosts, std::uint16_t port,
                                                       std::string token, PictureStream& pictures, Handler handler) {
-    auto server = std::make_unique<Server>(std::move(token), pictures, std::move(handler));
+    auto server = std::make_unique<Server>(port, std::move(token), pictures, std::move(handler));
     for (const auto& host : hosts) {
         if (const int error = server->listen(host, port); error != 0) {
             const auto code = error == EADDRINUSE ? ErrorCode::address_in_use : ErrorCode::bad_configuration;

@@ -101,15 +101,6 @@ void make_port(zmq::socket_t& socket) {
     socket.set(zmq::sockopt::tcp_keepalive_cnt, keepalive_probes);
 }
 
-std::uint16_t local_port(int descriptor) {
-    sockaddr_storage at{};
-    socklen_t length = sizeof at;
-    if (getsockname(descriptor, reinterpret_cast<sockaddr*>(&at), &length) != 0) return 0;
-    if (at.ss_family == AF_INET) return ntohs(reinterpret_cast<const sockaddr_in*>(&at)->sin_port);
-    if (at.ss_family == AF_INET6) return ntohs(reinterpret_cast<const sockaddr_in6*>(&at)->sin6_port);
-    return 0;
-}
-
 }  // namespace
 
 Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message_bytes_max, Heartbeat heartbeat,
@@ -177,6 +168,15 @@ std::uint16_t listen_at(Socket& socket, const Endpoint& at) {
 tl::unexpected<Error> cannot_listen(std::string_view where, const zmq::error_t& error) {
     return failure(error.num() == EADDRINUSE ? ErrorCode::address_in_use : ErrorCode::bad_configuration,
                    fmt::format("{}: {}", where, error.what()));
+}
+
+std::uint16_t local_port(int descriptor) {
+    sockaddr_storage at{};
+    socklen_t length = sizeof at;
+    if (getsockname(descriptor, reinterpret_cast<sockaddr*>(&at), &length) != 0) return 0;
+    if (at.ss_family == AF_INET) return ntohs(reinterpret_cast<const sockaddr_in*>(&at)->sin_port);
+    if (at.ss_family == AF_INET6) return ntohs(reinterpret_cast<const sockaddr_in6*>(&at)->sin6_port);
+    return 0;
 }
 
 void cut_connection(int descriptor, std::uint16_t port) {

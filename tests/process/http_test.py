@@ -236,20 +236,14 @@ class Http(unittest.TestCase):
             wait_until(lambda: ring.metrics()["anel_status_viewers"] == 0, 10, "all viewers are gone")
 
     def test_requests_that_never_end_cannot_keep_a_health_check_waiting(self):
-        def is_answered():
-            try:
-                return ring.get("/healthz")[0] == 200
-            except ConnectionError:  # cut in the moment between its request and the answer; whoever checks asks again
-                return False
-
         with HttpRing(1) as ring:
             ring.wait_healthy()
             viewer = Viewer(ring)
             viewer.next()
             with Attack(ring.nodes[0].port, *[endless_request] * 40, http_port=ring.http[0]) as attack:
-                for _ in range(5):
+                for _ in range(50):
                     begun = time.monotonic()
-                    wait_until(is_answered, 1.5, "a health check is answered")
+                    self.assertEqual(ring.get("/healthz")[0], 200)
                     self.assertLess(time.monotonic() - begun, 1.5)
                 wait_until(lambda: attack.cut > 0, 10, "requests without an end are cut")
             viewer.next()
