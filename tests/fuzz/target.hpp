@@ -18,6 +18,7 @@ struct Target {
 
 std::vector<Target> message_targets();
 std::vector<Target> file_targets();
+Target http_target();
 
 inline void require(bool holds, const char* what) {
     if (holds) return;
