@@ -6,6 +6,8 @@
 using namespace anel;
 using namespace anel::client;
 
+BOOST_AUTO_TEST_SUITE(batch)
+
 namespace {
 
 std::vector<Message> messages_of(const Blob& frame, ClientSequence first) {
@@ -21,8 +23,6 @@ std::vector<Message> messages_of(const Blob& frame, ClientSequence first) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(batch)
 
 BOOST_AUTO_TEST_CASE(the_codec_reads_what_a_batch_writes) {
     Batch batch{"id"};

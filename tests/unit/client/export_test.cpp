@@ -12,6 +12,8 @@
 using namespace anel;
 using namespace anel::command;
 
+BOOST_AUTO_TEST_SUITE(an_export)
+
 namespace {
 
 std::string entry(int container, const std::string& text) {
@@ -80,8 +82,6 @@ void make_ledger(const std::filesystem::path& folder, std::optional<BootId> boot
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(an_export)
 
 BOOST_AUTO_TEST_CASE(classic_rounds_become_rows_however_the_bytes_come) {
     const auto bytes =

@@ -10,6 +10,8 @@
 using namespace anel;
 using namespace anel::command;
 
+BOOST_AUTO_TEST_SUITE(a_feed_cursor)
+
 namespace {
 
 FeedAnswer output(std::uint64_t offset, std::string_view bytes, std::uint64_t end, const char* ledger = "mine") {
@@ -21,8 +23,6 @@ bool is(const FeedCursor::Verdict& verdict) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(a_feed_cursor)
 
 BOOST_AUTO_TEST_CASE(it_moves_by_the_bytes_that_begin_where_it_stands) {
     FeedCursor cursor{5};

@@ -101,7 +101,7 @@ BOOST_AUTO_TEST_CASE(a_client_says_which_name_cannot_be_resolved) {
 BOOST_AUTO_TEST_CASE(while_one_name_is_looked_up_the_other_nodes_are_tried) {
     may_end = false;
     names.set("quick.example", "127.0.0.1");
-    const Timing timing{.answer_timeout = 40ms};
+    const client::Timing timing{.answer_timeout = 40ms};
     Client client{{.nodes = {std::string{slow_name} + ":1", "quick.example:1"}, .timing = timing}};
     wait_until([&] { return names.times("quick.example") >= 2; });
     BOOST_TEST(names.times(slow_name) == 1);  // the same question is not asked twice at once

@@ -8,6 +8,8 @@
 
 using namespace anel::command;
 
+BOOST_AUTO_TEST_SUITE(output)
+
 namespace {
 
 std::string round_text(int number, int messages = 2) {
@@ -42,8 +44,6 @@ std::string read_all(Follower& follower, Follower::Change expected = Follower::C
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(output)
 
 BOOST_AUTO_TEST_CASE(messages_and_rounds_of_the_classic_format_are_read) {
     OutputReader reader;

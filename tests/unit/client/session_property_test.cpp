@@ -7,6 +7,8 @@ using namespace anel;
 using namespace anel::client;
 using namespace std::chrono_literals;
 
+BOOST_AUTO_TEST_SUITE(session_property)
+
 namespace {
 
 /// A ring in a few lines: it takes batches in order, loses connections, and answers now and then.
@@ -52,8 +54,6 @@ void run_ring(World& world, FakeRing& ring, std::mt19937_64& random) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(session_property)
 
 BOOST_AUTO_TEST_CASE(whatever_happens_each_message_is_written_once_and_in_order) {
     for (std::uint64_t seed = 1; seed <= 300; ++seed) {

@@ -5,6 +5,8 @@
 using namespace anel::command;
 using nlohmann::json;
 
+BOOST_AUTO_TEST_SUITE(status)
+
 namespace {
 
 NodeAnswer node(const char* state, bool taking, std::vector<int> members) {
@@ -14,8 +16,6 @@ NodeAnswer node(const char* state, bool taking, std::vector<int> members) {
 NodeAnswer silent() { return {"b:2", std::nullopt, "no answer"}; }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(status)
 
 BOOST_AUTO_TEST_CASE(the_health_of_the_ring_is_read_from_its_nodes) {
     const auto good = node("operational", true, {0, 1, 2});

@@ -8,6 +8,8 @@
 using namespace anel;
 namespace data = boost::unit_test::data;
 
+BOOST_AUTO_TEST_SUITE(certificates)
+
 namespace {
 
 const std::string public_key = "Yne@$w-vo<fVvi]a<NY6T1ed:M$fCG*[IaLV{hID";
@@ -31,8 +33,6 @@ ClientRights rights(const std::string& metadata) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(certificates)
 
 // The file has what zmq.auth.create_certificates("...", "alice", {"ids": "alice, tea*"}) of pyzmq 24 wrote.
 BOOST_AUTO_TEST_CASE(a_file_of_pyzmq_is_read) {

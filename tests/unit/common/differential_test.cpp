@@ -11,6 +11,8 @@
 using namespace anel;
 using namespace anel::testing;
 
+BOOST_AUTO_TEST_SUITE(differential)
+
 namespace {
 
 constexpr limits::ClientLimits defaults;
@@ -165,8 +167,6 @@ std::string request_of(Dice& dice) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(differential)
 
 BOOST_AUTO_TEST_CASE(requests_in_every_encoding_are_taken_by_both_with_the_same_values) {
     ANEL_TELL_SEED();

@@ -12,6 +12,8 @@ using namespace anel;
 using namespace anel::testing;
 namespace data = boost::unit_test::data;
 
+BOOST_AUTO_TEST_SUITE(encoders)
+
 namespace {
 
 constexpr limits::ClientLimits defaults;
@@ -107,8 +109,6 @@ const std::vector<Refused> refused{
 };
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(encoders)
 
 BOOST_AUTO_TEST_CASE(whole_numbers_may_come_as_floats) {
     const auto request = read<HelloRequest>(hello(float64(0x1p53), float32(16), float64(4'294'967'296)));

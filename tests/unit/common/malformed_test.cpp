@@ -8,6 +8,8 @@ using namespace anel;
 using namespace anel::testing;
 namespace data = boost::unit_test::data;
 
+BOOST_AUTO_TEST_SUITE(malformed)
+
 namespace {
 
 constexpr limits::ClientLimits defaults;
@@ -102,8 +104,6 @@ const std::vector<Row> rows{
 };
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(malformed)
 
 BOOST_DATA_TEST_CASE(is_refused_with_a_reason, data::make(rows)) {
     const auto request = decode(sample.frame);

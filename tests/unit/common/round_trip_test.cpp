@@ -8,6 +8,8 @@
 using namespace anel;
 using namespace anel::testing;
 
+BOOST_AUTO_TEST_SUITE(round_trip)
+
 namespace {
 
 constexpr limits::ClientLimits defaults;
@@ -31,8 +33,6 @@ void check_reply(const ClientReply& reply) {
 std::uint64_t not_zero(Dice& dice) { return std::max<std::uint64_t>(dice.number(), 1); }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(round_trip)
 
 BOOST_AUTO_TEST_CASE(every_request_comes_back_as_it_was) {
     ANEL_TELL_SEED();

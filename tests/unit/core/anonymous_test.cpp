@@ -9,6 +9,8 @@ using namespace anel::testing;
 namespace data = boost::unit_test::data;
 BOOST_TEST_DONT_PRINT_LOG_VALUE(anel::RejectCode)
 
+BOOST_AUTO_TEST_SUITE(anonymous)
+
 namespace {
 
 /// What a node says to all when it is in no epoch: in each case, what it had bid may be decided yet.
@@ -33,8 +35,6 @@ void check_oks(const std::vector<ReplyClient>& replies, const std::string& outpu
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(anonymous)
 
 BOOST_AUTO_TEST_CASE(a_text_is_answered_by_its_ledger_sequence_when_it_is_durable) {
     Desk desk;

@@ -4,6 +4,8 @@
 using namespace anel;
 using namespace anel::testing;
 
+BOOST_AUTO_TEST_SUITE(attack)
+
 namespace {
 
 void say(Desk& desk, const std::string& from, const std::string& text) { desk.arrive(from, Blob::copy(text)); }
@@ -23,8 +25,6 @@ NodeConfig small_node() {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(attack)
 
 BOOST_AUTO_TEST_CASE(after_busy_and_no_ring_the_node_takes_texts_again) {
     Desk desk{small_node()};

@@ -4,6 +4,8 @@
 using namespace anel;
 using namespace anel::testing;
 
+BOOST_AUTO_TEST_SUITE(births)
+
 namespace {
 
 /// Somewhere else in the ring another instance takes the session of "id" over, and ends it.
@@ -20,8 +22,6 @@ std::size_t times(const Desk& desk, std::string_view text) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(births)
 
 BOOST_AUTO_TEST_CASE(a_welcome_tells_the_birth_and_a_hello_that_names_it_goes_on) {
     Desk desk;

@@ -7,6 +7,8 @@
 using namespace anel;
 using namespace anel::testing;
 
+BOOST_AUTO_TEST_SUITE(bounds)
+
 namespace {
 
 constexpr std::size_t few_sessions = 3;
@@ -30,8 +32,6 @@ struct Crowd : Desk {
 };
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(bounds)
 
 BOOST_FIXTURE_TEST_CASE(who_retired_is_told_so_and_nothing_of_it_is_taken, Crowd) {
     let_idle();

@@ -7,14 +7,14 @@ using namespace anel;
 using namespace anel::testing;
 using namespace std::chrono_literals;
 
+BOOST_AUTO_TEST_SUITE(calling)
+
 namespace {
 
 const Duration stagger = NodeConfig{}.timing.call_stagger;
 constexpr Duration moment{1};
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(calling)
 
 BOOST_DATA_TEST_CASE(of_candidates_that_hear_nothing_of_each_other_the_kth_waits_k_times,
                      boost::unit_test::data::xrange(std::uint64_t{5}), candidate) {

@@ -4,6 +4,8 @@
 using namespace anel;
 using namespace anel::testing;
 
+BOOST_AUTO_TEST_SUITE(clients_trouble)
+
 namespace {
 
 NodeConfig small() {
@@ -13,8 +15,6 @@ NodeConfig small() {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(clients_trouble)
 
 BOOST_AUTO_TEST_CASE(what_follows_a_malformed_batch_is_dropped_without_a_word) {
     Desk desk{small()};

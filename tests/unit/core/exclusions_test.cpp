@@ -6,6 +6,8 @@
 using namespace anel;
 using namespace std::chrono_literals;
 
+BOOST_AUTO_TEST_SUITE(exclusions)
+
 namespace {
 
 constexpr NodeId self{1};
@@ -27,8 +29,6 @@ struct Left {
 };
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(exclusions)
 
 BOOST_FIXTURE_TEST_CASE(who_fails_again_is_left_out_for_twice_as_long_and_64_time_outs_at_most, Left) {
     for (const std::int64_t times : {1, 2, 4, 8, 16, 32, 64, 64, 64}) BOOST_TEST(again(other) == times);

@@ -12,6 +12,8 @@ using namespace anel;
 using namespace anel::testing;
 namespace data = boost::unit_test::data;
 
+BOOST_AUTO_TEST_SUITE(output_format)
+
 namespace {
 
 std::string escaped(std::string_view payload) {
@@ -174,8 +176,6 @@ const std::vector<Row> rows{
 };
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(output_format)
 
 BOOST_AUTO_TEST_CASE(classic_is_the_reference_format_byte_for_byte) {
     std::string text;

@@ -8,6 +8,8 @@ using namespace anel::testing;
 using namespace std::chrono_literals;
 namespace data = boost::unit_test::data;
 
+BOOST_AUTO_TEST_SUITE(partition)
+
 namespace {
 
 /// No node below `border` reaches one from there on, and heartbeats have found that out.
@@ -34,8 +36,6 @@ std::set<std::uint64_t> running_of(const SmallRing& ring) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(partition)
 
 BOOST_DATA_TEST_CASE(the_larger_side_goes_on_and_the_other_sends_its_clients_there, data::make({1, 2, 3, 4}), border) {
     SmallRing ring{5};

@@ -8,6 +8,8 @@
 using namespace anel;
 using namespace anel::testing;
 
+BOOST_AUTO_TEST_SUITE(placed_bids)
+
 namespace {
 
 /// Node 1's view of places that everybody shares.
@@ -40,8 +42,6 @@ Token with_bids() {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(placed_bids)
 
 BOOST_AUTO_TEST_CASE(a_bidders_own_frames_leave_the_token_and_come_back_where_its_round_is_closed) {
     Places places;

@@ -8,6 +8,8 @@
 using namespace anel;
 using namespace anel::testing;
 
+BOOST_AUTO_TEST_SUITE(round_builder)
+
 namespace {
 
 constexpr std::int64_t day_us = std::int64_t{24} * 3600 * 1'000'000;
@@ -163,8 +165,6 @@ Expected expect(const Context& context, const std::vector<PlainPush>& pushes, co
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(round_builder)
 
 BOOST_AUTO_TEST_CASE(messages_stand_by_timestamp_then_container_then_client) {
     Builder world;

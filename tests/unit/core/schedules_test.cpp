@@ -9,6 +9,8 @@ using namespace anel;
 using namespace anel::testing;
 using namespace std::chrono_literals;
 
+BOOST_AUTO_TEST_SUITE(schedules)
+
 namespace {
 
 SmallRing standing_ring() {
@@ -38,8 +40,6 @@ std::size_t under_way(const SmallRing& ring) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(schedules)
 
 // The holder decides another node's bid and dies before a word of it goes round. Who bid must learn it from the
 // ledger before it bids again, or both messages stand in the file twice.

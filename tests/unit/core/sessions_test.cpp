@@ -7,6 +7,8 @@
 using namespace anel;
 using namespace anel::testing;
 
+BOOST_AUTO_TEST_SUITE(sessions)
+
 namespace {
 
 Session at_round(std::uint64_t round) {
@@ -27,8 +29,6 @@ std::vector<std::string> order(const SessionTable& table) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(sessions)
 
 BOOST_AUTO_TEST_CASE(a_changed_session_becomes_the_least_idle) {
     SessionTable table;

@@ -7,6 +7,8 @@ using namespace anel;
 using namespace anel::testing;
 using namespace std::chrono_literals;
 
+BOOST_AUTO_TEST_SUITE(token_handler)
+
 namespace {
 
 /// Node 1 of three; the token comes from node 0 and goes to node 2.
@@ -71,8 +73,6 @@ NodeConfig placing(std::size_t from) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(token_handler)
 
 BOOST_AUTO_TEST_CASE(a_token_gets_the_vote_and_the_bid_and_goes_one_hop_further) {
     Stand stand;

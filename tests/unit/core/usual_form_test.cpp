@@ -7,6 +7,8 @@
 using namespace anel;
 using namespace anel::testing;
 
+BOOST_AUTO_TEST_SUITE(usual_form)
+
 namespace {
 
 std::string float64(double value) {
@@ -41,8 +43,6 @@ MsgpackReader after_header(const Blob& frame, std::string_view kind, std::uint32
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(usual_form)
 
 BOOST_AUTO_TEST_CASE(a_push_of_floats_and_binary_text_is_bid_as_integers_and_strings) {
     Desk desk;

@@ -7,6 +7,8 @@
 
 using namespace anel;
 
+BOOST_AUTO_TEST_SUITE(the_feed_codec)
+
 namespace {
 
 constexpr auto largest = std::numeric_limits<std::uint64_t>::max();
@@ -17,8 +19,6 @@ Bytes with_byte(Bytes bytes, std::size_t at, unsigned value) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(the_feed_codec)
 
 BOOST_AUTO_TEST_CASE(a_request_reads_back) {
     for (const auto& request : {FeedRead{}, FeedRead{"a", 1, 2}, FeedRead{std::string(64, 'x'), largest, largest}}) {

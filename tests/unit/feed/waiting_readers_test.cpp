@@ -6,6 +6,8 @@
 using namespace anel;
 using namespace std::chrono_literals;
 
+BOOST_AUTO_TEST_SUITE(waiting_readers)
+
 namespace {
 
 constexpr auto plenty = limits::feed_bytes_under_way_max;
@@ -39,8 +41,6 @@ void check_refusal(const std::optional<ReaderAnswer>& answer, FeedRefusal code) 
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(waiting_readers)
 
 BOOST_AUTO_TEST_CASE(what_is_there_is_answered_at_once_and_never_beyond_the_end) {
     World world;

@@ -1,5 +1,6 @@
 # Unit tests of the ledger on real files, each in a folder of its own below the temporary one.
 add_executable(test_ledger
+  test_main.cpp
   test_audit.cpp
   test_bid_files.cpp
   test_checkpoint.cpp
@@ -12,7 +13,6 @@ add_executable(test_ledger
   test_freeing.cpp
   test_key_files.cpp
   test_ledger.cpp
-  test_main.cpp
   test_register_files.cpp
   test_order.cpp
   test_power_cut.cpp

@@ -9,6 +9,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(an_audit)
+
 namespace {
 AuditReport must_audit(const Folder& folder) {
     auto report = audit(folder.path());
@@ -33,8 +35,6 @@ void put(const std::filesystem::path& path, std::uint64_t offset, char value) {
     file.put(value);
 }
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(an_audit)
 
 BOOST_AUTO_TEST_CASE(a_running_ledger_is_clean) {
     const Folder folder;

@@ -11,6 +11,8 @@
 using namespace anel;
 namespace fs = std::filesystem;
 
+BOOST_AUTO_TEST_SUITE(bid_files)
+
 namespace {
 
 struct Shared {
@@ -51,8 +53,6 @@ struct Full : FileSystem {
 };
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(bid_files)
 
 BOOST_AUTO_TEST_CASE(others_read_what_a_node_put_last_however_many_chunks_it_had) {
     Shared shared;

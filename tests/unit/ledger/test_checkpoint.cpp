@@ -11,6 +11,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(checkpoints)
+
 namespace {
 
 /// `rounds` rounds, a new segment behind each.
@@ -31,8 +33,6 @@ void require_clean(const Folder& folder) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(checkpoints)
 
 BOOST_AUTO_TEST_CASE(a_checkpoint_trims_what_is_wholly_below_it) {
     const Folder folder;

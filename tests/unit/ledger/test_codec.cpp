@@ -18,6 +18,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(the_bytes)
+
 namespace {
 Bytes random_bytes(std::mt19937_64& random, std::size_t length) {
     Bytes bytes(length);
@@ -25,8 +27,6 @@ Bytes random_bytes(std::mt19937_64& random, std::size_t length) {
     return bytes;
 }
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(the_bytes)
 
 BOOST_AUTO_TEST_CASE(checksums_agree_with_rfc_3720) {
     Bytes rising(32);

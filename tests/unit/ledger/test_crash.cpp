@@ -14,6 +14,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(a_crash)
+
 namespace {
 
 /// What the process vouched for before it died, in a pipe's buffer.
@@ -114,8 +116,6 @@ void recover(const Folder& folder, std::uint64_t vouched) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(a_crash)
 
 BOOST_AUTO_TEST_CASE(at_every_call_of_a_whole_life_loses_nothing_that_was_vouched_for) {
     for (const Cut cut : {Cut::before, Cut::within_write}) {

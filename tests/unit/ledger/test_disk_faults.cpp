@@ -15,6 +15,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(disk_faults)
+
 namespace {
 
 /// A node as the daemon drives its ledger: `disk_full` is refused and tried again, anything else is its end.
@@ -151,37 +153,38 @@ private:
 };
 
 /// What each of these calls is known to fail with.
-std::vector<std::pair<int, Fault::How>> ways_of(Call call) {
+std::vector<std::pair<int, Fault::How>> ways_of(DiskCall call) {
     using How = Fault::How;
     switch (call) {
-        case Call::write:
+        case DiskCall::write:
             return {{ENOSPC, How::once},
                     {ENOSPC, How::half},
                     {EDQUOT, How::lasting},
                     {EIO, How::half},
                     {EROFS, How::lasting}};
-        case Call::reserve:
+        case DiskCall::reserve:
             return {{ENOSPC, How::once}, {ENOSPC, How::lasting}, {EDQUOT, How::lasting}, {EIO, How::once}};
-        case Call::open:
-        case Call::make_folder:
-        case Call::link: return {{ENOSPC, How::lasting}, {EDQUOT, How::once}, {EIO, How::once}, {EROFS, How::lasting}};
-        case Call::sync: return {{EIO, How::once}, {ENOSPC, How::once}, {EDQUOT, How::lasting}};
-        case Call::rename:
-        case Call::unlink: return {{EIO, How::once}, {EROFS, How::lasting}};
+        case DiskCall::open:
+        case DiskCall::make_folder:
+        case DiskCall::link:
+            return {{ENOSPC, How::lasting}, {EDQUOT, How::once}, {EIO, How::once}, {EROFS, How::lasting}};
+        case DiskCall::sync: return {{EIO, How::once}, {ENOSPC, How::once}, {EDQUOT, How::lasting}};
+        case DiskCall::rename:
+        case DiskCall::unlink: return {{EIO, How::once}, {EROFS, How::lasting}};
     }
     return {};
 }
 
-std::string name_of(Call call) {
+std::string name_of(DiskCall call) {
     switch (call) {
-        case Call::open: return "O_TMPFILE";
-        case Call::make_folder: return "mkdir";
-        case Call::write: return "write";
-        case Call::reserve: return "fallocate";
-        case Call::sync: return "fsync";
-        case Call::link: return "link";
-        case Call::unlink: return "unlink";
-        case Call::rename: return "rename";
+        case DiskCall::open: return "O_TMPFILE";
+        case DiskCall::make_folder: return "mkdir";
+        case DiskCall::write: return "write";
+        case DiskCall::reserve: return "fallocate";
+        case DiskCall::sync: return "fsync";
+        case DiskCall::link: return "link";
+        case DiskCall::unlink: return "unlink";
+        case DiskCall::rename: return "rename";
     }
     return "";
 }
@@ -191,11 +194,11 @@ struct Sum {
 };
 
 /// The error says what went wrong in one line, and is one of those that end a node.
-void check_end(const Error& error, const Fault& fault, Call call) {
+void check_end(const Error& error, const Fault& fault, DiskCall call) {
     const std::set<ErrorCode> known{ErrorCode::sync_failed, ErrorCode::io_failed, ErrorCode::folder_unusable};
     BOOST_TEST(known.contains(error.code), error.text);
     BOOST_TEST(error.text.find('\n') == std::string::npos);
-    if (call != Call::sync) {
+    if (call != DiskCall::sync) {
         BOOST_TEST((error.code != ErrorCode::sync_failed), error.text);
     }
     const bool told = error.text.find(std::strerror(fault.error)) != std::string::npos ||
@@ -205,7 +208,7 @@ void check_end(const Error& error, const Fault& fault, Call call) {
     BOOST_TEST(told, error.text);
 }
 
-void one_fault(const Fault& fault, Call call, anel::testing::Dice& dice, Sum& sum) {
+void one_fault(const Fault& fault, DiskCall call, anel::testing::Dice& dice, Sum& sum) {
     const Folder first;
     const Folder disk;
     Stash stash;
@@ -243,7 +246,7 @@ void one_fault(const Fault& fault, Call call, anel::testing::Dice& dice, Sum& su
     }
 }
 
-std::vector<Call> calls_of_a_healthy_life() {
+std::vector<DiskCall> calls_of_a_healthy_life() {
     const Folder folder;
     Site site{folder.path(), Book{""}, 'A'};
     VolumeRecord record{site.folder};
@@ -255,8 +258,6 @@ std::vector<Call> calls_of_a_healthy_life() {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(disk_faults)
 
 BOOST_AUTO_TEST_CASE(each_call_fails_in_each_way_and_nothing_vouched_for_is_lost) {
     ANEL_TELL_SEED();

@@ -8,6 +8,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(the_durable_end)
+
 namespace {
 
 struct Looker {
@@ -41,8 +43,6 @@ std::uint64_t size_up_to(std::uint64_t round) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(the_durable_end)
 
 BOOST_AUTO_TEST_CASE(what_is_written_counts_once_it_is_durable) {
     const Folder folder;

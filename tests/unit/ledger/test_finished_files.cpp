@@ -14,6 +14,8 @@ using namespace anel;
 using namespace anel::test;
 namespace fs = std::filesystem;
 
+BOOST_AUTO_TEST_SUITE(finished_files)
+
 namespace {
 
 std::vector<fs::path> finished_in(const Folder& folder) {
@@ -95,8 +97,6 @@ void wait_until_none_is_open(const Folder& folder) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(finished_files)
 
 BOOST_AUTO_TEST_CASE(are_not_written_again_by_checkpoints_and_new_epochs) {
     const Folder folder;

@@ -19,6 +19,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(a_data_folder)
+
 namespace {
 
 std::string refusal(const LedgerOptions& options, ErrorCode code) {
@@ -78,8 +80,6 @@ private:
 };
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(a_data_folder)
 
 BOOST_AUTO_TEST_CASE(missing_or_not_a_folder) {
     const Folder folder;

@@ -12,6 +12,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(freeing)
+
 namespace {
 
 constexpr off_t file_bytes = 2 * Freeing::step_bytes + 1;
@@ -49,8 +51,6 @@ off_t size_of(const Descriptor& fd) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(freeing)
 
 BOOST_AUTO_TEST_CASE(a_removed_file_is_given_back_in_steps) {
     const Removable file;

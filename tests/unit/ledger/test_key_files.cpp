@@ -13,6 +13,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(key_files)
+
 namespace {
 
 /// Keys that are told apart by their letter.
@@ -34,8 +36,6 @@ struct stat status_of(const std::filesystem::path& path) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(key_files)
 
 BOOST_AUTO_TEST_CASE(all_who_make_the_key_pair_of_the_nodes_at_once_get_the_same) {
     const Folder folder;

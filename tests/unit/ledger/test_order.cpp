@@ -12,6 +12,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(the_order_of_calls)
+
 namespace {
 
 using Calls = std::vector<std::string>;
@@ -110,8 +112,6 @@ std::uint64_t durable_after(const std::function<void(FileLedger&, SegmentNumber)
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(the_order_of_calls)
 
 BOOST_AUTO_TEST_CASE(a_grant_makes_durable_what_it_builds_on_before_it_has_a_name) {
     const Folder folder;

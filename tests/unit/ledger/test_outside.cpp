@@ -14,6 +14,8 @@ using namespace anel;
 using namespace anel::test;
 namespace fs = std::filesystem;
 
+BOOST_AUTO_TEST_SUITE(modified_externally)
+
 namespace {
 
 /// Five rounds in five segments; a checkpoint behind round 3, so segments 3 to 6 are kept.
@@ -59,8 +61,6 @@ struct Deed {
 };
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(modified_externally)
 
 BOOST_AUTO_TEST_CASE(between_runs_are_noticed_and_named_and_nothing_is_lost_by_the_refusal) {
     const auto remove = [](const char* part) {

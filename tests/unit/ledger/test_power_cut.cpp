@@ -13,6 +13,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(after_a_power_cut)
+
 namespace {
 
 /// What two nodes do in a few seconds: every kind of change to the volume, some while a sync is under way.
@@ -213,8 +215,6 @@ void campaign(const std::string& adopted, std::size_t least) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(after_a_power_cut)
 
 BOOST_AUTO_TEST_CASE(at_any_point_with_any_part_of_what_was_not_synced_the_ledger_goes_on) { campaign("", 1000); }
 

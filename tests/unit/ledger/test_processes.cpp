@@ -18,6 +18,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(processes)
+
 namespace {
 
 /// Counters that forked processes share.
@@ -103,8 +105,6 @@ int struggle(const Folder& folder, std::uint64_t self, const Shared& shared) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(processes)
 
 BOOST_AUTO_TEST_CASE(of_candidates_at_once_one_wins) {
     for (int turn = 0; turn < 30; ++turn) {

@@ -9,6 +9,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(after_a_reboot)
+
 namespace {
 
 LedgerOptions on(const Folder& folder, char boot_name) {
@@ -45,8 +47,6 @@ void decide_three(const Folder& folder) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(after_a_reboot)
 
 BOOST_AUTO_TEST_CASE(valid_records_count_and_the_word_does_not) {
     const Folder folder;

@@ -9,6 +9,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(node_register)
+
 namespace {
 
 struct Registered {
@@ -31,8 +33,6 @@ struct Registered {
 };
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(node_register)
 
 BOOST_AUTO_TEST_CASE(a_node_takes_the_lowest_id_that_no_living_node_has) {
     const Folder folder;

@@ -19,6 +19,8 @@ using namespace anel;
 using namespace anel::test;
 namespace fs = std::filesystem;
 
+BOOST_AUTO_TEST_SUITE(a_repair)
+
 namespace {
 
 constexpr std::size_t large = 600'000;
@@ -116,8 +118,6 @@ void restore_older_ledger(const Folder& folder, std::string_view end) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(a_repair)
 
 BOOST_AUTO_TEST_CASE(of_a_folder_in_order_does_nothing) {
     const Folder folder;

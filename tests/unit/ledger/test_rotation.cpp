@@ -14,6 +14,8 @@ using namespace anel;
 using namespace anel::test;
 namespace fs = std::filesystem;
 
+BOOST_AUTO_TEST_SUITE(rotation)
+
 namespace {
 
 std::string content_of(const fs::path& file) {
@@ -105,8 +107,6 @@ AuditReport clean_audit(const Folder& folder) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(rotation)
 
 BOOST_AUTO_TEST_CASE(begins_a_file_by_bytes_or_time_and_never_behind_an_empty_one) {
     constexpr std::int64_t day = std::int64_t{86'400} * 1'000'000;

@@ -20,6 +20,8 @@ using namespace anel;
 using namespace anel::test;
 namespace fs = std::filesystem;
 
+BOOST_AUTO_TEST_SUITE(rotation_names)
+
 namespace {
 
 /// Once it is told to: in front of the n-th call that changes the volume, something else happens.
@@ -236,8 +238,6 @@ void power_goes_at(const std::string& point, bool repaired) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(rotation_names)
 
 BOOST_AUTO_TEST_CASE(a_holder_that_sleeps_at_any_call_of_its_rotation_takes_no_name_from_a_newer_file) {
     int calls = 0;

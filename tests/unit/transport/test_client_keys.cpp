@@ -5,6 +5,8 @@
 
 using namespace anel;
 
+BOOST_AUTO_TEST_SUITE(client_keys)
+
 namespace {
 
 const KnownClient alice{"alice", {.ids = {"alice", "alice/*"}}};
@@ -18,8 +20,6 @@ Reject reject_of(const std::optional<ClientReply>& reply) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(client_keys)
 
 BOOST_AUTO_TEST_CASE(clients_with_keys_have_a_port_of_their_own_if_there_is_one) {
     BOOST_TEST(to_text(encrypted({"127.0.0.1", 5000}).value()) == "127.0.0.1:6000");

@@ -7,6 +7,8 @@
 using namespace anel;
 using namespace anel::test;
 
+BOOST_AUTO_TEST_SUITE(hostile_bytes)
+
 namespace {
 
 Bytes cut(BytesView bytes, std::size_t length) { return {bytes.begin(), bytes.begin() + static_cast<long>(length)}; }
@@ -20,8 +22,6 @@ Blob bid_of(const std::vector<std::uint32_t>& entries, const std::vector<std::si
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(hostile_bytes)
 
 BOOST_AUTO_TEST_CASE(a_control_message_cut_anywhere_is_refused) {
     RandomMessages random{seed_or(3)};

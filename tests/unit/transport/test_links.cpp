@@ -27,7 +27,7 @@ LinkOptions options(const KeyPair& key, PortRange ports = {}) {
 }
 
 /// Two nodes' links, and what came in at each.
-struct World {
+struct LinkWorld {
     zmq::context_t context;
     ZapHandler admission{context};
     KeyPair key_here = *new_key_pair();
@@ -100,7 +100,7 @@ const LinkHello hello{Epoch{3}, NodeId{1}, Incarnation{5}};
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_SUITE(links, World)
+BOOST_FIXTURE_TEST_SUITE(links, LinkWorld)
 
 BOOST_AUTO_TEST_CASE(a_hello_sent_at_once_arrives_and_is_answered) {
     const auto address = there.bind(LinkId{1}, "127.0.0.1");

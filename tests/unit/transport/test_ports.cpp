@@ -94,7 +94,7 @@ zmq::socket_t client(zmq::context_t& context, zmq::socket_type type, std::uint16
     return socket;
 }
 
-struct World {
+struct PortWorld {
     zmq::context_t context;
     Shell make(std::uint64_t id, std::uint64_t incarnation, std::uint16_t control_port = 0) {
         return {NodeId{id}, Incarnation{incarnation}, control_port};
@@ -110,7 +110,7 @@ void introduce(Shell& first, Shell& second) {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_SUITE(ports, World)
+BOOST_FIXTURE_TEST_SUITE(ports, PortWorld)
 
 BOOST_AUTO_TEST_CASE(control_messages_sent_before_the_connection_stands_arrive) {
     auto zero = make(0, 10);

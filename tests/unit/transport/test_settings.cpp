@@ -9,6 +9,8 @@
 
 using namespace anel;
 
+BOOST_AUTO_TEST_SUITE(settings)
+
 namespace {
 
 std::string error_of(const std::vector<Source>& sources) {
@@ -17,8 +19,6 @@ std::string error_of(const std::vector<Source>& sources) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(settings)
 
 BOOST_AUTO_TEST_CASE(without_anything_a_node_chooses_its_id_and_its_ports) {
     const auto settings = settle({});

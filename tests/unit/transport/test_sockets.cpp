@@ -9,6 +9,8 @@
 using namespace anel;
 using namespace std::chrono_literals;
 
+BOOST_AUTO_TEST_SUITE(sockets)
+
 namespace {
 
 bool waits_for_message(Socket& socket) {
@@ -20,8 +22,6 @@ bool waits_for_message(Socket& socket) {
 }
 
 }  // namespace
-
-BOOST_AUTO_TEST_SUITE(sockets)
 
 /// Two answers have room here. A peer that reads each before it asks again never meets a queue that is full, also when
 /// it is so quick that the next question is there before the one who answers looks up.

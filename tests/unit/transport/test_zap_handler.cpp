@@ -16,13 +16,13 @@ Registrations registered(const std::string& key) {
     return {{NodeId{1}, {.incarnation = {}, .nodes = {}, .clients = {}, .key = key}}};
 }
 
-struct World {
+struct ZapWorld {
     zmq::context_t context;
     ZapHandler handler{context};
     Socket libzmq{zmq::socket_t{context, zmq::socket_type::req}};
     std::string key = new_key_pair()->shown;
 
-    World() { libzmq.raw().connect("inproc://zeromq.zap.01"); }
+    ZapWorld() { libzmq.raw().connect("inproc://zeromq.zap.01"); }
 
     void ask(const std::string& mechanism, const std::string& credentials, const std::string& domain = zap_nodes) {
         const std::vector<std::string> frames{"1.0", "7", domain, "127.0.0.1", "", mechanism, credentials};
@@ -61,7 +61,7 @@ struct World {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_SUITE(zap_handler, World)
+BOOST_FIXTURE_TEST_SUITE(zap_handler, ZapWorld)
 
 BOOST_AUTO_TEST_CASE(a_node_that_lives_is_let_in_at_once) {
     handler.nodes_are(registered(key));

@@ -94,7 +94,7 @@ int VolumeRecord::open(int folder, const char* name, int flags, mode_t mode) {
     const std::scoped_lock guard{mutex_};
     look();
     const bool unnamed = (flags & O_TMPFILE) == O_TMPFILE;
-    if (unnamed && fails(Call::open)) {
+    if (unnamed && fails(DiskCall::open)) {
         return -1;
     }
     const int fd = QuickDisk::open(folder, name, flags, mode);
@@ -107,7 +107,7 @@ int VolumeRecord::open(int folder, const char* name, int flags, mode_t mode) {
 int VolumeRecord::make_folder(int folder, const char* name, mode_t mode) {
     const std::scoped_lock guard{mutex_};
     look();
-    if (fails(Call::make_folder)) {
+    if (fails(DiskCall::make_folder)) {
         return -1;
     }
     const int result = QuickDisk::make_folder(folder, name, mode);
@@ -121,7 +121,7 @@ int VolumeRecord::make_folder(int folder, const char* name, mode_t mode) {
 ssize_t VolumeRecord::write(int fd, const iovec* pieces, int count, off_t offset) {
     const std::scoped_lock guard{mutex_};
     look();
-    if (fails(Call::write)) {
+    if (fails(DiskCall::write)) {
         return -1;
     }
     Bytes bytes;
@@ -142,13 +142,13 @@ ssize_t VolumeRecord::write(int fd, const iovec* pieces, int count, off_t offset
 
 int VolumeRecord::reserve(int, off_t, off_t) {
     const std::scoped_lock guard{mutex_};
-    return fails(Call::reserve) ? -1 : 0;
+    return fails(DiskCall::reserve) ? -1 : 0;
 }
 
 int VolumeRecord::extend(int fd, off_t offset, off_t bytes) {
     const std::scoped_lock guard{mutex_};
     look();
-    if (fails(Call::reserve)) return -1;
+    if (fails(DiskCall::reserve)) return -1;
     ANEL_ASSERT(FileSystem::extend(fd, offset, bytes) == 0);
     const auto file = index_of(fd);
     const auto last = static_cast<std::uint64_t>(offset + bytes - 1);
@@ -165,7 +165,7 @@ int VolumeRecord::sync(int fd, off_t begin) {
     const auto file = index_of(fd);
     const std::size_t from = events_.size();
     synced_again_ = synced_again_ || failed_.contains({fd, file});
-    if (fails(Call::sync)) {
+    if (fails(DiskCall::sync)) {
         failed_.emplace(fd, file);
         events_.emplace_back(Synced{file, from, true, static_cast<std::uint64_t>(begin)});
         return -1;
@@ -180,7 +180,7 @@ int VolumeRecord::sync(int fd, off_t begin) {
     return 0;
 }
 
-bool VolumeRecord::fails(Call call) {
+bool VolumeRecord::fails(DiskCall call) {
     const std::size_t number = calls_.size();
     calls_.push_back(call);
     if (!fault_ || number < fault_->call) {
@@ -211,7 +211,7 @@ void VolumeRecord::heal() {
 int VolumeRecord::link(int fd, int folder, const char* name) {
     const std::scoped_lock guard{mutex_};
     look();
-    if (fails(Call::link)) {
+    if (fails(DiskCall::link)) {
         return -1;
     }
     const int result = QuickDisk::link(fd, folder, name);
@@ -224,7 +224,7 @@ int VolumeRecord::link(int fd, int folder, const char* name) {
 int VolumeRecord::unlink(int folder, const char* name) {
     const std::scoped_lock guard{mutex_};
     look();
-    if (fails(Call::unlink)) {
+    if (fails(DiskCall::unlink)) {
         return -1;
     }
     const int result = QuickDisk::unlink(folder, name);
@@ -237,7 +237,7 @@ int VolumeRecord::unlink(int folder, const char* name) {
 int VolumeRecord::rename(int folder, const char* from, const char* name) {
     const std::scoped_lock guard{mutex_};
     look();
-    if (fails(Call::rename)) {
+    if (fails(DiskCall::rename)) {
         return -1;
     }
     const Descriptor fd{::openat(folder, from, O_RDONLY | O_CLOEXEC)};

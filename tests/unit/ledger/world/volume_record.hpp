@@ -21,6 +21,7 @@ namespace anel::test {
 class QuickDisk : public FileSystem {
 public:
     int reserve(int, off_t, off_t) override { return 0; }
+    int extend(int, off_t, off_t) override { return 0; }
     int fdatasync(int) override { return 0; }
     int sync_tail(int, const MappedTail&) override { return 0; }
     int fsync(int) override { return 0; }
@@ -56,7 +57,7 @@ struct Vouched {
 using Event = std::variant<Written, Named, Synced, Vouched>;
 
 /// Every call that changes something or makes it durable, by kind.
-enum class Call { open, make_folder, write, reserve, sync, link, unlink, rename };
+enum class DiskCall { open, make_folder, write, reserve, sync, link, unlink, rename };
 
 /// One of the calls fails.
 struct Fault {
@@ -107,7 +108,7 @@ public:
     void fail(const Fault& fault);
     void heal();
     /// The kind of each call so far.
-    [[nodiscard]] const std::vector<Call>& calls() const { return calls_; }
+    [[nodiscard]] const std::vector<DiskCall>& calls() const { return calls_; }
     /// A descriptor was synced again after that had failed.
     [[nodiscard]] bool synced_again() const { return synced_again_; }
 
@@ -124,7 +125,7 @@ private:
     enum class Hold { none, wanted, held };
     int sync(int fd, off_t begin = 0);
     /// Counts the call; true: it has to fail, and errno says how.
-    bool fails(Call call);
+    bool fails(DiskCall call);
     FileIndex add(int fd, bool folder, std::string path);
     FileIndex index_of(int fd) const;
     void scan(FileIndex folder);
@@ -139,7 +140,7 @@ private:
     std::map<ino_t, FileIndex> by_inode_;
     Hold hold_ = Hold::none;
     std::string hold_path_;
-    std::vector<Call> calls_;
+    std::vector<DiskCall> calls_;
     std::optional<Fault> fault_;
     std::set<std::pair<int, FileIndex>> failed_;  ///< descriptors whose sync failed
     bool synced_again_ = false;
