@@ -1,15 +1,13 @@
 # The ring in containers, on a real engine. Programs built for the sanitizers do not run in the slim image.
 if(NOT ANEL_SANITIZE)
   add_test(NAME compose COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-  # Alone: it measures how long the ring takes to stop, and it may have to make the base image first.
+  # Alone: it measures how long the ring takes to stop.
   set_tests_properties(compose PROPERTIES LABELS compose TIMEOUT 900 SKIP_RETURN_CODE 77 RUN_SERIAL ON)
-  add_test(NAME compose.share COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/share.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-  set_tests_properties(compose.share PROPERTIES LABELS compose TIMEOUT 900 SKIP_RETURN_CODE 77 RUN_SERIAL ON)
-  add_test(NAME compose.secure COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/secure.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-  set_tests_properties(compose.secure PROPERTIES LABELS compose TIMEOUT 900 SKIP_RETURN_CODE 77 RUN_SERIAL ON)
-  add_test(NAME compose.three_machines
-           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/three_machines.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-  set_tests_properties(compose.three_machines PROPERTIES LABELS compose TIMEOUT 900 SKIP_RETURN_CODE 77 RUN_SERIAL ON)
+  # These wait for the engine most of the time, so other tests run beside them.
+  foreach(test share secure three_machines)
+    add_test(NAME compose.${test} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${test}.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+    set_tests_properties(compose.${test} PROPERTIES LABELS compose TIMEOUT 900 SKIP_RETURN_CODE 77 RESOURCE_LOCK docker COST 100)
+  endforeach()
 endif()
 
 add_test(NAME compose.kubernetes COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/kubernetes.sh)

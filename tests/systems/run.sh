@@ -32,7 +32,10 @@ prepare() {
         tar -C "$root/root/anel" -x
     mkdir -p "$root/root/anel/shared_data"
 }
-clean_up() { [ -z "${root:-}" ] || rm -rf --one-file-system "$root"; }
+clean_up() {
+    [ -z "${kept:-}" ] || mv -T "$root/root/.ccache" "$kept" 2>/dev/null || true
+    [ -z "${root:-}" ] || rm -rf --one-file-system "$root"
+}
 trap clean_up EXIT
 trap 'exit 143' TERM
 trap 'exit 130' INT
@@ -61,12 +64,15 @@ if [ "${1:-}" = --short ]; then
     # shellcheck source=/dev/null
     case "$(. /etc/os-release && echo "${VERSION_CODENAME:-}")" in bookworm) release=trixie ;; *) release=bookworm ;; esac
     prepare "$release"
+    # What the compiler made is kept, as it is outside. If two runs meet, the second one does without.
+    kept=$cache/$release.ccache
+    mv -T "$kept" "$root/root/.ccache" 2>/dev/null || mkdir "$root/root/.ccache"
     within "./dev install build"
     within --alone "
         cmake --preset quick -DANEL_WERROR=ON -DANEL_TESTS=ON >/tmp/configure.log 2>&1 || { cat /tmp/configure.log; exit 1; }
-        cmake --build --preset quick --target aneld anel tests/unit/all
+        nice -n 19 cmake --build --preset quick --parallel $(nproc) --target aneld anel tests/unit/all
         $first_ring
-        ctest --test-dir build/quick -L unit --parallel 3 --output-on-failure --no-tests=error"
+        ctest --test-dir build/quick -L unit --parallel 2 --output-on-failure --no-tests=error"
     say "$release: passed"
     exit
 fi
