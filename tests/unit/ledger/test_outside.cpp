@@ -35,8 +35,7 @@ void make_ledger(const Folder& folder) {
 std::map<std::string, std::string> contents(const Folder& folder) {
     std::map<std::string, std::string> all;
     for (const auto& entry : fs::recursive_directory_iterator{folder.path()}) {
-        std::ifstream in{entry.path(), std::ios::binary};
-        all[entry.path().string()] = entry.is_regular_file() ? std::string{std::istreambuf_iterator<char>{in}, {}} : "";
+        all[entry.path().string()] = entry.is_regular_file() ? content_of(entry.path()) : "";
     }
     return all;
 }

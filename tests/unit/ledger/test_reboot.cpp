@@ -32,10 +32,7 @@ void overwrite(const std::filesystem::path& path, std::uint64_t offset, std::str
 }
 
 /// Where the last record of the first segment begins. The file is longer than its records.
-std::uint64_t last_record(const Folder& folder) {
-    std::ifstream file{folder.path() / ".anel/journal/1", std::ios::binary};
-    return std::string{std::istreambuf_iterator<char>{file}, {}}.rfind("ANLR");
-}
+std::uint64_t last_record(const Folder& folder) { return content_of(folder.path() / ".anel/journal/1").rfind("ANLR"); }
 
 /// Rounds 1 to 3, before the restart of the machine.
 void decide_three(const Folder& folder) {

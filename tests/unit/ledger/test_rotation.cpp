@@ -18,11 +18,6 @@ BOOST_AUTO_TEST_SUITE(rotation)
 
 namespace {
 
-std::string content_of(const fs::path& file) {
-    std::ifstream in{file, std::ios::binary};
-    return {std::istreambuf_iterator<char>{in}, {}};
-}
-
 /// A holder that does as a node does: where a round begins a new file, it rotates first.
 class Holder {
 public:

@@ -53,11 +53,6 @@ private:
     std::function<void()> look_;
 };
 
-std::string content_of(const fs::path& file) {
-    std::ifstream in{file, std::ios::binary};
-    return {std::istreambuf_iterator<char>{in}, {}};
-}
-
 /// Follows a name as `tail -F` does, and is quick: it sees every file that ever has it.
 class NameReader {
 public:

@@ -26,12 +26,18 @@ Folder::~Folder() {
 }
 std::string Folder::output() const { return output_of(path_); }
 
+std::string content_of(const std::filesystem::path& file) {
+    std::error_code missing;
+    const auto bytes = std::filesystem::file_size(file, missing);
+    std::string text(missing ? 0 : bytes, '\0');
+    std::ifstream in{file, std::ios::binary};
+    text.resize(static_cast<std::size_t>(in.read(text.data(), std::ssize(text)).gcount()));
+    return text;
+}
+
 std::string output_of(const std::filesystem::path& folder) {
     std::string text;
-    const auto add = [&](const std::filesystem::path& file) {
-        std::ifstream in{file, std::ios::binary};
-        text.append(std::istreambuf_iterator<char>{in}, {});
-    };
+    const auto add = [&](const std::filesystem::path& file) { text += content_of(file); };
     // A file that has its name as a finished one, and output.txt's still.
     std::set<std::filesystem::path> finished;
     for (const auto& entry : std::filesystem::directory_iterator{folder}) {

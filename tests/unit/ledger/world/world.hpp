@@ -11,6 +11,8 @@
 
 namespace anel::test {
 
+/// Empty if there is no such file.
+[[nodiscard]] std::string content_of(const std::filesystem::path& file);
 /// All files of the output, joined.
 [[nodiscard]] std::string output_of(const std::filesystem::path& folder);
 
