@@ -16,6 +16,8 @@ find_program(CCACHE ccache)
 if(CCACHE)
   # Paths below the sources count as relative: another clone, or the copy that tests/mutants builds, finds what this one built.
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=true ${CCACHE})
+  # Files that are compiled as one are included by their whole paths, which must not get into __FILE__.
+  add_compile_options("$<$<BOOL:$<TARGET_PROPERTY:UNITY_BUILD>>:-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=>")
 endif()
 
 include(GNUInstallDirs)
