@@ -7,13 +7,22 @@ target_link_libraries(simulation PUBLIC common ring_core trace_text fmt::fmt Thr
 add_executable(simulate main.cpp)
 target_link_libraries(simulate PRIVATE simulation CLI11::CLI11)
 
+# Sanitizers make these two eight times as slow, and see the same code in a fifth of the run.
+if(ANEL_SANITIZE)
+  set(large_rings 60)
+  set(rounds 20000)
+else()
+  set(large_rings 300)
+  set(rounds 100000)
+endif()
+
 # ANEL_SIMULATION_SEEDS sets the number of seeds where none is named here; 10,000 without it.
 add_test(NAME simulation.all_faults COMMAND simulate --nodes 1..7 --faults all)
-add_test(NAME simulation.large_rings COMMAND simulate --seeds 300 --nodes 10..64 --faults all)
+add_test(NAME simulation.large_rings COMMAND simulate --seeds ${large_rings} --nodes 10..64 --faults all)
 add_test(NAME simulation.no_faults COMMAND simulate --seeds 50 --nodes 1..7 --faults none)
 add_test(NAME simulation.same_seed_same_history COMMAND simulate --seeds 20 --twice)
 add_test(NAME simulation.trace_can_be_read_back COMMAND simulate --seed 7 --nodes 3 --trace)
-add_test(NAME simulation.months_of_one_epoch COMMAND simulate --months 100000)
+add_test(NAME simulation.months_of_one_epoch COMMAND simulate --months ${rounds})
 add_test(NAME simulation.a_campaign_without_some_kind_of_fault_fails COMMAND simulate --seeds 1 --nodes 3 --faults none --every-kind)
 set_tests_properties(simulation.a_campaign_without_some_kind_of_fault_fails
                      PROPERTIES PASS_REGULAR_EXPRESSION "too little happened: no fault of the kind 'power cut'")
