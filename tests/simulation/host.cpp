@@ -83,7 +83,7 @@ void Host::kill(std::string_view why) {
     actions_.clear();
     calls_.clear();
     frozen_.clear();
-    syncing_ = false;
+    sync_ = Sync::none;
     next_sync_.reset();
     timer_.reset();
     busy_ = false;

@@ -75,7 +75,7 @@ private:
     void finish(Input outcome);
     [[nodiscard]] bool is_remote() const { return world_.plan.config.remote_ledger; }
     /// The process does nothing else until the ledger answers.
-    [[nodiscard]] bool blocked() const { return busy_ && !is_remote(); }
+    [[nodiscard]] bool blocked() const { return (busy_ && !is_remote()) || sync_ == Sync::in_the_loop; }
 
     void perform(const Action& action);
     void perform_send(const SendControl& send);
@@ -122,7 +122,7 @@ private:
     std::deque<Action> actions_;
     std::deque<Action> calls_;                  ///< for the ledger, one after the other
     std::deque<std::function<void()>> frozen_;  ///< what went on while the process was frozen
-    bool syncing_ = false;
+    enum class Sync { none, on_its_thread, in_the_loop } sync_ = Sync::none;
     std::optional<MakeDurable> next_sync_;
     bool busy_ = false;  ///< a call of the ledger is under way
     bool paused_ = false;

@@ -263,7 +263,14 @@ void Host::enter_output(const SharedSegment& segment) {
 void Host::make_durable(const MakeDurable& make) {
     if (is_remote()) return inbox_.push_back(BecameDurable{make.round});
     next_sync_ = make;
-    if (!syncing_) begin_sync();
+    if (sync_ != Sync::none) return;
+    begin_sync();
+    // A holder that keeps the token may sync in its loop, and hears nothing meanwhile. Here it does so for every other
+    // round, also on a slow disk.
+    if (sync_ != Sync::none && actions_.empty() && world_.faults && make.round.value % 2 == 0) {
+        sync_ = Sync::in_the_loop;
+        world_.count("syncs in the loop");
+    }
 }
 
 void Host::end_by_disk(Fault kind) {
@@ -294,9 +301,9 @@ void Host::begin_sync() {
     const auto job = ledger_->begin_sync(make.segment, make.round);
     // A segment that is gone has a successor, whose maker made all before it durable.
     if (!job) return inbox_.push_back(BecameDurable{make.round});
-    syncing_ = true;
+    sync_ = Sync::on_its_thread;
     start_sync(*job, [this, job = *job] {
-        syncing_ = false;
+        sync_ = Sync::none;
         SimLedger::raise_durable(job);
         world_.count("syncs");
         inbox_.push_back(BecameDurable{job.round});
