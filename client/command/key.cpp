@@ -1,6 +1,7 @@
 // `anel key`: gives keys to clients, and takes them away.
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <cerrno>

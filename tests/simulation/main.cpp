@@ -1,5 +1,6 @@
 // simulate: runs seeds, each a whole simulated world; prints what broke and how to see it again.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <malloc.h>
 #include <unistd.h>
 

@@ -1,5 +1,6 @@
 // Connects to NATS, and finds or makes the stream of a ledger.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <sstream>
 #include <thread>
