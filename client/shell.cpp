@@ -95,9 +95,10 @@ tl::expected<Taken, Refused> Client::Shell::push(std::span<const std::string_vie
     if (callback) callbacks_.push_back({taken->last, std::move(callback)});
     const bool to_sync = outbox_ && options_.sync_outbox;
     const bool wanted = to_sync || session_.wants_step();
+    const bool alone = wanted && !of_callback && session_.sends_alone();
     const auto written = written_;
     lock.unlock();
-    if (wanted && (of_callback || !send_alone())) wake();
+    if (wanted && !(alone && send_alone())) wake();
     wait_until_synced(written);
     return taken;
 }
@@ -155,7 +156,6 @@ tl::expected<Taken, Refused> Client::Shell::add(Timestamp timestamp, std::span<c
 bool Client::Shell::send_alone(std::optional<Ordinal> awaited) {
     const std::unique_lock link{link_mutex_, std::try_to_lock};
     if (!link || link_news_ || !link_.is_open()) return false;
-    const WithoutSignals quiet;
     Actions actions;
     {
         const std::lock_guard lock{mutex_};
@@ -165,6 +165,7 @@ bool Client::Shell::send_alone(std::optional<Ordinal> awaited) {
         if (options_.on_settled || session_.unsettled_messages() > 1 || awaited != session_.last_ordinal())
             awaited.reset();
     }
+    const WithoutSignals quiet;
     if (awaited) link_.mute();
     for (const auto& action : actions) {
         if (const auto* send = std::get_if<SendFrame>(&action)) link_.send(send->frame);
