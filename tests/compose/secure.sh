@@ -69,7 +69,7 @@ for counter in client_without_key client_wrong_name client_unknown_key control_r
     grep -qE "^anel_${counter}_total(\{.*\})? [1-9]" <<<"$metrics" || fail "anel_${counter}_total counts nobody"
 done
 for words in "clients need a key" "only nodes of this ring"; do
-    ring logs --no-color cluster_sync_1 2>&1 | grep -qF "$words" || fail "the log does not say '$words'"
+    grep -qF "$words" <(ring logs --no-color cluster_sync_1 2>&1) || fail "the log does not say '$words'"
 done
 ! grep -q stranger "$output" || fail "a stranger wrote to the output"
 wait_until 1 "a node is not healthy any more" healthy cluster_sync_{1,2,3,4,5}

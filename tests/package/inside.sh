@@ -182,7 +182,7 @@ services() {
     wait_until "a wrong setting does not end the service" systemctl --quiet is-failed aneld@2
     [ "$(systemctl show -P ExecMainStatus aneld@2)" = 2 ] || fail "it left with $(systemctl show -P ExecMainStatus aneld@2)"
     [ "$(systemctl show -P NRestarts aneld@2)" = 0 ] || fail "a node with a wrong setting was started again"
-    journalctl --quiet -u aneld@2 | grep -q 'port = "nonsense" (from environment): allowed is' ||
+    grep -q 'port = "nonsense" (from environment): allowed is' <(journalctl --quiet -u aneld@2) ||
         fail "the journal does not say what is wrong"
     cp /tmp/aneld-2.env /etc/anel/aneld-2.env
     systemctl start aneld@2
@@ -193,7 +193,7 @@ services() {
     [ "$(main_process 0)" = "$before" ] || fail "an upgrade restarts nodes"
     quiet_dpkg -r anel
     [ -z "$(pgrep -x aneld)" ] || fail "nodes run on without the package"
-    journalctl --quiet -u aneld@0 | grep -q 'left the ring' || fail "the package does not let nodes leave the ring"
+    grep -q 'left the ring' <(journalctl --quiet -u aneld@0) || fail "the package does not let nodes leave the ring"
     quiet_dpkg -i "$package"
     say "the same as services: started again where that helps, and told to leave"
 }
