@@ -18,17 +18,19 @@ FINAL = ("too_large", "malformed", "conflict", "session_retired")
 
 
 class Pusher(threading.Thread):
-    """One client with an outbox. `nodes`: where it may go, in this order, beginning with the first."""
+    """One client with an outbox. `nodes`: where it may go, in this order, beginning with the first. `may_push`: a
+    condition that it waits for before each new batch."""
 
     PATIENCE = 0.4  # s without an answer: the next node
 
-    def __init__(self, ring, client_id, nodes, batch=3, filler=0):
+    def __init__(self, ring, client_id, nodes, batch=3, filler=0, may_push=None):
         super().__init__(name=client_id, daemon=True)
         self.ring = ring
         self.client_id = client_id
         self.instance = random.randrange(1, 2**63)
         self.nodes = list(nodes)
         self.batch = batch
+        self.may_push = may_push
         self.filler = b" " + b"x" * filler if filler else b""
         self.sent = 0
         self.acked = 0
@@ -79,6 +81,8 @@ class Pusher(threading.Thread):
                 if self.acked == self.sent:
                     if self.ending:
                         return
+                    if self.may_push:
+                        wait_until(self.may_push, 20, self.may_push.__name__, step=0.002)
                     self.sent += self.batch
                 first = self.acked + 1
                 node.push(first, [[0, self.payload(number)] for number in range(first, self.sent + 1)])

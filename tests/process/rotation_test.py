@@ -37,6 +37,14 @@ class Readers:
         self.sleeper = Program(ring, "sleeper", ANEL, "watch", ring.data, "--from", "start")
         self.feed = Program(ring, "feed", ANEL, "watch", *ring.feeds(), "--from", "start")
         self.all = (self.tail, self.watch, self.sleeper, self.feed)
+        self.ring = ring
+
+    def keep_up(self):
+        """Whether tail is less than a quarter of a file behind. Files of these rings have no least age, and at full speed
+        one has its name for 5 ms, in which tail may not get a processor."""
+        files = map(os.stat, [os.path.join(self.ring.data, "output.txt"), *finished(self.ring)])
+        written = sum({file.st_ino: file.st_size for file in files}.values())  # one may have two names
+        return written - os.path.getsize(self.tail.path) < 5000
 
     def __enter__(self):
         return self
@@ -58,8 +66,9 @@ def messages_of(path):
 
 
 class Makers:
-    """Who makes something else of each message: JSON lines, and rows of finished files. On rings of their own: the work is
-    much, and where a machine is busy with it, tail comes too late for a file that has its name for a moment only."""
+    """Who makes something else of each message: JSON lines, and rows of finished files."""
+
+    keep_up = None  # they need not
 
     def __init__(self, ring):
         self.ring = ring
@@ -108,7 +117,7 @@ class Rotation(unittest.TestCase):
         with RotatingRing() as ring, Load(ring) as load:
             ring.wait_healthy()
             with kind(ring) as readers:
-                load.start_everywhere([0, 1, 2], batch=5, filler=100)
+                load.start_everywhere([0, 1, 2], batch=5, filler=100, may_push=readers.keep_up)
                 load.wait_acks(20)
                 readers.sleeper.process.send_signal(signal.SIGSTOP)
                 for turn in range(3):
@@ -144,7 +153,7 @@ class Rotation(unittest.TestCase):
         with RotatingRing() as ring, Load(ring) as load:
             ring.wait_healthy()
             with Readers(ring) as readers:
-                load.start_everywhere([0, 1, 2], batch=5, filler=100)
+                load.start_everywhere([0, 1, 2], batch=5, filler=100, may_push=readers.keep_up)
                 load.wait_acks(10)
                 node = ring.nodes[0]
                 # The first pass of a grant's places is the grant; a later one is a rotation, or another's new file.
