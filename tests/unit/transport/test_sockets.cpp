@@ -49,8 +49,7 @@ BOOST_AUTO_TEST_CASE(a_peer_that_reads_its_answers_at_once_loses_none) {
         BOOST_REQUIRE_MESSAGE(desk.send(from, zmq::send_flags::sndmore), "no room for answer " << answer);
         BOOST_REQUIRE(desk.send(text));
         zmq::message_t got;
-        BOOST_REQUIRE(waits_for_message(reader));
-        BOOST_REQUIRE(reader.receive(got));
+        while (!reader.receive(got)) BOOST_REQUIRE(waits_for_message(reader));
     }
 }
 
@@ -63,8 +62,8 @@ BOOST_AUTO_TEST_CASE(a_message_tells_its_connection_even_if_the_socket_was_asked
     client.set(zmq::sockopt::linger, 0);
     client.connect(desk.raw().get(zmq::sockopt::last_endpoint));
     client.send(zmq::str_buffer("?"), zmq::send_flags::none);
-    BOOST_REQUIRE(waits_for_message(desk));  // its descriptor was readable
-    BOOST_REQUIRE(waits_for_message(desk));  // and now libzmq is asked, and looks at the message
+    // The new connection ends a wait, too. At the last question libzmq looks at the message.
+    while ((desk.raw().get(zmq::sockopt::events) & ZMQ_POLLIN) == 0) BOOST_REQUIRE(waits_for_message(desk));
     const auto received = receive_frames(desk, 2, 1000);
     BOOST_REQUIRE(received);
     BOOST_TEST(received->descriptor >= 0);
