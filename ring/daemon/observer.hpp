@@ -12,9 +12,9 @@
 #include "ring/core/io.hpp"
 #include "ring/core/node.hpp"
 #include "ring/daemon/ack_timer.hpp"
-#include "ring/transport/client_guard.hpp"
 #include "ring/transport/client_port.hpp"
-#include "ring/transport/zap_handler.hpp"
+#include "ring/transport/guard/client_guard.hpp"
+#include "ring/transport/guard/zap_handler.hpp"
 
 namespace anel {
 

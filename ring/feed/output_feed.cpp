@@ -15,7 +15,7 @@
 #include "ring/feed/waiting_readers.hpp"
 #include "ring/inspect/durable_end.hpp"
 #include "ring/transport/frames.hpp"
-#include "ring/transport/known_connections.hpp"
+#include "ring/transport/guard/known_connections.hpp"
 #include "ring/transport/mailbox.hpp"
 
 namespace anel {

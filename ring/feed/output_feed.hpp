@@ -15,7 +15,7 @@
 #include "ring/feed/feed_figures.hpp"
 #include "ring/inspect/opened_ledger.hpp"
 #include "ring/transport/address.hpp"
-#include "ring/transport/client_keys.hpp"
+#include "ring/transport/guard/client_keys.hpp"
 
 namespace anel {
 

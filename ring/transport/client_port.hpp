@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "ring/core/io.hpp"
-#include "ring/transport/client_guard.hpp"
-#include "ring/transport/known_connections.hpp"
+#include "ring/transport/guard/client_guard.hpp"
+#include "ring/transport/guard/known_connections.hpp"
 #include "ring/transport/sockets.hpp"
 
 namespace anel {

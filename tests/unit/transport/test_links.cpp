@@ -11,8 +11,8 @@
 
 #include "common/descriptor.hpp"
 #include "ring/transport/address.hpp"
+#include "ring/transport/guard/zap_handler.hpp"
 #include "ring/transport/links.hpp"
-#include "ring/transport/zap_handler.hpp"
 #include "tests/unit/transport/random_messages.hpp"
 
 using namespace anel;

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <functional>
 
-#include "ring/transport/zap_handler.hpp"
+#include "ring/transport/guard/zap_handler.hpp"
 
 using namespace anel;
 using namespace std::chrono_literals;

@@ -1,4 +1,4 @@
-#include "ring/transport/client_guard.hpp"
+#include "ring/transport/guard/client_guard.hpp"
 
 #include <fcntl.h>
 #include <linux/sockios.h>

@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "ring/transport/client_keys.hpp"
+#include "ring/transport/guard/client_keys.hpp"
 #include "ring/transport/sockets.hpp"
 
 namespace anel {
