@@ -10,7 +10,7 @@ add_library(ring_ledger STATIC
   disk/mapped_page.cpp
   output/block_sums.cpp
   output/output.cpp
-  output/output_turn.cpp
+  output/output_next_file.cpp
   output/series_file.cpp
   journal/checkpoint_file.cpp
   journal/kept_journal.cpp

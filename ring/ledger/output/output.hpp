@@ -82,7 +82,7 @@ public:
     /// Checks that nothing is in the way of a new file. `modified_externally`.
     [[nodiscard]] Result<void> check_turn() const;
 
-    // --- output_turn.cpp -------------------------------------------------------------------------
+    // --- output_next_file.cpp --------------------------------------------------------------------
     /// Makes the next file, under a hidden name. It becomes output.txt when a segment names it. `disk_full`.
     [[nodiscard]] Result<OutputFile> prepare_next() const;
     /// Gives output.txt's name to the file that a segment names, unless another node did. `modified_externally`.
