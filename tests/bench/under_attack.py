@@ -15,8 +15,8 @@ import tempfile
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "..", "process")]
 
-import attackers  # noqa: E402
-from attackers import Attack, resident  # noqa: E402
+from parts import attackers  # noqa: E402
+from parts.attackers import Attack, resident  # noqa: E402
 
 import measure  # noqa: E402
 from common import HttpRing  # noqa: E402

@@ -6,7 +6,7 @@ import threading
 import time
 
 from common import wait_until
-from load import is_stopped
+from parts.load import is_stopped
 
 LEAVE_WITHIN = 60     # s; what a node promises is a matter of seconds, what a busy machine makes of it is not
 POINT_WITHIN = 3.0    # s until a fail point counts as not reached

@@ -15,7 +15,7 @@ import unittest
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
 
 from common import BINARIES, Dealer, main, wait_until  # noqa: E402
-from load import Load, check, verify  # noqa: E402
+from parts.load import Load, check, verify  # noqa: E402
 from network import NetworkRing, enter  # noqa: E402
 
 ALL = [0, 1, 2, 3, 4]

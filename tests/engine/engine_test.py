@@ -17,7 +17,7 @@ from engine import Engine, EngineRing, find_server  # noqa: E402
 from common import (BINARIES, Ring, free_ports, main, open_bytes, output_bytes, push_text,  # noqa: E402
                     wait_until)
 from judge import finish  # noqa: E402
-from load import Load, Pusher  # noqa: E402
+from parts.load import Load, Pusher  # noqa: E402
 
 
 class EngineTest(unittest.TestCase):

@@ -2,7 +2,7 @@
 
 import sys
 
-from load import check
+from parts.load import check
 
 
 def finish(test, ring, load, seconds=60):

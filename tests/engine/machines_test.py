@@ -12,7 +12,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from machines import BINARIES, MACHINES, MachineRing, enter_machines  # noqa: E402
 from common import main  # noqa: E402
 from judge import finish  # noqa: E402
-from load import Load  # noqa: E402
+from parts.load import Load  # noqa: E402
 
 
 class MachinesTest(unittest.TestCase):

@@ -22,7 +22,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from engine import EngineRing, find_server  # noqa: E402
 from common import BINARIES, main  # noqa: E402
 from judge import finish  # noqa: E402
-from load import Load  # noqa: E402
+from parts.load import Load  # noqa: E402
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
 WITHOUT_JOURNAL = struct.pack("I", 2)

@@ -14,7 +14,7 @@ import urllib.request
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
 
 from common import Dealer, free_ports, main, wait_until  # noqa: E402
-from http_ring import ROOT, HttpRing, promtool, run_tool  # noqa: E402
+from parts.http_ring import ROOT, HttpRing, promtool, run_tool  # noqa: E402
 
 OBSERVE = os.path.join(ROOT, "compose", "observe")
 

@@ -18,7 +18,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 from browser import Browser  # noqa: E402  (it needs websocket)
 from common import main, push_text, wait_until  # noqa: E402
-from http_ring import HttpRing  # noqa: E402
+from parts.http_ring import HttpRing  # noqa: E402
 
 SECONDS = 90  # on a busy machine
 PICTURES = os.environ.get("ANEL_PICTURES")  # a folder: what the page looks like is kept there

@@ -10,7 +10,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 from browser import Browser  # noqa: E402
 from common import BINARIES, wait_until  # noqa: E402
-from http_ring import HttpRing  # noqa: E402
+from parts.http_ring import HttpRing  # noqa: E402
 
 WIDTH, HEIGHT = 1200, 900
 SHOWN_AFTER_S = 40  # the charts then have something to show

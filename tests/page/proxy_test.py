@@ -13,7 +13,7 @@ import urllib.request
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
 
 from common import free_ports, main, wait_until  # noqa: E402
-from http_ring import ROOT, HttpRing  # noqa: E402
+from parts.http_ring import ROOT, HttpRing  # noqa: E402
 
 CADDY = os.path.join(ROOT, "build", "tools", "usr", "bin", "caddy")
 # Its certificate comes from an authority of its own, it changes nothing on this machine, and needs no port below 1024.

@@ -8,7 +8,7 @@ foreach(part admission life http terminal doctor configuration hostile fencing d
            COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${part}_test.py $<TARGET_FILE_DIR:aneld>)
   set_tests_properties(process.${part} PROPERTIES LABELS process TIMEOUT 600 SKIP_RETURN_CODE 77)
 endforeach()
-add_executable(senders senders.cpp)
+add_executable(senders parts/senders.cpp)
 target_link_libraries(senders PRIVATE anel_client)
 # They measure memory and time, which the sanitizers multiply.
 if(ANEL_SANITIZE)

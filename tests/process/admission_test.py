@@ -10,7 +10,7 @@ import zmq
 import zmq.auth
 
 from common import main, wait_until
-from readers import RingWithFeeds
+from parts.readers import RingWithFeeds
 
 ENCRYPTED = 1000  # above the port for those without keys
 

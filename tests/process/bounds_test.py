@@ -7,9 +7,9 @@ import unittest
 
 import msgpack
 
-from attackers import MIB, Attack, endless_message, endless_small_parts, greedy, never_reads, resident
+from parts.attackers import MIB, Attack, endless_message, endless_small_parts, greedy, never_reads, resident
 from common import ANELD, BINARIES, Dealer, Ring, free_ports, main, push_text, wait_until
-from zmtp import Raw
+from parts.zmtp import Raw
 
 SMALL = {"ANEL_SESSIONS": "1000", "ANEL_MESSAGE_BYTES": "256KiB", "ANEL_MEMORY_BYTES": "12MiB"}
 MEMORY_OF_A_CONNECTION = 24 * 1024  # of ANEL_MEMORY_BYTES

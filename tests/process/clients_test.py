@@ -7,7 +7,7 @@ import subprocess
 import unittest
 
 from common import BINARIES, Dealer, Ring, TimedOut, end_session, main, open_bytes, push_text, wait_until
-from load import is_stopped, numbers_in, verify
+from parts.load import is_stopped, numbers_in, verify
 
 
 def hello_until(ring, node, client_id, instance, sent, kind):

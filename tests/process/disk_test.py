@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from common import BINARIES, Dealer, HttpRing, Ring, main, wait_until
-from load import Load, arm, check, numbers_in, verify
+from parts.load import Load, arm, check, numbers_in, verify
 
 SHORT_SEGMENTS = {"ANEL_SEGMENT_BYTES": "65536"}  # with a checkpoint after 9 rounds at most
 

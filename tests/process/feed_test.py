@@ -15,8 +15,8 @@ import msgpack
 import zmq
 
 from common import ANELD, main, push_text, wait_until
-from load import Load, is_stopped, read_output
-from readers import ANEL, Program, RingWithFeeds
+from parts.load import Load, is_stopped, read_output
+from parts.readers import ANEL, Program, RingWithFeeds
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
 

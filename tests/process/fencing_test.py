@@ -3,7 +3,7 @@
 import unittest
 
 from common import BINARIES, Ring, main, wait_until
-from load import Load, arm, check, is_stopped, numbers_in, read_output
+from parts.load import Load, arm, check, is_stopped, numbers_in, read_output
 
 SEPARATOR = b"#" * 56 + b"\n"
 EPOCHS = 4  # that pass at least, besides the one that begins when the victim is missed

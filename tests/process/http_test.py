@@ -12,10 +12,10 @@ import urllib.error
 import msgpack
 import zmq
 
-from attackers import Attack, endless_request
+from parts.attackers import Attack, endless_request
 from common import Dealer, free_ports, main, push_text, wait_until
-from http_ring import ROOT, HttpRing, Viewer, promtool, run_tool
-from load import read_output
+from parts.http_ring import ROOT, HttpRing, Viewer, promtool, run_tool
+from parts.load import read_output
 
 OPERATIONS = os.path.join(ROOT, "docs", "OPERATIONS.md")
 VIEWERS_MAX = 8  # browsers that may show the page of a node at the same time

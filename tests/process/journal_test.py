@@ -5,7 +5,7 @@ import os
 import unittest
 
 from common import BINARIES, Ring, main, wait_until
-from load import Load, check, numbers_in
+from parts.load import Load, check, numbers_in
 
 SEGMENT_BYTES = 65536
 # The epoch must last: a busy machine is no reason to begin another.

@@ -8,7 +8,7 @@ import unittest
 import zmq
 
 from common import Dealer, main, wait_until
-from readers import RingWithFeeds
+from parts.readers import RingWithFeeds
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
 

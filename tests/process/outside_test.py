@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 from common import BINARIES, Dealer, Ring, main, push_text, wait_until
-from load import Load, check, numbers_in, verify
+from parts.load import Load, check, numbers_in, verify
 
 SHORT_SEGMENTS = {"ANEL_SEGMENT_BYTES": "65536"}
 CHECKPOINT_ROUNDS = 9  # a checkpoint is made after so many rounds at most

@@ -7,7 +7,7 @@ import subprocess
 import unittest
 
 from common import BINARIES, Ring, main
-from load import verify
+from parts.load import verify
 
 LINES = 100_000
 LEAST = 10_000

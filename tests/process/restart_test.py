@@ -3,7 +3,7 @@
 import unittest
 
 from common import BINARIES, Dealer, Ring, main, wait_until
-from load import Load, check, read_output, verify
+from parts.load import Load, check, read_output, verify
 
 
 class Restart(unittest.TestCase):

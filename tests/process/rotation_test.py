@@ -8,8 +8,8 @@ import signal
 import unittest
 
 from common import Output, main, push_text, wait_until
-from load import Load, arm, check, is_stopped, read_output, verify
-from readers import ANEL, Program, RingWithFeeds
+from parts.load import Load, arm, check, is_stopped, read_output, verify
+from parts.readers import ANEL, Program, RingWithFeeds
 
 # Where a holder or whoever enters the new file may stand: before, in and behind everything that gives it its name.
 PLACES = ("output.prepared", "rotate.sealed", "grant.before_link", "grant.linked", "series.write", "output.before_turn",

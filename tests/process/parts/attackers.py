@@ -7,7 +7,7 @@ import time
 
 import msgpack
 
-from zmtp import GREETING, MORE, Raw
+from parts.zmtp import GREETING, MORE, Raw
 
 MIB = 1024 * 1024
 # Between two pieces of what never ends, so that what comes between two looks is bounded by more than the machine's speed.

@@ -9,7 +9,7 @@ import urllib.request
 from common import BINARIES, wait_until
 from ring import HttpRing as RingWithHttp
 
-ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
+ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..")
 
 
 def promtool():
