@@ -18,12 +18,10 @@ struct Prepared {
 };
 
 Result<Prepared> prepare(const Options& options) {
-    if (const auto checked = check(options); !checked) return tl::unexpected{checked.error()};
+    ANEL_TRY(check(options));
     Prepared prepared;
     if (options.key_file) {
-        auto key = read_key(*options.key_file);
-        if (!key) return tl::unexpected{key.error()};
-        prepared.key = std::move(*key);
+        prepared.key = ANEL_TRY(read_key(*options.key_file));
     }
     const auto fresh_id = prepared.key ? fresh_client_id(*prepared.key) : fmt::format("anel-{:016x}", random_number());
     prepared.session = {.client_id = options.client_id.empty() ? fresh_id : options.client_id,
@@ -38,12 +36,11 @@ Result<Prepared> prepare(const Options& options) {
                         .window_bytes = options.window_bytes,
                         .timing = options.timing};
     if (options.outbox_file) {
-        auto outbox = OutboxFile::open(
+        auto outbox = ANEL_TRY(OutboxFile::open(
             *options.outbox_file,
-            {.client_id = options.client_id, .fresh_client_id = fresh_id, .sync = options.sync_outbox});
-        if (!outbox) return tl::unexpected{outbox.error()};
-        prepared.session.client_id = outbox->client_id();
-        prepared.outbox.emplace(std::move(*outbox));
+            {.client_id = options.client_id, .fresh_client_id = fresh_id, .sync = options.sync_outbox}));
+        prepared.session.client_id = outbox.client_id();
+        prepared.outbox.emplace(std::move(outbox));
     }
     return prepared;
 }
@@ -58,20 +55,18 @@ std::uint64_t random_number() {
 }
 
 Result<std::unique_ptr<Client::Shell>> Client::start_shell(Options options) {
-    auto prepared = prepare(options);
-    if (!prepared) return tl::unexpected{prepared.error()};
+    auto prepared = ANEL_TRY(prepare(options));
     try {
-        return std::make_unique<Shell>(std::move(options), std::move(prepared->key), std::move(prepared->outbox),
-                                       std::move(prepared->session));
+        return std::make_unique<Shell>(std::move(options), std::move(prepared.key), std::move(prepared.outbox),
+                                       std::move(prepared.session));
     } catch (const std::exception& error) {  // of the system or of libzmq: threads and descriptors are bounded
         return failure(ErrorCode::io_failed, std::string{"a client cannot start: "} + error.what());
     }
 }
 
 Result<std::unique_ptr<Client>> Client::start(Options options) {
-    auto shell = start_shell(std::move(options));
-    if (!shell) return tl::unexpected{shell.error()};
-    return std::unique_ptr<Client>{new Client{std::move(*shell)}};
+    auto shell = ANEL_TRY(start_shell(std::move(options)));
+    return std::unique_ptr<Client>{new Client{std::move(shell)}};
 }
 
 Client::Client(Options options) {

@@ -42,15 +42,14 @@ Result<std::vector<std::string>> parse_nodes(const std::string& text) {
         begin = comma + 1;
         if (one.empty()) continue;
         const auto dots = one.find("..");
-        const auto address = parse_address(one.substr(0, dots));
-        if (!address) return tl::unexpected{address.error()};
-        auto last = std::optional{address->port};
+        const auto address = ANEL_TRY(parse_address(one.substr(0, dots)));
+        auto last = std::optional{address.port};
         if (dots != std::string::npos) last = parse_port(std::string_view{one}.substr(dots + 2));
-        if (!last || *last < address->port || *last >= address->port + limits::nodes_max) {
+        if (!last || *last < address.port || *last >= address.port + limits::nodes_max) {
             return bad(fmt::format("'{}' is not a range of ports such as 127.0.0.1:5000..5004", one));
         }
-        const auto host = address->host.find(':') == std::string::npos ? address->host : "[" + address->host + "]";
-        for (unsigned port = address->port; port <= *last; ++port) nodes.push_back(fmt::format("{}:{}", host, port));
+        const auto host = address.host.find(':') == std::string::npos ? address.host : "[" + address.host + "]";
+        for (unsigned port = address.port; port <= *last; ++port) nodes.push_back(fmt::format("{}:{}", host, port));
     }
     if (nodes.empty()) return bad(fmt::format("'{}' names no node; host:port, with commas between", text));
     return nodes;
@@ -59,7 +58,7 @@ Result<std::vector<std::string>> parse_nodes(const std::string& text) {
 Result<void> check(const Options& options) {
     if (options.nodes.empty()) return bad("no node is named; one host:port at least");
     for (const auto& node : options.nodes) {
-        if (const auto address = parse_address(node); !address) return tl::unexpected{address.error()};
+        ANEL_TRY(parse_address(node));
     }
     if (options.client_id.size() > limits::client_id_bytes_max) {
         return bad(fmt::format("a client id of {} bytes, 1 to {} are allowed", options.client_id.size(),

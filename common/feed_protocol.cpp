@@ -105,9 +105,8 @@ Result<FeedRead> decode_feed_request(BytesView frame) {
     }
     FieldReader reader{frame};
     std::uint32_t fields = 0;
-    const auto kind = read_head(reader, fields);
-    if (!kind) return tl::unexpected{kind.error()};
-    if (*kind != "read") return bad("unknown kind; read is the one request of the feed");
+    const auto kind = ANEL_TRY(read_head(reader, fields));
+    if (kind != "read") return bad("unknown kind; read is the one request of the feed");
     if (fields != 3) return bad(fmt::format("read has 3 fields: ledger, offset, bytes at most; here are {}", fields));
     const auto ledger = reader.text(0, limits::feed_ledger_bytes_max);
     if (!ledger) {

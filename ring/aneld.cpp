@@ -133,48 +133,39 @@ struct Shared {
 
 /// The nodes share the data folder.
 Result<Shared> share_folder(const LedgerOptions& options) {
-    auto ledger = FileLedger::open(options);
-    if (!ledger) return tl::unexpected{ledger.error()};
-    auto nodes = RegisterFiles::open(options.folder);
-    if (!nodes) return tl::unexpected{nodes.error()};
-    return Shared{std::move(*ledger), std::make_unique<RegisterFiles>(std::move(*nodes))};
+    auto ledger = ANEL_TRY(FileLedger::open(options));
+    auto nodes = ANEL_TRY(RegisterFiles::open(options.folder));
+    return Shared{std::move(ledger), std::make_unique<RegisterFiles>(std::move(nodes))};
 }
 
 /// The nodes share a log that other machines keep, and the data folder is this node's copy.
 Result<Shared> share_log(const Settings& settings, const LedgerOptions& options) {
     const auto address = *parse_engine_address(settings.ledger);
-    const auto own = LocalCopy::id_of(options.folder);
-    if (!own) return tl::unexpected{own.error()};
+    const auto own = ANEL_TRY(LocalCopy::id_of(options.folder));
     LocalCopy::Options copy_options{.folder = options.folder,
-                                    .id = own->value_or(LedgerId{}),
+                                    .id = own.value_or(LedgerId{}),
                                     .format = options.format,
                                     .checkpoint_bytes = settings.node.checkpoint_bytes,
                                     .checkpoint_rounds = settings.node.checkpoint_rounds,
                                     .sync_took = options.sync_took,
                                     .boot = {}};
     // An empty folder becomes a copy of the log. Any other one may be what a new log begins with.
-    auto copy = *own ? LocalCopy::open(copy_options) : Result<std::unique_ptr<LocalCopy>>{};
-    if (!copy) return tl::unexpected{copy.error()};
-    auto engine =
-        open_engine(address, *own ? std::optional{LogStart{**own, (*copy)->round(), (*copy)->hash()}} : std::nullopt,
-                    options.format);
-    if (!engine) return tl::unexpected{engine.error()};
-    if (*own && **own != engine->start.id) {
+    std::unique_ptr<LocalCopy> copy;
+    if (own) copy = ANEL_TRY(LocalCopy::open(copy_options));
+    const auto start = own ? std::optional{LogStart{*own, copy->round(), copy->hash()}} : std::nullopt;
+    auto engine = ANEL_TRY(open_engine(address, start, options.format));
+    if (own && *own != engine.start.id) {
         return failure(
             ErrorCode::folder_unusable,
             fmt::format("{} is a copy of another ledger ({:016x}, {} has {:016x}): give the node an empty folder, "
                         "or a copy of another machine's (anel backup)",
-                        settings.data, (*own)->value, address.name, engine->start.id.value));
+                        settings.data, own->value, address.name, engine.start.id.value));
     }
-    if (!*own) {
-        copy_options.id = engine->start.id;
-        copy = LocalCopy::open(copy_options);
-        if (!copy) return tl::unexpected{copy.error()};
-    }
-    auto ledger = LogLedger::open(std::move(engine->log), std::move(*copy), engine->start,
-                                  {.rotation = options.rotation, .durable = options.durable});
-    if (!ledger) return tl::unexpected{ledger.error()};
-    return Shared{std::move(*ledger), std::move(engine->nodes)};
+    copy_options.id = engine.start.id;
+    if (!copy) copy = ANEL_TRY(LocalCopy::open(copy_options));
+    auto ledger = ANEL_TRY(LogLedger::open(std::move(engine.log), std::move(copy), engine.start,
+                                           {.rotation = options.rotation, .durable = options.durable}));
+    return Shared{std::move(ledger), std::move(engine.nodes)};
 }
 
 /// Batches and bids have megabytes, and come and go all the time. glibc would give each back to the system, which then

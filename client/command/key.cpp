@@ -41,9 +41,8 @@ Result<Certificate> make_certificate(const KeyOptions& options) {
             fmt::format("'{}' is no name for a client: 1 to 40 letters, digits, '.', '_' and '-' are allowed",
                         options.name));
     }
-    auto pair = new_key_pair();
-    if (!pair) return forward_error(pair);
-    Certificate made{pair->shown, pair->secret, {}};
+    auto pair = ANEL_TRY(new_key_pair());
+    Certificate made{pair.shown, pair.secret, {}};
     made.metadata["ids"] = options.ids.empty() ? fmt::format("{0}, {0}/*", options.name) : options.ids;
     if (!options.rights.empty()) made.metadata["rights"] = options.rights;
     if (!options.rate.empty()) made.metadata["rate"] = options.rate;

@@ -56,19 +56,19 @@ Result<OutboxFile> OutboxFile::open(const std::filesystem::path& path, const Wan
     OutboxFile outbox;
     outbox.path_ = path;
     outbox.sync_ = wanted.sync;
-    if (const auto alone = outbox.lock(); !alone) return tl::unexpected{alone.error()};
+    ANEL_TRY(outbox.lock());
     outbox.file_ = open_file(path.string(), O_RDWR | O_CREAT);
     if (!outbox.file_.valid()) return outbox.failed("cannot be opened");
-    if (const auto read = outbox.read_all(); !read) return tl::unexpected{read.error()};
+    ANEL_TRY(outbox.read_all());
     if (outbox.client_id_.empty()) {
         outbox.client_id_ = wanted.client_id.empty() ? wanted.fresh_client_id : wanted.client_id;
-        if (const auto written = outbox.take_numbers_back(); !written) return tl::unexpected{written.error()};
+        ANEL_TRY(outbox.take_numbers_back());
         if (wanted.sync) {
-            if (const auto synced = outbox.sync(); !synced) return tl::unexpected{synced.error()};
+            ANEL_TRY(outbox.sync());
         }
     }
     // Also for a file that was there: the process that made it may have died before it synced the folder.
-    if (const auto synced = outbox.sync_name(); !synced) return tl::unexpected{synced.error()};
+    ANEL_TRY(outbox.sync_name());
     if (!wanted.client_id.empty() && wanted.client_id != outbox.client_id_) {
         return failure(ErrorCode::bad_configuration, fmt::format("outbox file {} belongs to client id '{}', not '{}'",
                                                                  path.string(), outbox.client_id_, wanted.client_id));

@@ -65,14 +65,12 @@ Result<Asked> read_command_line(std::vector<std::string> arguments) {
     std::vector<Source> sources{{"flag", std::move(flags)}, {"environment", values_of_environment()}};
     if (const char* variable = std::getenv("ANEL_CONFIG"); file.empty() && variable != nullptr) file = variable;
     if (!file.empty()) {
-        auto values = values_of_file(file);
-        if (!values) return tl::unexpected{values.error()};
-        sources.push_back({"file " + file, std::move(*values)});
+        auto values = ANEL_TRY(values_of_file(file));
+        sources.push_back({"file " + file, std::move(values)});
     }
-    auto settings = settle(sources);
-    if (!settings) return tl::unexpected{settings.error()};
-    auto print = print_config ? as_toml(*settings) : std::string{};
-    return Asked{std::move(*settings), std::move(print)};
+    auto settings = ANEL_TRY(settle(sources));
+    auto print = print_config ? as_toml(settings) : std::string{};
+    return Asked{std::move(settings), std::move(print)};
 }
 
 }  // namespace anel

@@ -15,9 +15,8 @@ void LedgerCalls::log_no_room(std::string_view what, const Error& error) {
 }
 
 Result<std::optional<Input>> LedgerCalls::refuse_grant(Round applied, bool disk_full) {
-    const auto history = ledger_.read(applied);
-    if (!history) return tl::unexpected{history.error()};
-    return GrantRefused{history->tip.epoch, disk_full};
+    const auto history = ANEL_TRY(ledger_.read(applied));
+    return GrantRefused{history.tip.epoch, disk_full};
 }
 
 Result<std::optional<Input>> LedgerCalls::call(const AskGrant& action) {
@@ -32,15 +31,13 @@ Result<std::optional<Input>> LedgerCalls::call(const AskGrant& action) {
             default: return tl::unexpected{grant.error()};
         }
     }
-    auto history = ledger_.read(action.applied);
-    if (!history) return tl::unexpected{history.error()};
-    return Granted{*grant, std::move(*history)};
+    auto history = ANEL_TRY(ledger_.read(action.applied));
+    return Granted{*grant, std::move(history)};
 }
 
 Result<std::optional<Input>> LedgerCalls::call(const CatchUp& action) {
-    auto history = ledger_.read(action.applied);
-    if (!history) return tl::unexpected{history.error()};
-    return CaughtUp{std::move(*history)};
+    auto history = ANEL_TRY(ledger_.read(action.applied));
+    return CaughtUp{std::move(history)};
 }
 
 Result<std::optional<Input>> LedgerCalls::call(DecideRound& action) {
@@ -70,9 +67,8 @@ Result<std::optional<Input>> LedgerCalls::call(const RotateSegment& action) {
 }
 
 Result<std::optional<Input>> LedgerCalls::call(const ReadSegmentState& action) {
-    const auto state = ledger_.segment_state(action.segment);
-    if (!state) return tl::unexpected{state.error()};
-    return SegmentStateRead{action.segment, *state};
+    const auto state = ANEL_TRY(ledger_.segment_state(action.segment));
+    return SegmentStateRead{action.segment, state};
 }
 
 Result<std::optional<Input>> LedgerCalls::call(const LookForRoom& action) {

@@ -178,9 +178,9 @@ Result<Settings> settle(const std::vector<Source>& sources) {
         }
     }
     compute(settings);
-    if (const auto fits = check_sizes(settings); !fits) return tl::unexpected{fits.error()};
-    if (const auto found = find_in_peers(settings); !found) return tl::unexpected{found.error()};
-    if (const auto differ = check_ports(settings); !differ) return tl::unexpected{differ.error()};
+    ANEL_TRY(check_sizes(settings));
+    ANEL_TRY(find_in_peers(settings));
+    ANEL_TRY(check_ports(settings));
     return settings;
 }
 

@@ -302,12 +302,10 @@ private:
 
 Result<std::unique_ptr<OutputFeed>> OutputFeed::start(zmq::context_t& context, const FeedOptions& options) {
     static FileSystem files;
-    auto opened = open_to_look(files, options.folder);
-    if (!opened) return tl::unexpected{opened.error()};
-    auto ledger = fmt::format("{:016x}", opened->file.identity().id.value);
-    auto port = open_port(context, options.at, std::nullopt);
-    if (!port) return tl::unexpected{port.error()};
-    return std::make_unique<Feeder>(context, std::move(*opened), std::move(ledger), std::move(*port), options);
+    auto opened = ANEL_TRY(open_to_look(files, options.folder));
+    auto ledger = fmt::format("{:016x}", opened.file.identity().id.value);
+    auto port = ANEL_TRY(open_port(context, options.at, std::nullopt));
+    return std::make_unique<Feeder>(context, std::move(opened), std::move(ledger), std::move(port), options);
 }
 
 }  // namespace anel

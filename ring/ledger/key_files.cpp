@@ -26,30 +26,33 @@ void give_to_owner(int fd, int folder) {
 
 /// False: the name is taken.
 Result<bool> write_key(FileSystem& files, int folder, const std::string& name, std::string_view text) {
-    auto fd = open_unnamed(files, folder, name);
-    if (!fd) return forward_error(fd);
-    if (!name.ends_with(ending) && ::fchmod(fd->get(), 0600) != 0) {
+    auto fd = ANEL_TRY(open_unnamed(files, folder, name));
+    if (!name.ends_with(ending) && ::fchmod(fd.get(), 0600) != 0) {
         return io_failure(fmt::format("keep others from reading {}", name), errno);
     }
-    give_to_owner(fd->get(), folder);
-    return name_file(files, fd->get(), {as_bytes(text)}, folder, name, "key", name);
+    give_to_owner(fd.get(), folder);
+    return name_file(files, fd.get(), {as_bytes(text)}, folder, name, "key", name);
 }
 
 /// Empty: there is no such file.
 Result<std::string> read_key(FileSystem& files, int folder, const std::string& name) {
-    auto fd = open_existing(files, folder, name, O_RDONLY);
-    if (!fd || !fd->valid()) return fd ? Result<std::string>{} : forward_error(fd);
-    auto status = status_of(fd->get(), name);
-    if (!status) return forward_error(status);
-    std::string text(status->bytes, '\0');
-    auto read = read_at(fd->get(), std::as_writable_bytes(std::span{text}), 0, name);
-    return read ? Result<std::string>{std::move(text)} : forward_error(read);
+    const auto fd = ANEL_TRY(open_existing(files, folder, name, O_RDONLY));
+    if (!fd.valid()) return "";
+    std::string text(ANEL_TRY(status_of(fd.get(), name)).bytes, '\0');
+    ANEL_TRY(read_at(fd.get(), std::as_writable_bytes(std::span{text}), 0, name));
+    return text;
 }
 
 Result<void> copy_key(FileSystem& files, int from, int to, const std::string& name) {
-    auto text = read_key(files, from, name);
-    auto written = text && !text->empty() ? write_key(files, to, name, *text) : text.map([](auto&) { return true; });
-    return written ? Result<void>{} : forward_error(written);
+    const auto text = ANEL_TRY(read_key(files, from, name));
+    if (!text.empty()) ANEL_TRY(write_key(files, to, name, text));
+    return {};
+}
+
+/// If another process is first, its key counts.
+Result<void> write_missing_key(FileSystem& files, int folder, const std::string& name, std::string_view text) {
+    if (!ANEL_TRY(is_named(folder, name))) ANEL_TRY(write_key(files, folder, name, text));
+    return {};
 }
 
 std::string new_token() {
@@ -74,58 +77,39 @@ Result<Descriptor> make_key_folder(FileSystem& files, const Folders& folders, in
 }
 
 Result<Folders> open_key_folders(FileSystem& files, const std::filesystem::path& data) {
-    auto folders = open_folder_to_read(data);
-    if (!folders) return folders;
-    auto there = open_inner_folders(files, *folders);
-    if (there && !*there) {
-        return failure(ErrorCode::folder_unusable, fmt::format("there is no ledger in {}", data.string()));
-    }
-    return there ? std::move(folders) : forward_error(there);
+    auto folders = ANEL_TRY(open_folder_to_read(data));
+    if (ANEL_TRY(open_inner_folders(files, folders))) return folders;
+    return failure(ErrorCode::folder_unusable, fmt::format("there is no ledger in {}", data.string()));
 }
 
 Result<Certificate> server_certificate(FileSystem& files, const Folders& folders, const Certificate& fresh) {
     const auto path = folders.path / ledger_folder / server_secret;
-    auto there = is_named(folders.anel.get(), server_secret);
-    if (!there) return forward_error(there);
-    // If the name is taken meanwhile, another process was first, and its pair counts.
-    auto written = *there ? Result<bool>{false} : write_key(files, folders.anel.get(), server_secret, text_of(fresh));
-    auto pair = written ? read_certificate(path) : forward_error(written);
-    if (!pair) return pair;
-    if (pair->secret_key.empty()) {
+    ANEL_TRY(write_missing_key(files, folders.anel.get(), server_secret, text_of(fresh)));
+    auto pair = ANEL_TRY(read_certificate(path));
+    if (pair.secret_key.empty()) {
         return failure(ErrorCode::malformed, fmt::format("{} has no secret-key", path.string()));
     }
-    there = is_named(folders.anel.get(), server_public);
-    if (!there) return forward_error(there);
-    written = *there ? Result<bool>{false}
-                     : write_key(files, folders.anel.get(), server_public, text_of({.public_key = pair->public_key}));
-    return written ? std::move(pair) : forward_error(written);
+    ANEL_TRY(write_missing_key(files, folders.anel.get(), server_public, text_of({.public_key = pair.public_key})));
+    return pair;
 }
 
 Result<std::string> page_token(FileSystem& files, const std::filesystem::path& data) {
-    const auto folders = open_key_folders(files, data);
-    if (!folders) return tl::unexpected{folders.error()};
-    const int anel = folders->anel.get();
-    auto text = read_key(files, anel, page_secret);
-    if (text && text->empty()) {
-        // If another node is first, its token counts.
-        auto written = write_key(files, anel, page_secret, new_token() + "\n");
-        text = written ? read_key(files, anel, page_secret) : forward_error(written);
-    }
-    if (!text) return text;
-    text->resize(std::min(text->find('\n'), text->size()));
-    if (text->size() >= token_letters) return text;
+    const auto folders = ANEL_TRY(open_key_folders(files, data));
+    ANEL_TRY(write_missing_key(files, folders.anel.get(), page_secret, new_token() + "\n"));
+    auto text = ANEL_TRY(read_key(files, folders.anel.get(), page_secret));
+    text.resize(std::min(text.find('\n'), text.size()));
+    if (text.size() >= token_letters) return text;
     return failure(ErrorCode::malformed, fmt::format("{} is too short: remove it, and start the nodes again",
-                                                     (folders->path / ledger_folder / page_secret).string()));
+                                                     (folders.path / ledger_folder / page_secret).string()));
 }
 
 Result<std::vector<std::string>> clients_let_in(const Folders& folders) {
-    auto folder = open_clients(folders);
-    if (!folder || !folder->valid()) return folder ? Result<std::vector<std::string>>{} : forward_error(folder);
-    auto names = list_names(folder->get(), ".anel/clients");
-    if (!names) return names;
-    std::erase_if(*names, [](const std::string& file) { return file.starts_with('.') || !file.ends_with(ending); });
-    for (auto& name : *names) name.resize(name.size() - ending.size());
-    std::sort(names->begin(), names->end());
+    const auto folder = ANEL_TRY(open_clients(folders));
+    if (!folder.valid()) return {};
+    auto names = ANEL_TRY(list_names(folder.get(), ".anel/clients"));
+    std::erase_if(names, [](const std::string& file) { return file.starts_with('.') || !file.ends_with(ending); });
+    for (auto& name : names) name.resize(name.size() - ending.size());
+    std::sort(names.begin(), names.end());
     return names;
 }
 
@@ -135,42 +119,38 @@ Result<LetIn> read_client(const Folders& folders, const std::string& name) {
     if (std::error_code ignored; std::filesystem::is_fifo(file, ignored)) {
         return failure(ErrorCode::malformed, fmt::format("{} is a pipe", file.string()));
     }
-    const auto certificate = read_certificate(file);
-    if (!certificate) return tl::unexpected{certificate.error()};
-    return rights_of(*certificate, name).map([&](const ClientRights& rights) {
-        return LetIn{certificate->public_key, rights};
+    const auto certificate = ANEL_TRY(read_certificate(file));
+    return rights_of(certificate, name).map([&](const ClientRights& rights) {
+        return LetIn{certificate.public_key, rights};
     });
 }
 
 Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string& name,
                     const Certificate& certificate) {
-    auto folder = make_key_folder(files, folders, folders.anel.get(), clients_folder);
-    return folder ? write_key(files, folder->get(), file_of(name), text_of(certificate)) : forward_error(folder);
+    const auto folder = ANEL_TRY(make_key_folder(files, folders, folders.anel.get(), clients_folder));
+    return write_key(files, folder.get(), file_of(name), text_of(certificate));
 }
 
 Result<bool> shut_out(FileSystem& files, const Folders& folders, const std::string& name) {
-    auto folder = open_clients(folders);
-    if (!folder || !folder->valid()) return folder ? Result<bool>{false} : forward_error(folder);
-    if (files.unlink(folder->get(), file_of(name).c_str()) != 0) {
+    const auto folder = ANEL_TRY(open_clients(folders));
+    if (!folder.valid()) return false;
+    if (files.unlink(folder.get(), file_of(name).c_str()) != 0) {
         if (errno == ENOENT) return false;
         return io_failure(fmt::format("remove .anel/clients/{}", file_of(name)), errno);
     }
-    auto synced = fsync_folder(files, folder->get(), ".anel/clients");
-    return synced ? Result<bool>{true} : forward_error(synced);
+    ANEL_TRY(fsync_folder(files, folder.get(), ".anel/clients"));
+    return true;
 }
 
 Result<void> copy_keys(FileSystem& files, const Folders& from, const Folders& to) {
     for (const auto* name : {server_secret, server_public, page_secret}) {
-        if (auto copied = copy_key(files, from.anel.get(), to.anel.get(), name); !copied) return copied;
+        ANEL_TRY(copy_key(files, from.anel.get(), to.anel.get(), name));
     }
-    auto names = clients_let_in(from);
-    if (!names || names->empty()) return names ? Result<void>{} : forward_error(names);
-    auto old = open_clients(from);
-    auto fresh = old ? make_key_folder(files, to, to.anel.get(), clients_folder) : forward_error(old);
-    if (!fresh) return forward_error(fresh);
-    for (const auto& name : *names) {
-        if (auto copied = copy_key(files, old->get(), fresh->get(), file_of(name)); !copied) return copied;
-    }
+    const auto names = ANEL_TRY(clients_let_in(from));
+    if (names.empty()) return {};
+    const auto old = ANEL_TRY(open_clients(from));
+    const auto fresh = ANEL_TRY(make_key_folder(files, to, to.anel.get(), clients_folder));
+    for (const auto& name : names) ANEL_TRY(copy_key(files, old.get(), fresh.get(), file_of(name)));
     return {};
 }
 

@@ -70,7 +70,7 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
         if (!file.valid()) return unusable(fmt::format("{}/{}", path_, name), errno);
         if (take_lock(file.get())) {
             // What the last node with this id said of itself does not hold any more.
-            if (auto blank = write(file.get(), node, {}); !blank) return tl::unexpected{blank.error()};
+            ANEL_TRY(write(file.get(), node, {}));
             files_[node.value] = std::move(file);
             self_ = node;
             watch_folder();
@@ -119,10 +119,9 @@ Result<void> RegisterFiles::sign_on(const Registration& own) {
                            fmt::format("{} was removed while the ring ran: {}", ledger.string(),
                                        remedy::put_back(ledger.parent_path())));
         }
-        auto again = open(ledger.parent_path());
-        if (!again) return tl::unexpected{again.error()};
-        if (const auto id = again->take_id(self_); !id) return tl::unexpected{id.error()};
-        *this = std::move(*again);
+        auto again = ANEL_TRY(open(ledger.parent_path()));
+        ANEL_TRY(again.take_id(self_));
+        *this = std::move(again);
     }
     if (own_ == own) return {};
     const int fd = files_[self_->value].get();

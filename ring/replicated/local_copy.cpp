@@ -14,18 +14,15 @@ tl::unexpected<Error> unusable(std::string text) { return failure(ErrorCode::fol
 
 Result<std::optional<LedgerId>> LocalCopy::id_of(const std::filesystem::path& folder) {
     FileSystem files;
-    auto folders = open_folder_to_read(folder);
-    if (!folders) return forward_error(folders);
-    auto inner = open_inner_folders(files, *folders);
-    if (!inner || !*inner) return inner ? Result<std::optional<LedgerId>>{std::nullopt} : forward_error(inner);
-    auto file = LedgerFile::open(files, *folders, false);
-    if (!file) return forward_error(file);
-    return *file ? std::optional{(*file)->identity().id} : std::nullopt;
+    auto folders = ANEL_TRY(open_folder_to_read(folder));
+    if (!ANEL_TRY(open_inner_folders(files, folders))) return std::nullopt;
+    auto file = ANEL_TRY(LedgerFile::open(files, folders, false));
+    return file ? std::optional{file->identity().id} : std::nullopt;
 }
 
 Result<std::unique_ptr<LocalCopy>> LocalCopy::open(Options options) {
     std::unique_ptr<LocalCopy> copy{new LocalCopy{std::move(options)}};
-    if (auto started = copy->start(); !started) return forward_error(started);
+    ANEL_TRY(copy->start());
     return copy;
 }
 
@@ -64,35 +61,30 @@ Result<void> LocalCopy::start() {
     }
     if (!ledger) return forward_error(ledger);
     ledger_ = std::move(*ledger);
-    auto nodes = RegisterFiles::open(options_.folder);
-    if (!nodes) return forward_error(nodes);
-    lock_ = std::move(*nodes);
+    lock_ = ANEL_TRY(RegisterFiles::open(options_.folder));
     if (const auto taken = lock_->take_id(NodeId{0}); !taken) {
         return unusable(
             fmt::format("another living node writes {}: each node of a replicated ledger needs a folder of its "
                         "own",
                         options_.folder.string()));
     }
-    auto history = ledger_->read(Round{});
-    if (!history) return forward_error(history);
-    if (history->snapshot) sessions_.reset(*history->snapshot);
-    for (const auto& round : history->rounds) {
+    auto history = ANEL_TRY(ledger_->read(Round{}));
+    if (history.snapshot) sessions_.reset(*history.snapshot);
+    for (const auto& round : history.rounds) {
         for (const auto& change : round.changes) sessions_.change(change);
     }
     sessions_.forget_ended();
-    const auto grant = ledger_->grant(history->tip.epoch);
-    if (!grant) return tl::unexpected{grant.error()};
-    segment_ = grant->segment;
+    const auto grant = ANEL_TRY(ledger_->grant(history.tip.epoch));
+    segment_ = grant.segment;
     auto looked = look_at_end();
     synced_ = end_.round;
     return looked;
 }
 
 Result<void> LocalCopy::look_at_end() {
-    auto end = ledger_->end();
-    if (!end) return forward_error(end);
-    end_ = end->position;
-    fill_ = end->fill;
+    auto end = ANEL_TRY(ledger_->end());
+    end_ = end.position;
+    fill_ = end.fill;
     return {};
 }
 
@@ -135,7 +127,7 @@ Result<void> LocalCopy::write(BytesView bytes, bool begins_file) {
     segment_bytes_ += header.length;
     checkpoint_bytes_ += header.length;
     ++checkpoint_rounds_;
-    if (auto looked = look_at_end(); !looked) return looked;
+    ANEL_TRY(look_at_end());
     if (begins_file || checkpoint_bytes_ >= options_.checkpoint_bytes ||
         checkpoint_rounds_ >= options_.checkpoint_rounds) {
         checkpoint();

@@ -28,7 +28,7 @@ constexpr auto another_machine = "copy the folder of another machine (anel backu
 Result<std::unique_ptr<LogLedger>> LogLedger::open(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy,
                                                    const LogStart& start, Options options) {
     std::unique_ptr<LogLedger> ledger{new LogLedger{std::move(log), std::move(copy), start, std::move(options)}};
-    if (auto found = ledger->find_start(); !found) return forward_error(found);
+    ANEL_TRY(ledger->find_start());
     ledger->follower_ = std::thread{[one = ledger.get()] { one->follow(); }};
     return ledger;
 }
@@ -237,7 +237,7 @@ Result<bool> LogLedger::try_append(Lock& lock, std::span<const Blob> entries) {
     lock.unlock();
     const bool there = log_->append(entries, before);
     lock.lock();
-    if (auto works = check(); !works) return forward_error(works);
+    ANEL_TRY(check());
     if (!there) return false;
     for (std::size_t index = position_ - before; index < entries.size(); ++index) {
         if (auto taken = take({before + 1 + index, entries[index]}); !taken) {
@@ -260,7 +260,7 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     bool refused = false;
     std::vector<Blob> entries;
     while (true) {
-        if (auto works = check(); !works) return works;
+        ANEL_TRY(check());
         // Only the holder of an epoch writes its rounds. So if the round is there, it is this one.
         if (granted_ != segment.value) return failure(ErrorCode::fenced, "another node was granted an epoch");
         if (copy_->round() >= record.round) return {};
@@ -289,9 +289,7 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
         // second of two found a place without the first, the log would be longer again than this node knows.
         auto next = std::span{entries}.subspan(next_part_);
         if (refused) next = next.first(1);
-        auto there = try_append(lock, next);
-        if (!there) return forward_error(there);
-        if (*there) continue;
+        if (ANEL_TRY(try_append(lock, next))) continue;
         refused = true;
         read_on(lock, before, again);
     }
@@ -302,7 +300,7 @@ Result<Grant> LogLedger::grant(Epoch highest_named) {
     const auto writer = random_();
     auto again = again_after;
     while (true) {
-        if (auto works = check(); !works) return forward_error(works);
+        ANEL_TRY(check());
         if (writer_ == writer) return Grant{.epoch = epoch_, .segment = {granted_}};
         if (epoch_ > highest_named) {
             return failure(ErrorCode::newer_epoch, fmt::format("the ledger has epoch {}", epoch_.value));
@@ -312,9 +310,7 @@ Result<Grant> LogLedger::grant(Epoch highest_named) {
         grant.writer = writer;
         const auto before = position_;
         const auto encoded = encode(grant);
-        auto there = try_append(lock, {&encoded, 1});
-        if (!there) return forward_error(there);
-        if (*there) continue;
+        if (ANEL_TRY(try_append(lock, {&encoded, 1}))) continue;
         read_on(lock, before, again);
     }
 }
@@ -325,7 +321,7 @@ Result<void> LogLedger::catch_up(Lock& lock) {
     // Each mark makes the holder append its round again, so a node with many new clients must not add one after the
     // other.
     while (std::chrono::steady_clock::now() < next_mark_) {
-        if (auto works = check(); !works) return works;
+        ANEL_TRY(check());
         moved_.wait_until(lock, next_mark_);
     }
     next_mark_ = std::chrono::steady_clock::now() + marks_apart;
@@ -333,12 +329,11 @@ Result<void> LogLedger::catch_up(Lock& lock) {
     auto exact = entry(LogEntry::Kind::mark);
     exact.exact = true;
     const auto first = encode(exact);
-    const auto there = try_append(lock, {&first, 1});
-    if (!there || *there) return there ? Result<void>{} : tl::unexpected{there.error()};
+    if (ANEL_TRY(try_append(lock, {&first, 1}))) return {};
     const auto mark = encode(entry(LogEntry::Kind::mark));
     std::optional<std::uint64_t> end;
     while (!end) {
-        if (auto works = check(); !works) return works;
+        ANEL_TRY(check());
         lock.unlock();
         end = log_->append(mark);
         lock.lock();
@@ -350,7 +345,7 @@ Result<void> LogLedger::catch_up(Lock& lock) {
 
 Result<History> LogLedger::read(Round applied) {
     Lock lock{mutex_};
-    if (auto read = catch_up(lock); !read) return forward_error(read);
+    ANEL_TRY(catch_up(lock));
     auto history = copy_->read(applied);
     if (!history) return history;
     // The core knows the segments of the log, not those of this copy.
@@ -362,7 +357,7 @@ Result<History> LogLedger::read(Round applied) {
 
 Result<SegmentState> LogLedger::segment_state(SegmentNumber segment) {
     Lock lock{mutex_};
-    if (auto read = catch_up(lock); !read) return forward_error(read);
+    ANEL_TRY(catch_up(lock));
     return SegmentState{.sealed = granted_ != segment.value, .decided = copy_->round(), .durable = copy_->round()};
 }
 

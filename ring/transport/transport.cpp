@@ -54,13 +54,12 @@ Result<void> Transport::clients_are(const ClientKeys& keys) {
     clients_.clients_are(keys);
     if (clients_with_keys_) clients_with_keys_->clients_are(keys);
     if (clients_with_keys_ || !keys.own) return {};
-    const auto at = encrypted({options_.bind_host, clients_.port()});
-    if (!at) return tl::unexpected{at.error()};
+    const auto at = ANEL_TRY(encrypted({options_.bind_host, clients_.port()}));
     try {
-        clients_with_keys_ = std::make_unique<ClientPort>(context_, *at, options_.client_frame_bytes_max,
+        clients_with_keys_ = std::make_unique<ClientPort>(context_, at, options_.client_frame_bytes_max,
                                                           options_.client_bounds, keys.own);
     } catch (const zmq::error_t& error) {
-        return cannot_listen("tcp://" + to_text(*at), error);
+        return cannot_listen("tcp://" + to_text(at), error);
     }
     clients_with_keys_->clients_are(keys);
     return {};

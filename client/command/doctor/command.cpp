@@ -24,9 +24,8 @@ Result<Settings> settings_of(const DoctorOptions& options) {
     std::vector<std::string> arguments;
     for (const auto& [flag, value] : options.passed_on) arguments.insert(arguments.end(), {flag, value});
     if (!options.folder.empty()) arguments.insert(arguments.end(), {"--data", options.folder});
-    auto asked = read_command_line(std::move(arguments));
-    if (!asked) return tl::unexpected{asked.error()};
-    return std::move(asked->settings);
+    auto asked = ANEL_TRY(read_command_line(std::move(arguments)));
+    return std::move(asked.settings);
 }
 
 /// The client ports to ask: those that were named.

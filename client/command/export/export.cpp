@@ -27,22 +27,20 @@ struct ExportFlags {
 
 /// Exports all pieces that are finished and were not exported yet.
 Result<void> export_finished(const ExportFlags& flags, const ExportFolder& target) {
-    const auto pieces = finished_pieces(flags.folder);
-    if (!pieces) return tl::unexpected{pieces.error()};
-    for (const auto& piece : pieces->finished) {
+    const auto pieces = ANEL_TRY(finished_pieces(flags.folder));
+    for (const auto& piece : pieces.finished) {
         if (signalled() || target.has(piece)) continue;
-        const auto rows = target.add(piece);
-        if (!rows) return tl::unexpected{rows.error()};
+        const auto rows = ANEL_TRY(target.add(piece));
         const auto name = target.name_of(piece);
-        if (flags.json) print_json_line({{"file", name}, {"rows", *rows}});
-        else fmt::print("{}: {} rows\n", name, *rows);
+        if (flags.json) print_json_line({{"file", name}, {"rows", rows}});
+        else fmt::print("{}: {} rows\n", name, rows);
         std::fflush(stdout);
     }
-    if (pieces->uncertain && !flags.follow) {
+    if (pieces.uncertain && !flags.follow) {
         return failure(
             ErrorCode::io_failed,
             fmt::format("{}: perhaps torn by a restart of the machine: start the ring, which writes it again",
-                        pieces->uncertain->path.string()));
+                        pieces.uncertain->path.string()));
     }
     return {};
 }

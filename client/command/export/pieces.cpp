@@ -77,13 +77,12 @@ Result<Pieces> certain_of(const std::filesystem::path& folder, std::vector<Piece
         return tl::unexpected{opened.error()};
     }
     DurableEnd look{files, *opened};
-    const auto end = look.look();
-    if (!end) return tl::unexpected{end.error()};
+    const auto end = ANEL_TRY(look.look());
     const auto& output = opened->output;
     Pieces found;
     for (auto& piece : pieces) {
         if (piece.number >= output.newest().number) break;  // it is still output.txt, too, for a moment
-        if (output.end_of(piece.number) > end->offset) {
+        if (output.end_of(piece.number) > end.offset) {
             found.uncertain = std::move(piece);
             break;
         }

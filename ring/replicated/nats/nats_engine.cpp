@@ -111,7 +111,7 @@ Result<Engine> open_engine(const EngineAddress& address, const std::optional<Log
     auto connection = keep_trying([&] { return connect(address.servers); });
     if (!connection) return unreachable("no server answers");
     if (!address.unchecked) {
-        if (auto fit = check_nats_servers(address.servers); !fit) return tl::unexpected{fit.error()};
+        ANEL_TRY(check_nats_servers(address.servers));
     }
     jsCtx* context = nullptr;
     natsConnection_JetStream(&context, connection.get(), nullptr);

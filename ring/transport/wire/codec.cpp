@@ -72,20 +72,19 @@ Bytes encode_control(const ControlFrame& frame) {
 Result<ControlFrame> decode_control(BytesView frame) {
     if (frame.size() > limits::control_bytes_max) return failure(ErrorCode::too_large, "a control message too large");
     Reader reader{frame};
-    const auto head = read_head(reader);
-    if (!head) return tl::unexpected{head.error()};
+    const auto head = ANEL_TRY(read_head(reader));
     std::variant<AskFigures, Figures> own;
-    if (get_any(reader, head->kind, head->field_count, own)) {
+    if (get_any(reader, head.kind, head.field_count, own)) {
         if (!reader.done()) return malformed("the fields of a message about figures are wrong");
         return std::visit([](auto& message) -> ControlFrame { return std::move(message); }, own);
     }
     ControlEnvelope envelope;
-    reader.require(head->field_count >= 3);
+    reader.require(head.field_count >= 3);
     reader(envelope.from);
     reader(envelope.incarnation);
     reader(envelope.to);
     if (!reader.ok()) return malformed("sender or receiver are wrong");
-    if (!get_any(reader, head->kind, head->field_count - 3, envelope.message)) {
+    if (!get_any(reader, head.kind, head.field_count - 3, envelope.message)) {
         return failure(ErrorCode::unsupported, "unknown kind of control message");
     }
     if (!reader.done()) return malformed("the fields of a control message are wrong");
@@ -100,10 +99,9 @@ Bytes encode_link(const LinkMessage& message) {
 
 Result<LinkMessage> decode_link(const Blob& frame) {
     Reader reader{frame};
-    const auto head = read_head(reader);
-    if (!head) return tl::unexpected{head.error()};
+    const auto head = ANEL_TRY(read_head(reader));
     LinkMessage message;
-    if (!get_any(reader, head->kind, head->field_count, message)) {
+    if (!get_any(reader, head.kind, head.field_count, message)) {
         return failure(ErrorCode::unsupported, "unknown kind of link message");
     }
     if (!reader.done()) return malformed("the fields of a link message are wrong");
