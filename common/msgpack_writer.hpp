@@ -1,4 +1,4 @@
-// What the client protocol and the feed write msgpack with. Only for their .cpp files, because it needs msgpack-c.
+// What all three protocols write msgpack with. Only for their codecs, because it needs msgpack-c.
 #pragma once
 
 #include <msgpack.hpp>
@@ -55,7 +55,7 @@ void put(Packer& packer, const std::vector<Element>& list) {
     for (const auto& element : list) put(packer, element);
 }
 
-/// Writes a message of either protocol.
+/// Writes a message of the client protocol or of the feed.
 template <class... Fields>
 void put_message(Packer& packer, std::uint64_t version, std::string_view kind, const Fields&... fields) {
     packer.pack_array(2 + sizeof...(fields));

@@ -3,13 +3,13 @@
 
 #include <concepts>
 #include <limits>
-#include <msgpack.hpp>
 #include <optional>
 #include <string>
 #include <type_traits>
 #include <vector>
 
 #include "common/msgpack_reader.hpp"
+#include "common/msgpack_writer.hpp"
 #include "ring/transport/wire/codec.hpp"
 #include "ring/transport/wire/fields.hpp"
 
@@ -26,15 +26,8 @@ public:
     void put(std::int64_t number) { packer_.pack_int64(number); }
     void put(std::uint32_t number) { packer_.pack_uint32(number); }
     void put(bool truth) { truth ? packer_.pack_true() : packer_.pack_false(); }
-    void put(std::string_view text) {
-        packer_.pack_str(static_cast<std::uint32_t>(text.size()));
-        packer_.pack_str_body(text.data(), static_cast<std::uint32_t>(text.size()));
-    }
-    void put(const Blob& blob) {
-        const auto bytes = blob.text();
-        packer_.pack_bin(static_cast<std::uint32_t>(bytes.size()));
-        packer_.pack_bin_body(bytes.data(), static_cast<std::uint32_t>(bytes.size()));
-    }
+    void put(std::string_view text) { anel::put(packer_, text); }
+    void put(const Blob& blob) { anel::put(packer_, Binary{blob.text()}); }
     void put(SuspectReason reason) { put(static_cast<std::uint64_t>(reason)); }
     template <class Tag>
     void put(Strong<Tag> number) {
@@ -60,15 +53,8 @@ public:
     [[nodiscard]] Bytes take() { return std::move(sink_.bytes); }
 
 private:
-    struct Sink {
-        Bytes bytes;
-        void write(const char* data, std::size_t size) {
-            const auto* first = reinterpret_cast<const std::byte*>(data);
-            bytes.insert(bytes.end(), first, first + size);
-        }
-    };
-    Sink sink_;
-    msgpack::packer<Sink> packer_{sink_};
+    ByteSink sink_;
+    Packer packer_{sink_};
 };
 
 class Reader {
