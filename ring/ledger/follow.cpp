@@ -100,7 +100,7 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
     }
     sync_->watch(std::move(own), to_write_again);
     sync_->forget_below(number);
-    reservation_ = Reservation{true};
+    reservation_ = Reservation{Reservation::FileSize::grows};
     segments_.emplace(number, std::move(segment));
     keep_segments(2);
     return {};

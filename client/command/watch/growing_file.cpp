@@ -11,8 +11,8 @@ namespace anel::command {
 namespace {
 
 bool names(const std::filesystem::path& path, const FileIdentity& file) {
-    struct statx status {};  // without the times, which would slow the writer down: see FileStatus
-    return ::statx(AT_FDCWD, path.c_str(), 0, STATX_INO, &status) != 0 || status.stx_ino == file.inode;
+    const auto status = status_at(AT_FDCWD, path.c_str());
+    return !status || status->inode == file.inode;
 }
 
 class PlainFile final : public GrowingFile {

@@ -22,9 +22,7 @@
 #include "ring/ledger/disk/fail_points.hpp"
 
 namespace anel {
-namespace {
 
-/// @param name  of a file in the folder `fd`; empty: `fd` itself   @return none: errno says why
 std::optional<FileStatus> status_at(int fd, const char* name) {
     struct statx got {};
     if (::statx(fd, name, AT_EMPTY_PATH, STATX_TYPE | STATX_NLINK | STATX_INO | STATX_SIZE, &got) != 0) return {};
@@ -34,8 +32,6 @@ std::optional<FileStatus> status_at(int fd, const char* name) {
                       .device = makedev(got.stx_dev_major, got.stx_dev_minor),
                       .is_regular = S_ISREG(got.stx_mode)};
 }
-
-}  // namespace
 
 Result<MappedTail> MappedTail::map(int fd, off_t begin, off_t end, std::string_view what) {
     MappedTail tail{nullptr, begin, end};
@@ -280,7 +276,7 @@ Result<void> Reservation::ensure(FileSystem& files, int fd, std::uint64_t from, 
             const auto begin = static_cast<off_t>(from);
             const auto bytes = static_cast<off_t>(wanted - from);
             if (effect.error != 0) result = -1;
-            else result = extends_ ? files.extend(fd, begin, bytes) : files.reserve(fd, begin, bytes);
+            else result = size_ == FileSize::grows ? files.extend(fd, begin, bytes) : files.reserve(fd, begin, bytes);
         } while (result != 0 && errno == EINTR);
         if (result == 0) {
             end_ = wanted;
