@@ -74,7 +74,11 @@ Client::Shell::Shell(Options options, std::optional<Key> key, std::optional<Outb
       session_{std::move(session_options), outbox_ ? std::exchange(outbox_->kept(), {}) : KeptOutbox{}} {
     if (!wake_fd_.valid()) throw std::system_error{errno, std::generic_category()};
     restored = session_.last_ordinal().value;
-    thread_ = std::thread{[this] { run(); }};
+    thread_ = std::thread{[this] {
+        thread_id_ = std::this_thread::get_id();
+        run();
+        thread_id_ = std::thread::id{};
+    }};
 }
 
 Client::Shell::~Shell() { (void)close(std::chrono::milliseconds{0}, Farewell::keep); }

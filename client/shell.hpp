@@ -53,7 +53,7 @@ private:
     void run();
     bool send_alone(std::optional<Ordinal> awaited = std::nullopt);
     void await_ack();
-    [[nodiscard]] bool is_own_thread() const { return std::this_thread::get_id() == thread_.get_id(); }
+    [[nodiscard]] bool is_own_thread() const { return std::this_thread::get_id() == thread_id_; }
     void step(const Input& input) { step(input, std::unique_lock{mutex_}); }
     void step(const Input& input, std::unique_lock<std::mutex> lock);
     void perform(const Action& action);
@@ -93,6 +93,7 @@ private:
     bool leave_requested_ = false;
     bool stopping_ = false;
     bool ended_ = false;
+    std::atomic<std::thread::id> thread_id_;  ///< while it runs. Other threads cannot ask `thread_`: close() changes it
     std::thread thread_;
 };
 
