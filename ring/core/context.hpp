@@ -70,16 +70,16 @@ struct Context {
         tip.sequence = snapshot.sequence;
         tip.wall_us = snapshot.wall_us;
     }
-    /// Moves `tip` over the next decided round, and changes the sessions as it says. For Clients::apply_round(), which
+    /// Moves `tip` over the next result, and changes the sessions as it says. For Clients::apply_round(), which
     /// also answers the clients.
     void advance(const RoundResult& result) {
-        ANEL_ASSERT(result.round == tip.round.next());
+        ANEL_ASSERT(result.continues(tip.round));
         look_for_room_at.reset();
         sessions.forget_ended();
         for (const auto& change : result.changes) sessions.change(change);
         tip.segment = result.segment;
         tip.round = result.round;
-        tip.sequence = Sequence{tip.sequence.value + result.count};
+        tip.sequence = Sequence{result.first.value + result.count - 1};
         tip.wall_us = result.wall_us;
     }
 };

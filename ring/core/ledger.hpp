@@ -58,15 +58,20 @@ struct RoundRecord {
     friend bool operator==(const RoundRecord&, const RoundRecord&) = default;
 };
 
-/// A decided round as nodes tell it to each other: all but its text.
+/// A decided round as nodes tell it to each other: all but its text. Or several rounds in a row: token/results.hpp.
 struct RoundResult {
     SegmentNumber segment;
-    Round round;
+    Round round;  ///< of several, the last
     Sequence first;
     std::uint64_t count = 0;
     WallTime wall_us = 0;
     std::uint64_t output_bytes = 0;
     std::vector<SessionChange> changes;
+    std::uint64_t rounds = 1;
+    /// Whether it tells the round after `applied`.
+    [[nodiscard]] bool continues(Round applied) const {
+        return round > applied && round.value - applied.value <= rounds;
+    }
     friend bool operator==(const RoundResult&, const RoundResult&) = default;
 };
 

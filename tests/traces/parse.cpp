@@ -31,6 +31,7 @@ RoundResult result_of(const Term& term) {
     result.first = {term.number("first")};
     result.count = term.number("count");
     result.wall_us = term.integer("wall");
+    if (term.has("rounds")) result.rounds = term.number("rounds");
     result.output_bytes = term.number("bytes");
     for (const auto& change : term.items("changes")) result.changes.push_back(change_of(change));
     return result;

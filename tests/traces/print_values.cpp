@@ -130,6 +130,7 @@ Term term_of(const RoundResult& result) {
     Term term;
     term("segment", result.segment)("round", result.round)("first", result.first)("count", result.count);
     term("wall", result.wall_us)("bytes", result.output_bytes);
+    if (result.rounds != 1) term("rounds", result.rounds);
     return term("changes", list_of(result.changes, term_of_change));
 }
 

@@ -93,7 +93,8 @@ void Clients::add_copies(Wake& wake) const {
         frames.insert(frames.end(), pending.frame.bytes().begin(), pending.frame.bytes().end());
     }
     wake.frames = Blob::of(std::move(frames));
-    wake.all = !wake.entries.empty() && wake.entries.size() == queue_.size();
+    // A hello needs a table that is fresh. While the holder keeps the token and decides on, this one never is.
+    wake.all = !wake.entries.empty() && wake.entries.size() == queue_.size() && to_judge_.empty();
 }
 
 bool Clients::has_request_in_bid(const Client& client) const {

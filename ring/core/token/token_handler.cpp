@@ -1,6 +1,7 @@
 #include "ring/core/token/token_handler.hpp"
 
 #include "common/assert.hpp"
+#include "ring/core/token/results.hpp"
 #include "ring/core/token/round_builder.hpp"
 
 namespace anel {
@@ -12,6 +13,8 @@ constexpr unsigned hand_over_after = 3;
 /// one control message.
 constexpr std::size_t kept_changes_max = 256;
 static_assert(kept_changes_max * (limits::client_id_bytes_max + 128) < limits::control_bytes_max);
+/// It also goes round after so many rounds, so that no member's status is far behind. One message waits for that lap.
+constexpr std::uint64_t kept_rounds_max = 1024;
 
 RoundResult result_of(const RoundRecord& record, SegmentNumber segment) {
     return {segment, record.round, record.first, record.count, record.wall_us, record.text.size(), record.changes};
@@ -72,7 +75,7 @@ void TokenHandler::apply_closed_rounds() {
     for (const auto& round : held_->closed) {
         wait_.holder_is(round.writer);
         enter(round.segment);
-        if (round.result && round.result->round == context_.tip.round.next()) {
+        if (round.result && round.result->continues(context_.tip.round)) {
             apply_round(*round.result);
         } else if (round.result && round.result->round > context_.tip.round) {
             // A round before this one is missing here. In the next epoch this node reads it from the ledger.
@@ -96,11 +99,15 @@ void TokenHandler::enter(SegmentNumber segment) {
 }
 
 void TokenHandler::apply_round(const RoundResult& result) {
-    clients_.apply_round(result);
-    const std::uint64_t journal_bytes = result.output_bytes + 256 + 192 * result.changes.size();
+    const auto new_rounds = result.round.value - context_.tip.round.value;
+    if (new_rounds == result.rounds) clients_.apply_round(result);
+    else clients_.apply_round(without_applied_changes(result, context_.tip.round));
+    // An estimate is enough: it only says when a new segment or a checkpoint is due.
+    const auto changes = std::max<std::uint64_t>(result.changes.size(), result.rounds);
+    const auto journal_bytes = new_rounds * (256 + (result.output_bytes + 192 * changes) / result.rounds);
     segment_bytes_ += journal_bytes;
     checkpoint_bytes_ += journal_bytes;
-    ++checkpoint_rounds_;
+    checkpoint_rounds_ += new_rounds;
 }
 
 void TokenHandler::serve(bool handed_over) {
@@ -299,6 +306,16 @@ ClosedRound TokenHandler::closed_round() const {
     return {held_->open->opened, context_.config.self, segment_, false, std::nullopt};
 }
 
+/// Rounds that were decided while the token was kept have the same name, and most of them need no entry of their own.
+void TokenHandler::add_to_token(ClosedRound closed) {
+    if (!held_->closed.empty()) {
+        auto& last = held_->closed.back();
+        const bool alike = last.opened == closed.opened && !last.checkpoint && !closed.checkpoint;
+        if (alike && last.result && closed.result && merge(*last.result, *closed.result)) return;
+    }
+    held_->closed.push_back(std::move(closed));
+}
+
 void TokenHandler::finish_round(ClosedRound closed) {
     hold_ = Hold::none;
     auto open = *std::exchange(held_->open, std::nullopt);
@@ -306,7 +323,7 @@ void TokenHandler::finish_round(ClosedRound closed) {
     wait_.holder_is(context_.config.self);
     const bool own_bid = bid_in_ == closed.opened;
     const bool disk_full = closed.disk_full;
-    held_->closed.push_back(std::move(closed));
+    add_to_token(std::move(closed));
     if (own_bid) {
         bid_in_.reset();
         clients_.bid_round_closed(disk_full);
@@ -338,15 +355,17 @@ bool TokenHandler::may_keep(const OpenRound& open) const {
     if (context_.config.linger > Duration::zero()) return false;
     if (open.full || others_bid_ || reported_.wants_token() || !held_->closed.back().result) return false;
     std::size_t changes = 0;
+    std::uint64_t rounds = 0;
     for (const auto& closed : held_->closed) {
         if (!closed.result) continue;
+        rounds += closed.result->rounds;
         for (const auto& change : closed.result->changes) changes += 1 + change.each.size();
     }
-    return changes < kept_changes_max;
+    return changes < kept_changes_max && rounds < kept_rounds_max;
 }
 
 /// For example, a client at node 0 pushes one message after the other, each when the last one is acked. Node 0 decides
-/// each in a round of its own, and the token does not leave. When the client pauses for 3 ms, or after 256 rounds, one
+/// each in a round of its own, and the token does not leave. When the client pauses for 3 ms, or after 1024 rounds, one
 /// lap tells all results and asks for new votes.
 void TokenHandler::keep(OpenRound open) {
     open.bids.clear();
@@ -453,6 +472,8 @@ void TokenHandler::ticked() {
 }
 
 void TokenHandler::became_durable(Round round) {
+    // Clients have waited for the disk until now, so that was no pause of theirs.
+    keep_until_ = context_.now.steady + context_.config.timing.keep_token;
     std::uint64_t waiting = 0;
     while (!undurable_.empty() && undurable_.front().first <= round) {
         waiting |= undurable_.front().second;
@@ -465,7 +486,7 @@ void TokenHandler::became_durable(Round round) {
     }
 }
 
-/// What the member has not been told of the rounds that were decided while the token stayed here.
+/// The results on the token that have a round which the member has not been told.
 std::vector<RoundResult> TokenHandler::results_for(NodeId member) {
     std::vector<RoundResult> results;
     if (!held_) return results;
@@ -482,7 +503,7 @@ void TokenHandler::results_told(NodeId holder, const std::vector<RoundResult>& r
     for (const auto& result : results) {
         if (result.round <= context_.tip.round) continue;
         // What the holder told before was lost. This node goes on waking it, and then the token brings all results.
-        if (result.round != context_.tip.round.next()) return;
+        if (!result.continues(context_.tip.round)) return;
         enter(result.segment);
         apply_round(result);
     }

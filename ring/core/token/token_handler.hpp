@@ -123,6 +123,7 @@ private:
     void close_round();
     void decide(RoundRecord record);
     void rotate(RoundRecord record, std::optional<WallTime> new_output);
+    void add_to_token(ClosedRound closed);
     void finish_round(ClosedRound closed);
     [[nodiscard]] bool may_keep(const OpenRound& open) const;
     [[nodiscard]] std::vector<RoundResult> results_for(NodeId member);

@@ -12,7 +12,7 @@
 
 namespace anel {
 
-inline constexpr std::uint64_t ring_protocol_version = 4;
+inline constexpr std::uint64_t ring_protocol_version = 5;
 
 // --- control port: one frame each ----------------------------------------------------------------
 

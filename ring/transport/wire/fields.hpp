@@ -40,7 +40,7 @@ template <> inline constexpr Shape shape_of<BidEntry>{2, {}};
 template <> inline constexpr Shape shape_of<PlacedBytes>{2, {}};
 template <> inline constexpr Shape shape_of<OpenRound>{5, {}};
 template <> inline constexpr Shape shape_of<ClosedRound>{6, {}};
-template <> inline constexpr Shape shape_of<RoundResult>{7, {}};
+template <> inline constexpr Shape shape_of<RoundResult>{8, {}};
 template <> inline constexpr Shape shape_of<SessionChange>{3, {}};
 template <> inline constexpr Shape shape_of<Session>{7, {}};
 // clang-format on
@@ -55,7 +55,7 @@ template <class Archive, HasShape M>
 void fields(Archive& archive, M& message) {
     const auto each = [&archive](auto&... field) { (archive(field), ...); };
     constexpr auto count = field_count<M>;
-    static_assert(count <= 7);
+    static_assert(count <= 8);
     if constexpr (count == 1) {
         auto& [f1] = message;
         each(f1);
@@ -74,9 +74,12 @@ void fields(Archive& archive, M& message) {
     } else if constexpr (count == 6) {
         auto& [f1, f2, f3, f4, f5, f6] = message;
         each(f1, f2, f3, f4, f5, f6);
-    } else {
+    } else if constexpr (count == 7) {
         auto& [f1, f2, f3, f4, f5, f6, f7] = message;
         each(f1, f2, f3, f4, f5, f6, f7);
+    } else {
+        auto& [f1, f2, f3, f4, f5, f6, f7, f8] = message;
+        each(f1, f2, f3, f4, f5, f6, f7, f8);
     }
 }
 

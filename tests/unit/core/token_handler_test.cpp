@@ -1,6 +1,7 @@
 // The token at one node: taken once, resent until acked, decided before it is written and written before it goes on.
 #include "ring/core/token/token_handler.hpp"
 
+#include "ring/core/token/results.hpp"
 #include "tests/unit/core/world/desk.hpp"
 
 using namespace anel;
@@ -59,12 +60,25 @@ struct Stand : Desk {
         token_handler.work_came();
         token_handler.check_invariants();
     }
+    /// The token rests here, and this request of a client becomes a round.
+    void write(const std::string& connection, const Blob& request) {
+        arrive(connection, request);
+        token_handler.work_came();
+        token_handler.round_written();
+    }
     void wait(Duration time) {
         tick(time);
         forget();
         token_handler.ticked();
     }
 };
+
+/// A round with one message of this client, whose session was born in round 1.
+RoundResult round_of(const std::string& client_id, std::uint64_t round) {
+    const auto time = static_cast<WallTime>(round);
+    return {
+        {1}, {round}, {round}, 1, time, 10, {{client_id, Session{{7}, {1}, {round}, {round}, {round}, time, {}}, {}}}};
+}
 
 NodeConfig placing(std::size_t from) {
     auto config = one_of_three(1);
@@ -237,26 +251,50 @@ BOOST_AUTO_TEST_CASE(a_round_that_gathered_nothing_stays_open_and_elects_what_co
     // Without more work, one lap tells both results and gathers the next votes.
     stand.wait(stand.context.config.timing.keep_token);
     BOOST_REQUIRE_EQUAL(stand.sent().size(), 1U);
-    BOOST_TEST(stand.sent()[0].closed.size() == 2U);
+    BOOST_TEST(stand.sent()[0].closed.at(0).result->rounds == 2U);
     BOOST_REQUIRE(stand.sent()[0].open.has_value());
     BOOST_TEST(stand.sent()[0].open->votes == 0U);
 }
 
 BOOST_AUTO_TEST_CASE(a_token_that_is_kept_goes_round_before_its_results_are_too_many) {
+    for (const std::uint64_t clients : {1U, 40U}) {
+        Stand stand;
+        for (std::uint64_t one = 0; one < clients; ++one) stand.greet(std::to_string(one), std::to_string(one), 7);
+        stand.take(stand.open_by_self(5));
+        stand.forget();
+        std::uint64_t rounds = 0;
+        for (; stand.sent().empty() && rounds < 2000; ++rounds) {
+            const auto name = std::to_string(rounds % clients);
+            stand.forget();
+            stand.write(name, push(name, 7, rounds / clients + 1, {"x"}));
+        }
+        BOOST_TEST(rounds == (clients == 1 ? 1024U : 256U));
+        BOOST_TEST(stand.sent().at(0).closed.size() == (clients == 1 ? 1U : 16U));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_member_at_which_a_hello_waits_asks_for_the_token) {
+    Stand stand;
+    stand.with_work();
+    for (const bool hello_waits : {false, true}) {
+        if (hello_waits) stand.clients.arrived({"d", {}}, Blob::of(encode(HelloRequest{"other", {8}, {}})));
+        auto wake = Stand::wake();
+        stand.clients.add_copies(wake);
+        BOOST_TEST(wake.all == !hello_waits);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_slow_sync_in_the_loop_is_no_pause_of_the_client) {
     Stand stand;
     stand.greet("c", "id", 7);
     stand.take(stand.open_by_self(5));
-    stand.forget();
-    std::uint64_t rounds = 0;
-    for (; stand.sent().empty() && rounds < 1000; ++rounds) {
-        stand.arrive("c", push("id", 7, rounds + 1, {"x"}));
-        stand.token_handler.work_came();
-        stand.token_handler.round_written();
-    }
-    BOOST_REQUIRE_EQUAL(stand.sent().size(), 1U);
-    BOOST_TEST(stand.sent()[0].closed.size() == rounds);
-    BOOST_TEST(rounds > 100U);
-    BOOST_TEST(rounds < 300U);
+    stand.write("c", push("id", 7, 1, {"x"}));
+    stand.tick(10ms);
+    stand.token_handler.became_durable(stand.context.tip.round);
+    stand.wait(1ms);
+    BOOST_TEST(stand.sent().empty());
+    stand.wait(stand.context.config.timing.keep_token);
+    BOOST_TEST(stand.sent().size() == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_member_with_more_work_than_it_copied_gets_the_token) {
@@ -300,7 +338,7 @@ BOOST_AUTO_TEST_CASE(what_comes_with_a_wake_is_in_the_round_that_closes_without_
     BOOST_TEST(stand.acts<SendControl>()[0].to.value == 2U);
 }
 
-BOOST_AUTO_TEST_CASE(a_holder_that_keeps_the_token_tells_a_member_each_result_once) {
+BOOST_AUTO_TEST_CASE(a_holder_that_keeps_the_token_tells_a_member_all_rounds_that_it_lacks) {
     Stand stand;
     stand.greet("c", "own", 7);
     stand.context.sessions.change({"id", Session{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
@@ -322,9 +360,45 @@ BOOST_AUTO_TEST_CASE(a_holder_that_keeps_the_token_tells_a_member_each_result_on
     stand.token_handler.work_came();
     stand.token_handler.round_written();
     const auto later = write_copy(2);
-    BOOST_REQUIRE_EQUAL(later.size(),
-                        2U);  // the round of the own client, which the member has not heard of, and its own
-    BOOST_TEST((later[0].round == first[0].round.next()));
+    BOOST_REQUIRE_EQUAL(later.size(), 1U);
+    BOOST_TEST(later[0].continues(first[0].round));
+    BOOST_TEST((later[0].round == stand.context.tip.round));
+    BOOST_TEST(later[0].changes.size() == 2U);
+}
+
+BOOST_AUTO_TEST_CASE(a_merged_result_does_what_its_rounds_do_however_many_of_them_a_member_has) {
+    const std::vector rounds{round_of("a", 1), round_of("a", 2), round_of("b", 3), round_of("c", 4), round_of("b", 5)};
+    auto merged = rounds[1];
+    for (const std::size_t next : {2U, 3U, 4U}) BOOST_REQUIRE(merge(merged, rounds[next]));
+    Stand one_by_one;
+    one_by_one.token_handler.results_told({0}, rounds);
+    BOOST_REQUIRE_EQUAL(one_by_one.context.tip.round.value, 5U);
+    for (int has = 0; has <= 5; ++has) {
+        Stand stand;
+        stand.token_handler.results_told({0}, {rounds.begin(), rounds.begin() + has});
+        stand.token_handler.results_told({0}, {merged});
+        BOOST_TEST((stand.context.tip == one_by_one.context.tip) == (has > 0));
+        BOOST_TEST((stand.context.sessions.by_idleness() == one_by_one.context.sessions.by_idleness()) == (has > 0));
+    }
+    BOOST_TEST((without_applied_changes(merged, {4}).changes == rounds[4].changes));
+}
+
+BOOST_AUTO_TEST_CASE(a_round_that_does_more_than_advance_sessions_is_not_merged) {
+    using Edit = void (*)(RoundResult&);
+    for (const Edit edit : std::initializer_list<Edit>{
+             [](RoundResult& result) { result.changes[0].session.reset(); },
+             [](RoundResult& result) { result.changes[0].session->birth = result.round; },
+             [](RoundResult& result) { result.changes[0].each = {result.first}; },
+             [](RoundResult& result) { result.segment = {2}; },
+         }) {
+        for (const std::size_t edited : {0U, 1U}) {
+            std::vector rounds{round_of("a", 2), round_of("a", 3)};
+            edit(rounds[edited]);
+            const auto before = rounds;
+            BOOST_TEST(!merge(rounds[0], rounds[1]));
+            BOOST_TEST((rounds == before));
+        }
+    }
 }
 
 BOOST_AUTO_TEST_CASE(a_member_that_is_told_results_is_served_unless_it_missed_one) {
