@@ -21,7 +21,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from engine import EngineRing  # noqa: E402
 
 BINARIES = os.path.abspath(sys.argv[1])
-TURNS = int(sys.argv[2]) if len(sys.argv) > 2 else 3
+TURNS = int(sys.argv[2]) if len(sys.argv) > 2 else 5
 MESSAGE_BYTES = 100
 TEXT_BYTES = 124  # what a message of 100 bytes takes in output.txt
 CLIENTS = 5
@@ -65,31 +65,37 @@ def send(ring, path):
     return CLIENTS * 2 * LINES / (time.monotonic() - begin)
 
 
+def one_turn(ring, texts):
+    """Each is measured at the server that leads its stream: elsewhere an append has one more hop."""
+    own = ring.engine.address_at(ring.engine.wait_leader("ANEL_speed").id) + "/speed"
+    node = ring.nodes[ring.engine.wait_leader("ANEL_orders").id]
+    os.sync()
+    append = run("engine_append", own, 1024, 1)["p50_us"]
+    lone = run("bench_ring", "latency", "--seconds", 3, "--json", "--nodes", 1, "--to", f"127.0.0.1:{node.port}")
+    lone = lone["result"]["client_at_node_0"]["p50_us"]
+    direct = run("engine_append", own, MESSAGE_BYTES, 1, "clients", CLIENTS)["appends_per_second"]
+    followed = run("engine_append", own, 512 * 1024, 2, 3)["megabytes_per_second"]
+    bare = run("engine_append", own, 512 * 1024, 2)["megabytes_per_second"]
+    figures = {"engine, append of 1 KiB, p50 us": append, "ring, lone message, p50 us": lone,
+               "... % of that append": 100 * lone / append, "engine, 5 clients, messages/s": direct,
+               "engine, 512 KiB, MB/s": bare, "the same, and 3 followers, MB/s": followed}
+    for name, path in texts.items():
+        rate = send(ring, path)
+        figures |= {f"ring, {name}, messages/s": rate, f"... {name}, % of the engine's MB/s": rate * TEXT_BYTES / 1e4 / bare,
+                    f"... {name}, times its 5 clients": rate / direct}
+    return figures
+
+
 def main():
-    figures = {}
-
-    def note(name, value):
-        figures.setdefault(name, []).append(value)
-
     with EngineRing(BINARIES) as ring:
         ring.wait_healthy()
-        texts = {"letters": write_lines(os.path.join(ring.folder, "letters"), letters),
-                 "orders": write_lines(os.path.join(ring.folder, "orders"), order)}
-        for turn in range(TURNS):
-            own = f"{ring.engine.address}/speed-{turn}"
-            note("engine, append of 1 KiB, p50 us", run("engine_append", own, 1024, 3)["p50_us"])
-            lone = run("bench_ring", "latency", "--seconds", 3, "--json", "--to", ring.addresses())
-            note("ring, lone message, p50 us", lone["result"]["client_at_node_0"]["p50_us"])
-            note("engine, 512 KiB, MB/s", run("engine_append", own, 512 * 1024, 4)["megabytes_per_second"])
-            note("the same, and 3 followers, MB/s", run("engine_append", own, 512 * 1024, 4, 3)["megabytes_per_second"])
-            for name, path in texts.items():
-                rate = send(ring, path)
-                note(f"ring, {name}, MB/s of text", rate * TEXT_BYTES / 1e6)
-                note(f"ring, {name}, messages/s", rate)
-            clients = run("engine_append", own, MESSAGE_BYTES, 3, "clients", CLIENTS)
-            note("engine, 5 clients, messages/s", clients["appends_per_second"])
-    for name, values in figures.items():
-        print(f"{name:35} {statistics.median(values):10.1f}   {' '.join(f'{value:.0f}' for value in values)}")
+        texts = {"orders": write_lines(os.path.join(ring.folder, "orders"), order),
+                 "letters": write_lines(os.path.join(ring.folder, "letters"), letters)}
+        run("engine_append", ring.engine.address + "/speed", 1024, 1)  # makes the stream
+        turns = [one_turn(ring, texts) for _ in range(TURNS)]
+    for name in turns[0]:
+        values = [turn[name] for turn in turns]
+        print(f"{name:40} {statistics.median(values):8.0f}   {' '.join(f'{value:.0f}' for value in values)}")
 
 
 main()
