@@ -7,6 +7,7 @@ Figures go to build/bench/results.json row by row; from there come the tables an
 import argparse
 import copy
 import fnmatch
+import itertools
 import os
 import sys
 import time
@@ -24,8 +25,8 @@ from servers import NotHere
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 # (runs, seconds) by group.
-FULL = {"anel": (3, 10), "peer": (3, 3), "sweep": (3, 3)}
-QUICK = {"anel": (1, 1), "peer": (1, 0.5), "sweep": (1, 0.5)}
+FULL = {"anel": (3, 10), "lone": (9, 3), "peer": (3, 3), "sweep": (3, 3)}
+QUICK = {"anel": (1, 1), "lone": (1, 1), "peer": (1, 0.5), "sweep": (1, 0.5)}
 
 
 class Bench:
@@ -44,11 +45,18 @@ class Bench:
         other.place.binaries = os.path.abspath(folder)
         return other
 
-    def take(self, row):
-        count, seconds = self.times[row.group]
+    def take_in_turn(self, several):
+        """One run of each row, again and again: the speed of a shared machine changes from one minute to the next."""
+        count, seconds = self.times[several[0].group]
+        turns = count if len(several) > 1 else 1
+        runs = {row.name: [] for row in several}
+        for _, row in itertools.product(range(turns), several):
+            self.take(row, count // turns, seconds, runs[row.name])
+
+    def take(self, row, count, seconds, runs):
         begun = time.monotonic()
         try:
-            runs = row.runs(self, count, seconds)
+            runs += row.runs(self, count, seconds)
         except NotHere as why:
             self.results.put_absent(row.name, str(why))
             print(f"{row.name:24} not here: {why}", flush=True)
@@ -108,9 +116,13 @@ def main():
     if not options.tables:
         bench.results.all["machine"] = {"about": machine.described(bench.place, bench.unpacked)}
         begun = time.monotonic()
-        for row in picked:
-            compared = options.before and row.name in rows.COMPARED
-            bench.take(rows.with_earlier(row, bench.with_binaries(options.before)) if compared else row)
+        for _, together in itertools.groupby(picked, lambda row: row.group if row.group == "lone" else row.name):
+            several = []
+            for row in together:
+                if options.before and row.name in rows.COMPARED:
+                    several.append(rows.of_earlier(row, bench.with_binaries(options.before)))
+                several.append(row)
+            bench.take_in_turn(several)
         print(f"{len(picked)} rows in {(time.monotonic() - begun) / 60:.1f} minutes")
     made = tables.all_tables(bench.results)
     for name in ("lone", "musts", "peers", "long" if options.long else "latency"):

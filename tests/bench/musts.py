@@ -38,9 +38,9 @@ def ratio(results, what, limit, above, below):
     return Must(what, None if not a or not b else 100 * a / b, None, None, limit, True, "%")
 
 
-def latency_ratio(results, what, limit, peer, path):
+def latency_ratio(results, what, limit, peer, *path):
     """Of a lone message at the holder."""
-    ours, theirs = results.median("anel-latency", "client_at_node_0", "p50_us"), results.median(peer, path, "p50_us")
+    ours, theirs = results.median("anel-latency", "client_at_node_0", "p50_us"), results.median(peer, *path, "p50_us")
     return Must(what, None if not ours or not theirs else 100 * ours / theirs, None, None, limit, False, "%")
 
 
@@ -63,7 +63,8 @@ def all_musts(results):
         ratio(results, "unbatched against the plain pipeline", 40, "anel-unbatched", "pipeline-unbatched"),
         figure(results, "idle ack at the holder, p50", 450, "us", *latency[0], "p50_us", at_least=False),
         figure(results, "idle ack at the holder, p99", 1_000, "us", *latency[0], "p99_us", at_least=False),
-        latency_ratio(results, "... against the plain pipeline", 150, "pipeline-latency", "client_at_node_0"),
+        latency_ratio(results, "... against the plain pipeline", 110, "pipeline-latency", "client_at_node_0"),
+        latency_ratio(results, "... against Redis", 160, "redis-latency", "latency"),
         figure(results, "idle ack at another node, p50", 700, "us", *latency[1], "p50_us", at_least=False),
         figure(results, "idle ack at another node, p99", 1_500, "us", *latency[1], "p99_us", at_least=False),
         figure(results, "ack under half of the peak load, p99", 20, "ms", "anel-half-peak", "latency", "p99_us",

@@ -25,7 +25,7 @@ class Row:
     """`runs(bench, count, seconds)` gives back one dict of figures for each run."""
 
     name: str
-    group: str  # anel, peer or sweep: how often and how long it is measured
+    group: str  # anel, lone, peer or sweep: how often and how long it is measured
     title: str
     runs: Callable
 
@@ -39,8 +39,8 @@ def ring(name, title, kind="throughput", group="anel", **options):
     return Row(name, group, title, repeated(lambda bench, seconds: measure.anel(bench.place, kind, seconds, **options)))
 
 
-def plain(name, title, kind="throughput", **options):
-    return Row(name, "anel", title,
+def plain(name, title, kind="throughput", group="anel", **options):
+    return Row(name, group, title,
                repeated(lambda bench, seconds: measure.pipeline(bench.place, kind, seconds, **options)))
 
 
@@ -56,13 +56,13 @@ def half_peak(bench, seconds):
         return half
 
 
-def peer(name, title, system, **options):
+def peer(name, title, system, group="peer", **options):
     """Fresh servers for each row; its runs follow each other on them."""
     def runs(bench, count, seconds):
         with system(bench.place.work, bench.unpacked) as started:
             return [measure.load(bench.place, system.__name__.lower(), seconds, started.ports, **options)
                     for _ in range(count)]
-    return Row(name, "peer", title, runs)
+    return Row(name, group, title, runs)
 
 
 def file_row(name, title, kind, **options):
@@ -79,10 +79,11 @@ def anel_rows():
         plain("pipeline-1024", "plain pipeline, 1 KiB", size=KIB, **AS_IT_COMES),
         ring("anel-unbatched", "100 B, one message a ZeroMQ message, 1,024 in flight", **UNBATCHED),
         plain("pipeline-unbatched", "plain pipeline, one message a ZeroMQ message", **UNBATCHED),
-        ring("anel-latency", "one message in flight, nothing else", kind="latency"),
-        plain("pipeline-latency", "plain pipeline, one message in flight", kind="latency"),
-        ring("anel-one-each", "5 clients, one message in flight each", **ONE_AT_A_TIME),
-        plain("pipeline-one-each", "plain pipeline, 5 clients, one message in flight each", **ONE_AT_A_TIME),
+        ring("anel-latency", "one message in flight, nothing else", kind="latency", group="lone"),
+        peer("redis-latency", "redis, one in flight", servers.Redis, group="lone", clients=1, window=1),
+        plain("pipeline-latency", "plain pipeline, one message in flight", kind="latency", group="lone"),
+        ring("anel-one-each", "5 clients, one message in flight each", group="lone", **ONE_AT_A_TIME),
+        plain("pipeline-one-each", "plain pipeline, 5 clients, one message in flight each", group="lone", **ONE_AT_A_TIME),
         Row("anel-half-peak", "anel", "half of the peak load", repeated(half_peak)),
         ring("anel-idle", "an idle ring", kind="idle"),
         ring("anel-nodes-3", "3 nodes", nodes=3, **AS_IT_COMES),
@@ -93,13 +94,9 @@ def anel_rows():
 COMPARED = ("anel-latency", "anel-one-each", "anel-100")  # with an earlier build, for `--before`
 
 
-def with_earlier(row, earlier):
-    """The row, and in turn with each of its runs one of an earlier build, as another row."""
-    def runs(bench, count, seconds):
-        pairs = [(row.runs(bench, 1, seconds)[0], row.runs(earlier, 1, seconds)[0]) for _ in range(count)]
-        bench.results.put(f"before-{row.name}", [before for _, before in pairs], seconds=seconds)
-        return [now for now, _ in pairs]
-    return dataclasses.replace(row, runs=runs)
+def of_earlier(row, earlier):
+    """The same row with the programs of another bench."""
+    return dataclasses.replace(row, name=f"before-{row.name}", runs=lambda _, count, seconds: row.runs(earlier, count, seconds))
 
 
 def peer_rows():
@@ -115,7 +112,7 @@ def peer_rows():
                                  size=size, batch=batch))
     rows.append(peer("etcd-transaction-100", "etcd, 100 puts a transaction, 16 in flight", servers.Etcd, size=100,
                      batch=100, window=16))
-    for system in (servers.Redis, servers.Etcd, servers.Nats):
+    for system in (servers.Etcd, servers.Nats):
         name = system.__name__.lower()
         rows.append(peer(f"{name}-latency", f"{name}, one in flight", system, clients=1, window=1))
     rows.append(Row("pair", "peer", "bare token lap, 5 processes",
