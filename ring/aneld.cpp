@@ -220,7 +220,7 @@ Ending run(Settings settings) {
 
     const auto key = new_key_pair();
     if (!key) return ending_of(key.error());
-    zmq::context_t context;
+    zmq::context_t context{2};  // threads: one for other nodes, one for clients
     const auto options = transport_options(settings, life.incarnation, *key, *own_host);
     const auto transport = Transport::open(context, options);
     if (!transport) return ending_of(transport.error());
