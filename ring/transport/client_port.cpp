@@ -41,7 +41,7 @@ std::optional<ClientArrived> ClientPort::next() {
     for (int tries = 0; tries < malformed_per_turn; ++tries) {
         auto received = receive_from_peer(socket_, frame_bytes_max_, has_keys_);
         if (!received) break;
-        guard_->count_read(received->descriptor, received->wire_bytes);
+        guard_->count_read(received->descriptor, received->wire_bytes, received->key);
         if (is_probe(*received)) continue;
         const int descriptor = received->descriptor;
         const auto* client = has_keys_ ? known_.speaker(descriptor, received->key) : nullptr;

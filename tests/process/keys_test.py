@@ -1,5 +1,6 @@
 """Clients with keys on a real ring: given and taken away while it runs."""
 
+import contextlib
 import os
 import sys
 import time
@@ -14,6 +15,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import anel  # noqa: E402
 import anel.feed  # noqa: E402
+from anel.key import read_key  # noqa: E402
 
 
 class RingWithKeys(RingWithFeeds):
@@ -65,6 +67,33 @@ class Keys(unittest.TestCase):
             payloads = ring.output().messages
             self.assertEqual([payloads.count(one) for one in (b"by the command", b"by the library", b"late", b"never")],
                              [1, 1, 0, 0])
+
+    def test_one_key_cannot_take_all_connections_from_many_addresses(self):
+        self.bob_is_served_beside(lambda number: ("alice", f"127.0.1.{number + 1}"))
+
+    def test_one_address_cannot_take_all_connections_with_several_keys(self):
+        self.bob_is_served_beside(lambda number: (("alice", "carol", "dave")[number % 3], "127.0.1.1"))
+
+    def bob_is_served_beside(self, crowd):
+        """crowd: gives key and address for each of the connections that a node may have."""
+        most = 128
+        with RingWithKeys(nodes=1, settings={"ANEL_MESSAGE_BYTES": "64KiB", "ANEL_MEMORY_BYTES": f"{most * 24}KiB"}) as ring, \
+                contextlib.ExitStack() as sockets:
+            ring.wait_healthy()
+            for name in "bob", "carol", "dave", "alice":
+                ring.anel_key("new", name)
+            wait_until(lambda: '"durable":1' in ring.send("--key", ring.key("alice"), "in"), 30, "keys are known")
+
+            def is_served(name, source, seconds):
+                client = sockets.enter_context(ring.context.socket(zmq.DEALER))
+                client.linger, client.reconnect_ivl = 0, -1
+                read_key(ring.key(name)).encrypt(client)
+                client.connect(f"tcp://{source}:0;127.0.0.1:{ring.nodes[0].port + 1000}")
+                client.send(name.encode())
+                return client.poll(seconds * 1000)
+            for number in range(most):
+                self.assertTrue(is_served(*crowd(number), 30))
+            wait_until(lambda: is_served("bob", "127.0.2.1", 1), 30, "bob is served at the cost of the crowd")
 
     def test_a_key_is_taken_away_and_others_stay(self):
         with RingWithKeys(nodes=2) as ring:

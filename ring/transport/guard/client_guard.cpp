@@ -52,7 +52,7 @@ ClientGuard::ClientGuard(zmq::context_t& context, zmq::socket_t& of, ClientBound
     : bounds_{bounds},
       connections_max_{bounds.connections},
       port_{bound_port(of)},
-      bytes_read_(bounds.connections + own_descriptors_max),
+      read_(bounds.connections + own_descriptors_max),
       until_look_{look_latest},
       monitor_{context, of},
       stopper_{eventfd(0, EFD_CLOEXEC)},
@@ -62,6 +62,13 @@ ClientGuard::~ClientGuard() {
     static_cast<void>(eventfd_write(stopper_, 1));
     thread_.join();
     close(stopper_);
+}
+
+void ClientGuard::count_read(int descriptor, std::uint64_t bytes, std::string_view key) {
+    if (descriptor < 0 || static_cast<std::size_t>(descriptor) >= read_.size()) return;
+    auto& read = read_[static_cast<std::size_t>(descriptor)];
+    if (!key.empty()) read.key = std::hash<std::string_view>{}(key);
+    read.bytes += bytes;
 }
 
 GuardCounters ClientGuard::counters() const { return {connected_, refused_, cut_}; }
@@ -79,6 +86,7 @@ void ClientGuard::serve() {
         set.wait(connections_.empty() ? std::nullopt : std::optional{std::max(left, milliseconds{0})});
         while (const auto event = monitor_.next()) note(*event);
         if (connections_.empty() || std::chrono::steady_clock::now() < look_at) continue;
+        note_keys();
         look();
         look_at = std::chrono::steady_clock::now() + until_look_;
     }
@@ -87,34 +95,57 @@ void ClientGuard::serve() {
 void ClientGuard::note(const MonitorEvent& event) {
     if (event.event == ConnectionEvent::closed || event.event == ConnectionEvent::opened) {
         const auto before = connections_.extract(event.descriptor);
-        if (!before.empty() && !before.mapped().cut) forget_host(before.mapped().host);
+        if (!before.empty() && !before.mapped().cut) forget(before.mapped());
     }
     if (event.event == ConnectionEvent::opened) {
-        auto host = peer_address(event.descriptor);
-        if (++hosts_[host] > connections_max_ / 2) crowd_ = host;
-        connections_.emplace(event.descriptor, Known{bytes_read(event.descriptor), std::move(host)});
+        const Known known{bytes_read(event.descriptor), std::hash<std::string>{}(peer_address(event.descriptor))};
+        hosts_.add(known, connections_max_);
+        connections_.emplace(event.descriptor, known);
         if (connections_.size() > connections_max_) cut_one(event.descriptor);
     }
     connected_ = connections_.size();
 }
 
-/// Makes room for the connections of others if more than half of them come from one address. If not, the newcomer goes.
+/// Makes room for the connections of others if more than half of them have one owner. If not, the newcomer goes.
 void ClientGuard::cut_one(int newcomer) {
     auto one = connections_.find(newcomer);
-    const auto crowd = hosts_.find(crowd_);
-    if (crowd != hosts_.end() && crowd->second > connections_max_ / 2) {
-        const auto newest = std::find_if(connections_.rbegin(), connections_.rend(), [this](const auto& connection) {
-            return !connection.second.cut && connection.second.host == crowd_;
+    for (const auto* tally : {&keys_, &hosts_}) {
+        const auto crowd = tally->counts.find(tally->crowd);
+        if (crowd == tally->counts.end() || crowd->second <= connections_max_ / 2) continue;
+        const auto newest = std::find_if(connections_.rbegin(), connections_.rend(), [&](const auto& connection) {
+            return !connection.second.cut && connection.second.*tally->owner_of == tally->crowd;
         });
         one = std::prev(newest.base());
+        break;
     }
     ++refused_;
     cut(one->first, one->second);
 }
 
-void ClientGuard::forget_host(const std::string& host) {
-    const auto found = hosts_.find(host);
-    if (--found->second == 0) hosts_.erase(found);
+void ClientGuard::Tally::add(const Known& known, std::size_t limit) {
+    if (++counts[known.*owner_of] > limit / 2) crowd = known.*owner_of;
+}
+
+void ClientGuard::Tally::remove(const Known& known) {
+    const auto found = counts.find(known.*owner_of);
+    if (found != counts.end() && --found->second == 0) counts.erase(found);
+}
+
+void ClientGuard::forget(const Known& known) {
+    keys_.remove(known);
+    hosts_.remove(known);
+}
+
+/// A key may seem to change: the node can still read requests of the connection that had this descriptor before.
+void ClientGuard::note_keys() {
+    for (auto& [descriptor, known] : connections_) {
+        if (known.cut || bytes_read(descriptor) == known.read_before) continue;
+        const std::size_t key = read_[static_cast<std::size_t>(descriptor)].key;
+        if (key == known.key) continue;
+        keys_.remove(known);
+        known.key = key;
+        keys_.add(known, connections_max_);
+    }
 }
 
 void ClientGuard::look() {
@@ -153,13 +184,13 @@ bool ClientGuard::cut_down(std::uint64_t bytes) {
 
 void ClientGuard::cut(int descriptor, Known& known) {
     known.cut = true;
-    forget_host(known.host);
+    forget(known);
     cut_connection(descriptor, port_);
 }
 
 std::uint64_t ClientGuard::bytes_read(int descriptor) const {
     const auto place = static_cast<std::size_t>(descriptor);
-    return descriptor >= 0 && place < bytes_read_.size() ? bytes_read_[place].load(std::memory_order_relaxed) : 0;
+    return descriptor >= 0 && place < read_.size() ? read_[place].bytes.load() : 0;
 }
 
 /// What has come over this connection and was not read, and what the client has not read of our answers.

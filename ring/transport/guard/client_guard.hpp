@@ -1,7 +1,8 @@
 // Limits what clients can make libzmq keep in memory: how many may be connected, and how much data may wait unread.
 //
-// When one client too many connects, it is cut. But if one address has more than half of all connections, that one loses
-// a connection. So a program that opens connections without end does not shut out clients on other machines.
+// When one client too many connects, it is cut. But if one key, or else one address, has more than half of all
+// connections, that one loses a connection. So a program that opens connections without end does not shut out others.
+// libzmq tells the key of a connection only with a message, so one that has never spoken counts for its address alone.
 //
 // libzmq limits the number of whole messages that wait for one connection. It limits neither their bytes nor the
 // connections, and it does not count a message whose frames never end. So a thread looks at the memory of this process.
@@ -44,25 +45,37 @@ public:
     ClientGuard& operator=(const ClientGuard&) = delete;
     ~ClientGuard();
 
-    /// The owner of the socket has read this many bytes of a connection. Called on the owner's thread.
-    void count_read(int descriptor, std::uint64_t bytes) {
-        if (descriptor < 0 || static_cast<std::size_t>(descriptor) >= bytes_read_.size()) return;
-        bytes_read_[static_cast<std::size_t>(descriptor)].fetch_add(bytes, std::memory_order_relaxed);
-    }
+    /// The node has read this many bytes of a connection. Called on the thread that reads.
+    /// @param key  of their sender; empty: none
+    void count_read(int descriptor, std::uint64_t bytes, std::string_view key);
     /// From now on no new connection is taken beyond this part of the limit: 8 stands for an eighth.
     void limit_connections(std::size_t part) { connections_max_ = bounds_.connections / part; }
     [[nodiscard]] GuardCounters counters() const;
 
 private:
+    struct Read {
+        std::atomic<std::uint64_t> bytes;  ///< since the start
+        std::atomic<std::size_t> key;      ///< a hash of the last sender's; 0: none
+    };
     struct Known {
         std::uint64_t read_before = 0;  ///< read from earlier connections with the same descriptor
-        std::string host{};
+        std::size_t host = 0;
+        std::size_t key = 0;
         bool cut = false;
+    };
+    /// How many connections that were not cut each address has, or each key. Both are known by a hash; 0: nobody.
+    struct Tally {
+        std::size_t Known::*owner_of;
+        std::map<std::size_t, std::size_t> counts{};
+        std::size_t crowd = 0;  ///< the last one that had more than half of the limit
+        void add(const Known& known, std::size_t limit);
+        void remove(const Known& known);
     };
     void serve();
     void note(const MonitorEvent& event);
     void cut_one(int newcomer);
-    void forget_host(const std::string& host);
+    void forget(const Known& known);
+    void note_keys();
     void look();
     bool cut_down(std::uint64_t bytes);
     void cut(int descriptor, Known& known);
@@ -72,10 +85,10 @@ private:
     ClientBounds bounds_;
     std::atomic<std::size_t> connections_max_;
     std::uint16_t port_;
-    std::vector<std::atomic<std::uint64_t>> bytes_read_;  ///< since the start, by descriptor
+    std::vector<Read> read_;  ///< by descriptor
     std::map<int, Known> connections_;
-    std::map<std::string, std::size_t> hosts_;  ///< how many connections each has that were not cut
-    std::string crowd_;                         ///< the last one that had more than half of them
+    Tally keys_{&Known::key};
+    Tally hosts_{&Known::host};
     std::chrono::milliseconds until_look_;
     std::atomic<std::uint64_t> connected_{0};
     std::atomic<std::uint64_t> refused_{0};
