@@ -4,7 +4,6 @@
 """
 
 import os
-import random
 import shutil
 import subprocess
 import sys
@@ -16,7 +15,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from engine import Engine, EngineRing, find_server  # noqa: E402
 from common import (BINARIES, Ring, free_ports, main, open_bytes, output_bytes, push_text,  # noqa: E402
                     wait_until)
-from judge import finish  # noqa: E402
+from judge import fail_at_random, finish  # noqa: E402
 from parts.load import Load, Pusher  # noqa: E402
 
 
@@ -179,24 +178,8 @@ class EngineTest(unittest.TestCase):
 
     def test_everything_fails_at_random(self):
         """A short slice of `./dev chaos --engine`."""
-        seed = int(os.environ.get("ANEL_SEED", "1"))
-        turns = int(os.environ.get("ANEL_TURNS", "8"))
-        chance = random.Random(seed)
-        with EngineRing(BINARIES) as ring, Load(ring) as load:
-            ring.wait_healthy()
-            load.start_everywhere([0, 1, 2])
-            for _ in range(turns):
-                load.wait_acks(seconds=90)
-                victim = chance.choice(ring.nodes + ring.engine.servers)
-                if chance.random() < 0.5:
-                    victim.kill()
-                    load.wait_acks(chance.choice([0, 5]), seconds=90)
-                    victim.start()
-                else:
-                    victim.pause()
-                    load.wait_acks(chance.choice([0, 5]), seconds=90)
-                    victim.resume()
-            finish(self, ring, load)
+        with EngineRing(BINARIES) as ring:
+            fail_at_random(self, ring)
 
 
 if __name__ == "__main__":

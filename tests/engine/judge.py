@@ -1,8 +1,10 @@
-"""How each test of a ring on several machines ends."""
+"""How each test of a ring on several machines ends, and the faults of a campaign."""
 
+import os
+import random
 import sys
 
-from parts.load import check
+from parts.load import Load, check
 
 
 def finish(test, ring, load, seconds=60):
@@ -15,3 +17,23 @@ def finish(test, ring, load, seconds=60):
         check(test, ring, load)
     acked = sum(pusher.acked for pusher in load.pushers)
     print(f"{acked} messages acked, and each is on every machine once, at the same byte", file=sys.stderr)
+
+
+def fail_at_random(test, ring, more=()):
+    """Kills and freezes nodes and servers under load, ANEL_TURNS times. more: other faults, each as (begin, end)."""
+    seed, turns = int(os.environ.get("ANEL_SEED", "1")), int(os.environ.get("ANEL_TURNS", "8"))
+    print(f"{turns} faults from seed {seed}", file=sys.stderr)
+    chance = random.Random(seed)
+    faults = list(more)
+    for victim in ring.nodes + ring.engine.servers:
+        faults += [(victim.kill, victim.start), (victim.pause, victim.resume)]
+    with Load(ring) as load:
+        ring.wait_healthy()
+        load.start_everywhere([0, 1, 2])
+        for _ in range(turns):
+            load.wait_acks(seconds=90)
+            begin, end = chance.choice(faults)
+            begin()
+            load.wait_acks(chance.choice([0, 5]), seconds=90)
+            end()
+        finish(test, ring, load)

@@ -6,12 +6,13 @@
 import os
 import sys
 import unittest
+from functools import partial
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from machines import BINARIES, MACHINES, MachineRing, enter_machines  # noqa: E402
 from common import main  # noqa: E402
-from judge import finish  # noqa: E402
+from judge import fail_at_random, finish  # noqa: E402
 from parts.load import Load  # noqa: E402
 
 
@@ -28,6 +29,11 @@ class MachinesTest(unittest.TestCase):
             load.wait_acks(100)
             ring.mend(away)
             finish(self, ring, load)
+
+    @unittest.skipUnless("ANEL_TURNS" in os.environ, "./dev chaos --machines; its slices are the test above and engine_test.py")
+    def test_everything_fails_at_random(self):
+        with MachineRing(BINARIES, ping_ms=0.2) as ring:
+            fail_at_random(self, ring, [(partial(ring.cut, one), partial(ring.mend, one)) for one in range(MACHINES)])
 
 
 if __name__ == "__main__":
