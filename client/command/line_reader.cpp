@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <utility>
 
 namespace anel::command {
@@ -26,6 +27,8 @@ std::span<const std::string_view> LineReader::next() {
         buffer_.resize(before + chunk_bytes);
         const auto got = ::read(file_, buffer_.data() + before, chunk_bytes);
         buffer_.resize(before + static_cast<std::size_t>(got > 0 ? got : 0));
+        if (got < 0 && (errno == EINTR || errno == EAGAIN)) continue;
+        if (got < 0) error_ = {errno, std::generic_category()};
         const std::string_view text{buffer_};
         if (got <= 0) {
             if (got == 0 && !text.empty()) lines_.push_back(text);

@@ -118,31 +118,34 @@ private:
     steady_clock::time_point last_shown_{};
 };
 
-bool push_lines(int file, Sender& sender) {
+/// @return false: nothing more can be pushed. An error: the file could not be read to its end.
+Result<bool> push_lines(int file, std::string_view name, Sender& sender) {
     const auto ends = [&] { return sender.has_ended(); };
     for (LineReader reader{file, ends}; sender.wait_for_room();) {
         const auto lines = reader.next();
+        if (reader.error()) {
+            return failure(ErrorCode::io_failed,
+                           fmt::format("{}: cannot be read to its end: {}", name, reader.error().message()));
+        }
         if (lines.empty()) return !ends();
         if (!sender.push(lines)) return false;
     }
     return false;
 }
 
-/// @return false: the file cannot be read.
-bool push_all(const SendOptions& options, Sender& sender) {
-    const Descriptor file{options.file.empty() ? -1 : ::open(options.file.c_str(), O_RDONLY | O_CLOEXEC)};
-    if (!options.file.empty() && !file.valid()) return false;
+Result<void> push_all(const SendOptions& options, const Descriptor& file, Sender& sender) {
     for (std::uint64_t turn = 0; turn < options.count; ++turn) {
         for (const std::string_view message : options.messages) {
-            const bool going = message == "-" ? push_lines(STDIN_FILENO, sender) : sender.push({&message, 1});
-            if (!going) return true;
+            const auto going =
+                message == "-" ? push_lines(STDIN_FILENO, "standard input", sender) : sender.push({&message, 1});
+            if (!ANEL_TRY(going)) return {};
         }
         if (file.valid()) {
             ::lseek(file.get(), 0, SEEK_SET);
-            if (!push_lines(file.get(), sender)) return true;
+            if (!ANEL_TRY(push_lines(file.get(), "--file " + options.file, sender))) return {};
         }
     }
-    return true;
+    return {};
 }
 
 std::string shown(const std::string& text) {
@@ -238,7 +241,8 @@ int run(const SendOptions& options) {
         return fail("send", "nothing to send; messages as arguments, - for lines of standard input, or --file",
                     exit_usage);
     }
-    if (!options.file.empty() && access(options.file.c_str(), R_OK) != 0) {
+    const Descriptor file{options.file.empty() ? -1 : ::open(options.file.c_str(), O_RDONLY | O_CLOEXEC)};
+    if (!options.file.empty() && !file.valid()) {
         return fail("send", fmt::format("--file {}: cannot be read", options.file), exit_usage);
     }
     auto nodes = client::parse_nodes(options.nodes);
@@ -264,15 +268,15 @@ int run(const SendOptions& options) {
     lock.unlock();
 
     Sender sender{options, client, *tally};
-    const bool readable = push_all(options, sender);
+    const auto pushed = push_all(options, file, sender);
     sender.finish();
     const std::chrono::duration<double> took = steady_clock::now() - begun;
     // Nobody will use a random client id again, so the ledger may forget its session. It does not matter if the bye
     // comes too late.
     const bool leave = options.id.empty() && options.outbox.empty() && client.unsettled() == 0 && !signalled();
     (void)client.close(leave ? 2s : 0s, leave ? client::Farewell::bye : client::Farewell::keep);
-    if (!readable) return fail("send", fmt::format("--file {}: cannot be read", options.file), exit_usage);
-    return report(options, client, tally->result(), took.count());
+    const int exit_code = report(options, client, tally->result(), took.count());
+    return pushed ? exit_code : fail("send", pushed.error().text, std::max(exit_code, exit_refused));
 }
 
 }  // namespace
@@ -299,7 +303,8 @@ void add_send(CommandLine& app) {
     command.flag("--json", &options->json, "Print the summary as one JSON object");
     command.flag("--quiet", &options->quiet, "Print failures only");
     command.footer(
-        "Exit code: 0 all durable, 1 some refused, 2 usage, 3 some unknown, or kept in the outbox (listed).\n\n"
+        "Exit code: 0 all durable, 1 some refused or not read, 2 usage, 3 some unknown, or kept in the outbox "
+        "(listed).\n\n"
         "Examples:\n  anel send \"hello, ring\"\n  journalctl -f | anel send --id journal -");
     command.runs([options] { return run(*options); });
 }

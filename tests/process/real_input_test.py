@@ -123,5 +123,18 @@ class RealInput(unittest.TestCase):
             self.check(ring, parts)
 
 
+class Unreadable(unittest.TestCase):
+    def test_an_error_of_the_input_is_not_its_end(self):
+        with Ring(BINARIES, nodes=1) as ring:
+            ring.wait_healthy()
+            folder = os.open(ring.folder, os.O_RDONLY)  # can be opened, and not read
+            self.addCleanup(os.close, folder)
+            for arguments, name in (["--file", ring.folder], ring.folder), (["-"], "standard input"):
+                done = ring.anel("send", "before", *arguments, stdin=folder)
+                self.assertEqual(done.returncode, 1)
+                self.assertIn(f"{name}: cannot be read to its end: Is a directory", done.stderr)
+                self.assertIn("1 durable", done.stdout)
+
+
 if __name__ == "__main__":
     main()
