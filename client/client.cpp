@@ -100,6 +100,7 @@ tl::expected<Ordinal, Refused> Client::post(std::string_view payload, Timestamp 
 }
 
 tl::expected<Taken, Refused> Client::post(std::span<const std::string_view> payloads, Timestamp timestamp) {
+    if (payloads.empty()) return Taken{.first = {1}, .last = {0}};
     return shell_->push(payloads, timestamp, {});
 }
 

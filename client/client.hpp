@@ -65,7 +65,7 @@ public:
     /// Does the same without a callback. Only Options::on_settled tells the outcome.
     [[nodiscard]] tl::expected<Ordinal, Refused> post(std::string_view payload, Timestamp timestamp);
     /// The cheapest way, for one or many messages: it looks at the window once, and writes to the outbox file once. It
-    /// stops before a message that is too large. Post that one alone to learn why.
+    /// stops before a message that is too large. Post that one alone to learn why. Of no messages, count() is 0.
     [[nodiscard]] tl::expected<Taken, Refused> post(std::span<const std::string_view> payloads, Timestamp timestamp);
 
     /// Waits until the window has room. @return false: the time was over first.

@@ -255,6 +255,7 @@ BOOST_AUTO_TEST_CASE(a_push_returns_when_its_messages_are_in_the_file_and_on_the
         const int before = data_syncs;
         const std::vector<std::string_view> lines(100, "a line");
         BOOST_REQUIRE(client.post(lines, 1));
+        BOOST_TEST(client.post(std::span<const std::string_view>{}, 1).value().count() == 0U);
         BOOST_TEST(read(folder.file()).ends_with("a line"));
         BOOST_TEST(data_syncs == before + (sync ? 1 : 0));
     }
