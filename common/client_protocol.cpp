@@ -6,7 +6,6 @@
 #include <array>
 
 #include "common/assert.hpp"
-#include "common/field_reader.hpp"
 #include "common/msgpack_writer.hpp"
 
 namespace anel {
@@ -35,24 +34,6 @@ constexpr std::array reject_names{
     RejectName{RejectCode::ledger_away, "ledger_away", false},
     RejectName{RejectCode::busy, "busy", false},
 };
-
-/// Reads only the usual form, because this is called millions of times a second.
-std::optional<Message> read_message(MsgpackReader& reader) {
-    const auto pair = reader.array();
-    const auto timestamp = pair && *pair == 2 ? reader.integer() : std::nullopt;
-    const auto payload = timestamp ? reader.text_or_binary() : std::nullopt;
-    if (!payload) return std::nullopt;
-    return Message{*timestamp, *payload};
-}
-
-std::optional<Message> read_unusual_message(MsgpackReader& reader) {
-    FieldReader fields{reader.rest()};
-    const auto timestamp = fields.array(2, 2) ? fields.moment() : std::nullopt;
-    const auto payload = timestamp ? fields.payload() : std::nullopt;
-    if (!payload) return reader.refuse();
-    reader = MsgpackReader{fields.rest()};
-    return Message{*timestamp, *payload};
-}
 
 /// Reads the fields of a request. The first one that is wrong is described in a BadRequest.
 class RequestReader {
@@ -153,24 +134,13 @@ private:
                        ErrorCode::too_large);
         }
         if (*first > UINT64_MAX - *count) return bad("the client sequence does not fit 64 bits");
-        PushRequest push{client_id_, instance_, sequence_, *count, reader_.rest(), reader_.usual()};
+        PushRequest push{client_id_, instance_, sequence_, *count, reader_.rest()};
         if (limits_ == nullptr) return push;
         if (auto checked = check_messages(push); !checked) return tl::unexpected{std::move(checked.error())};
         return push;
     }
 
-    tl::expected<void, BadRequest> check_messages(PushRequest& push) {
-        MsgpackReader messages{push.messages};
-        for (std::uint32_t index = 0; index < push.count; ++index) {
-            const auto message = read_message(messages);
-            if (!message) return check_unusual_messages(push);
-            if (message->payload.size() > limits_->message_bytes) return too_large(message->payload, index);
-        }
-        if (!messages.done()) return trailing();
-        return {};
-    }
-    tl::expected<void, BadRequest> check_unusual_messages(PushRequest& push) {
-        push.usual = false;
+    tl::expected<void, BadRequest> check_messages(const PushRequest& push) {
         for (std::uint32_t index = 0; index < push.count; ++index) {
             const auto of_message = [&](std::string_view part) { return fmt::format("{} of message {}", part, index); };
             if (!reader_.array(2, 2)) return wrong(fmt::format("message {}", index), "an array [timestamp, payload]");
@@ -267,10 +237,14 @@ Message MessageReader::next() {
     return *message;
 }
 
-std::optional<Message> MessageReader::try_next() {
+/// All its calls are inlined, because the holder of the token reads millions of messages a second.
+[[gnu::flatten]] std::optional<Message> MessageReader::try_next() {
     if (left_ == 0) return std::nullopt;
     --left_;
-    return usual_ ? read_message(reader_) : read_unusual_message(reader_);
+    const auto timestamp = reader_.array(2, 2) ? reader_.moment() : std::nullopt;
+    const auto payload = timestamp ? reader_.payload() : std::nullopt;
+    if (!payload) return std::nullopt;
+    return Message{*timestamp, *payload};
 }
 
 tl::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const limits::ClientLimits& limits) {
@@ -313,13 +287,6 @@ Bytes encode_push(std::string_view client_id, Instance instance, ClientSequence 
     Packer packer{sink};
     put_message(packer, protocol, "push", client_id, instance, first, messages);
     return std::move(sink.bytes);
-}
-
-Bytes in_usual_form(const PushRequest& push) {
-    std::vector<Message> messages;
-    messages.reserve(push.count);
-    for (MessageReader reader{push}; reader.more();) messages.push_back(reader.next());
-    return encode_push(push.client_id, push.instance, push.first, messages);
 }
 
 std::string_view name_of(RejectCode code) {

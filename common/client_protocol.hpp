@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "common/blob.hpp"
+#include "common/field_reader.hpp"
 #include "common/ids.hpp"
 #include "common/limits.hpp"
-#include "common/msgpack_reader.hpp"
 #include "common/result.hpp"
 
 namespace anel {
@@ -36,7 +36,6 @@ struct PushRequest {
     ClientSequence first;
     std::uint32_t count = 0;  ///< at least 1
     BytesView messages;       ///< `count` times [timestamp, payload], for MessageReader
-    bool usual = true;  ///< every value is packed in the form that nodes of all versions read; see in_usual_form()
     [[nodiscard]] ClientSequence last() const { return {first.value + count - 1}; }
 };
 
@@ -67,7 +66,7 @@ struct Message {
 /// Reads the messages of a PushRequest one after the other.
 class MessageReader {
 public:
-    explicit MessageReader(const PushRequest& push) : reader_{push.messages}, left_{push.count}, usual_{push.usual} {}
+    explicit MessageReader(const PushRequest& push) : reader_{push.messages}, left_{push.count} {}
     [[nodiscard]] bool more() const { return left_ > 0; }
     /// The next message. Only for a push that decode_request() has checked.
     Message next();
@@ -77,9 +76,8 @@ public:
     [[nodiscard]] bool done() const { return left_ == 0 && reader_.done(); }
 
 private:
-    MsgpackReader reader_;
+    FieldReader reader_;
     std::uint32_t left_;
-    bool usual_;
 };
 
 /// A request that cannot be read: why, and what could be read of its sender, so that the refusal reaches the right
@@ -99,10 +97,6 @@ struct BadRequest {
 
 /// Reads a frame that a node has taken, so its sizes were checked. The messages of a push are not looked at here. A
 /// MessageReader will see whether they can be read.
-///
-/// A frame is read twice in its life: by the node that takes it, and by the node that writes its round. The second one
-/// may run another version of this program. So a node takes frames only in their usual form, and packs others again
-/// before it bids them.
 [[nodiscard]] std::optional<ClientRequest> decode_taken(BytesView frame);
 
 [[nodiscard]] Bytes encode(const HelloRequest& request);
@@ -111,12 +105,6 @@ struct BadRequest {
 [[nodiscard]] Bytes encode(const NodesRequest& request);
 [[nodiscard]] Bytes encode_push(std::string_view client_id, Instance instance, ClientSequence first,
                                 const std::vector<Message>& messages);
-/// The same push in its usual form, which nodes of all versions read. Only for a push that decode_request() has
-/// checked.
-///
-/// For example, a JavaScript client packs the timestamp 1000 as a float. The node that takes the push packs it again
-/// with 1000 as an integer.
-[[nodiscard]] Bytes in_usual_form(const PushRequest& push);
 
 /// Whether a frame is plain text and not msgpack. A msgpack array, map or string begins with a byte from 0x80 to 0xbf,
 /// or with one from 0xdc to 0xdf that no byte from 0x80 to 0xbf follows. No UTF-8 text begins so.

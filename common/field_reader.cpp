@@ -35,30 +35,29 @@ std::optional<std::uint64_t> FieldReader::number_of_float(BytesView at) {
     reader_ = MsgpackReader{at};
     const auto value = reader_.floating();
     if (!value || !is_whole(*value) || *value < 0 || *value >= two_to_64) return std::nullopt;
-    return unusual(std::optional{static_cast<std::uint64_t>(*value)});
+    return static_cast<std::uint64_t>(*value);
 }
 
 std::optional<std::uint64_t> FieldReader::bits_of_signed(BytesView at) {
     reader_ = MsgpackReader{at};
-    if (const auto read = reader_.integer()) return unusual(std::optional{static_cast<std::uint64_t>(*read)});
+    if (const auto read = reader_.integer()) return static_cast<std::uint64_t>(*read);
     if (const auto read = number_of_float(at)) return read;
     reader_ = MsgpackReader{at};
     const auto value = reader_.floating();
     if (!value || !is_whole(*value) || *value < -two_to_63 || *value >= 0) return std::nullopt;
-    return unusual(std::optional{static_cast<std::uint64_t>(static_cast<std::int64_t>(*value))});
+    return static_cast<std::uint64_t>(static_cast<std::int64_t>(*value));
 }
 
 std::optional<std::int64_t> FieldReader::moment_of_float(BytesView at) {
     reader_ = MsgpackReader{at};
     const auto value = reader_.floating();
     if (!value || !(*value >= -two_to_63 && *value < two_to_63)) return std::nullopt;
-    return unusual(std::optional{static_cast<std::int64_t>(std::floor(*value))});
+    return static_cast<std::int64_t>(std::floor(*value));
 }
 
 std::optional<std::string_view> FieldReader::text_of_binary(BytesView at) {
     reader_ = MsgpackReader{at};
-    const auto read = reader_.binary();
-    return read ? unusual(read) : std::nullopt;
+    return reader_.binary();
 }
 
 std::string FieldReader::found() const {

@@ -25,8 +25,6 @@ public:
     /// All bytes were read.
     [[nodiscard]] bool done() const { return reader_.done(); }
     [[nodiscard]] BytesView rest() const { return reader_.rest(); }
-    /// Every value so far was in its usual form, which nodes of older programs read, too.
-    [[nodiscard]] bool usual() const { return usual_; }
     /// What was there when a read failed, for people: "a float with a fraction", "an array of length 3".
     [[nodiscard]] std::string found() const;
 
@@ -88,15 +86,9 @@ private:
     std::optional<std::uint64_t> bits_of_signed(BytesView at);
     std::optional<std::int64_t> moment_of_float(BytesView at);
     std::optional<std::string_view> text_of_binary(BytesView at);
-    template <class Value>
-    std::optional<Value> unusual(std::optional<Value> read) {
-        usual_ = false;
-        return read;
-    }
 
     MsgpackReader reader_;
     BytesView refused_;
-    bool usual_ = true;
 };
 
 }  // namespace anel

@@ -143,10 +143,9 @@ struct PlacedBytes {
     friend bool operator==(const PlacedBytes&, const PlacedBytes&) = default;
 };
 
-/// What a node puts into the open round: the requests of its clients. (A frame that another program packed in an
-/// unusual way was packed again first.) They follow each other in `chunks`; no frame is empty, and none crosses from
-/// one chunk into the next. If they were left on the volume, the token carries no chunks, and the member that closes
-/// the round reads them there (placed_bids.hpp).
+/// What a node puts into the open round: the requests of its clients. They follow each other in `chunks`; no frame is
+/// empty, and none crosses from one chunk into the next. If they were left on the volume, the token carries no chunks,
+/// and the member that closes the round reads them there (placed_bids.hpp).
 struct Bid {
     NodeId node;
     std::vector<BidEntry> entries;

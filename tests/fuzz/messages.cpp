@@ -15,15 +15,14 @@ std::vector<Message> messages_of(const PushRequest& push) {
     return messages;
 }
 
-/// A node that takes a push packs it in its usual form, and every node has to read the same messages from that.
+/// The node that writes a round has to read the same messages as the node that took the push.
 void read_request(BytesView input) {
     static_cast<void>(is_plain_text(input));
     static_cast<void>(decode_taken(input));
     const auto request = decode_request(input, {});
     const auto* push = request ? std::get_if<PushRequest>(&*request) : nullptr;
     if (push == nullptr) return;
-    const auto usual = in_usual_form(*push);
-    const auto taken = decode_taken(usual);
+    const auto taken = decode_taken(input);
     require(taken && std::holds_alternative<PushRequest>(*taken), "a taken push can be read again");
     require(messages_of(std::get<PushRequest>(*taken)) == messages_of(*push), "a push has the same messages as taken");
 }

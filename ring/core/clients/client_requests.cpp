@@ -64,9 +64,7 @@ void Clients::handle_push(const Connection& connection, const Blob& frame, const
     if (refuse_new_push(*client, push, rate)) return;
     client->dropping = false;
     client->accepted = push.last();
-    // The node that writes its round may run an older program, which reads the usual form alone.
-    enqueue({client, Kind::push, client->birth, push.first, push.last(),
-             push.usual ? frame : Blob::of(in_usual_form(push))});
+    enqueue({client, Kind::push, client->birth, push.first, push.last(), frame});
 }
 
 void Clients::handle_bye(const Connection& connection, const ByeRequest& bye) {

@@ -158,18 +158,16 @@ BOOST_AUTO_TEST_CASE(the_array_of_a_request_may_have_a_wide_head) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_push_in_an_unusual_form_is_packed_anew_as_the_same_push) {
-    const auto usual = push("\x01", "\x92\x05" + str("x"));
-    BOOST_TEST(read<PushRequest>(usual).usual);
-    BOOST_TEST(read<PushRequest>(push("\x01", "\x92\x05" + bin("x"))).usual);
+BOOST_AUTO_TEST_CASE(a_push_in_an_unusual_form_is_the_same_push) {
     const auto head = "\x96\x01" + str("push");
     for (const auto& frame : {push(float64(1), "\x92\x05" + str("x")), push("\x01", "\x92" + float64(5.5) + str("x")),
                               "\x96\x01" + bin("push") + str("tea") + "\x07\x01\x91\x92\x05" + str("x"),
                               head + bin("tea") + "\x07\x01\x91\x92\x05" + str("x"),
                               head + str("tea") + float64(7) + "\x01\x91\x92\x05" + str("x")}) {
         const auto unusual = read<PushRequest>(frame);
-        BOOST_TEST(!unusual.usual);
-        BOOST_TEST((in_usual_form(unusual) == encode_push("tea", {7}, {1}, {{5, "x"}})));
+        const auto packed =
+            encode_push(unusual.client_id, unusual.instance, unusual.first, {MessageReader{unusual}.next()});
+        BOOST_TEST((packed == encode_push("tea", {7}, {1}, {{5, "x"}})));
     }
 }
 

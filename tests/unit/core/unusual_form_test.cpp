@@ -1,0 +1,56 @@
+// A request is written and answered however the client's encoder packed it.
+#include <bit>
+
+#include "tests/unit/core/world/desk.hpp"
+
+using namespace anel;
+using namespace anel::testing;
+
+BOOST_AUTO_TEST_SUITE(unusual_form)
+
+namespace {
+
+std::string float64(double value) {
+    std::string out{"\xcb"};
+    const auto bits = std::bit_cast<std::uint64_t>(value);
+    for (unsigned shift = 64; shift > 0; shift -= 8) out += static_cast<char>(bits >> (shift - 8));
+    return out;
+}
+Blob frame(const std::string& bytes) { return Blob::copy(bytes); }
+
+constexpr std::uint64_t instance = UINT64_MAX - 4;  // -5
+
+/// The one frame of the node's bid, which is decided then.
+Blob bid_by(Desk& desk) {
+    const auto bid = desk.clients.make_bid(desk.context.config.token_bytes, true);
+    BOOST_REQUIRE(bid);
+    BOOST_REQUIRE_EQUAL(bid->entries.size(), 1U);
+    desk.decide({*bid});
+    desk.clients.bid_round_closed(false);
+    return bid->chunks.front();
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(a_push_of_floats_and_binary_text_is_bid_as_it_came_and_acked) {
+    Desk desk;
+    desk.greet("c", "tea", instance);
+    const auto push = "\x96" + float64(1) + "\xc4\x04push\xc4\x03tea\xfb" + float64(1) + "\x92\x92" + float64(7.5) +
+                      "\xa1x\x92\x08\xc4\x01y";
+    desk.arrive("c", frame(push));
+    BOOST_TEST((bid_by(desk) == frame(push)));
+    desk.durable();
+    BOOST_TEST((desk.only<Ack>().last == ClientSequence{2}));
+}
+
+BOOST_AUTO_TEST_CASE(a_bye_with_a_negative_instance_ends_the_session) {
+    Desk desk;
+    desk.greet("c", "tea", instance);
+    desk.arrive("c", frame("\x94\x01\xa3"
+                           "bye\xc4\x03tea\xfb"));
+    bid_by(desk);
+    desk.durable();
+    BOOST_TEST((desk.only<Byed>() == Byed{"tea"}));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
