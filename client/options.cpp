@@ -2,20 +2,16 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
-
 #include "client/address.hpp"
 #include "common/client_protocol.hpp"
+#include "common/lines.hpp"
 
 namespace anel::client {
 namespace {
 
 std::optional<std::uint16_t> parse_port(std::string_view text) {
-    std::uint16_t port = 0;
-    const auto* end = text.data() + text.size();
-    const auto read = std::from_chars(text.data(), end, port);
-    if (read.ec != std::errc{} || read.ptr != end || port == 0) return std::nullopt;
-    return port;
+    const auto port = parse_number<std::uint16_t>(text);
+    return port == 0 ? std::nullopt : port;
 }
 
 tl::unexpected<Error> bad(std::string text) { return failure(ErrorCode::bad_configuration, std::move(text)); }
@@ -35,11 +31,8 @@ Result<Address> parse_address(const std::string& text) {
 
 Result<std::vector<std::string>> parse_nodes(const std::string& text) {
     std::vector<std::string> nodes;
-    std::size_t begin = 0;
-    while (begin <= text.size()) {
-        const auto comma = std::min(text.find(',', begin), text.size());
-        const auto one = text.substr(begin, comma - begin);
-        begin = comma + 1;
+    for (std::string_view rest = text; !rest.empty();) {
+        const std::string one{take_until(',', rest)};
         if (one.empty()) continue;
         const auto dots = one.find("..");
         const auto address = ANEL_TRY(parse_address(one.substr(0, dots)));

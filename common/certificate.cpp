@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <fstream>
 #include <optional>
@@ -157,8 +156,8 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
     }
     if (const auto rate = metadata.find("rate"); rate != metadata.end()) {
         const auto& text = rate->second;
-        const auto* end = text.data() + text.size();
-        if (std::from_chars(text.data(), end, rights.rate).ptr != end || rights.rate < rate_least) {
+        rights.rate = parse_number(text).value_or(0);
+        if (rights.rate < rate_least) {
             return malformed(
                 fmt::format("rate '{}': a whole number of bytes a second is allowed, at least {}", text, rate_least));
         }

@@ -1,7 +1,10 @@
-// For files that people write by hand, a line for each value.
+// Takes text apart that people write by hand: lines of files, arguments, names.
 #pragma once
 
 #include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <optional>
 #include <string_view>
 
 namespace anel {
@@ -21,6 +24,15 @@ inline std::string_view take_until(char separator, std::string_view& text) {
     const auto part = text.substr(0, end);
     text.remove_prefix(std::min(end + 1, text.size()));
     return part;
+}
+
+/// None: the text is not just decimal digits, or the number does not fit.
+template <class Number = std::uint64_t>
+std::optional<Number> parse_number(std::string_view text) {
+    Number number{};
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+    if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
+    return number;
 }
 
 }  // namespace anel

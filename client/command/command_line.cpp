@@ -6,6 +6,7 @@
 #include <set>
 
 #include "client/command/commands.hpp"
+#include "common/lines.hpp"
 #include "common/result.hpp"
 
 namespace anel::command {
@@ -17,14 +18,8 @@ std::vector<std::string> allowed_values(const std::string& type) {
     const auto open = type.find('{');
     const auto close = type.find('}', open);
     if (open == std::string::npos || close == std::string::npos) return values;
-    std::string value;
-    for (auto at = open + 1; at <= close; ++at) {
-        if (type[at] != ',' && at != close) {
-            value += type[at];
-            continue;
-        }
-        values.push_back(value);
-        value.clear();
+    for (auto rest = std::string_view{type}.substr(open + 1, close - open - 1); !rest.empty();) {
+        values.emplace_back(take_until(',', rest));
     }
     return values;
 }
@@ -32,13 +27,11 @@ std::vector<std::string> allowed_values(const std::string& type) {
 /// The words that can be typed as they are, from the name of a value: "start|end|N" has `start` and `end`.
 std::vector<std::string> words_of(const std::string& type) {
     std::vector<std::string> words;
-    for (std::size_t begin = 0; begin <= type.size();) {
-        const auto end = std::min(type.find('|', begin), type.size());
-        const auto word = type.substr(begin, end - begin);
+    for (std::string_view rest = type; !rest.empty();) {
+        const std::string word{take_until('|', rest)};
         if (!word.empty() && word.find_first_not_of("abcdefghijklmnopqrstuvwxyz") == std::string::npos) {
             words.push_back(word);
         }
-        begin = end + 1;
     }
     return words;
 }

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
+#include "common/lines.hpp"
 #include "ring/daemon/settings.hpp"
 #include "ring/replicated/engine_address.hpp"
 
@@ -19,9 +19,10 @@ constexpr std::uint64_t gib = 1024 * mib;
 constexpr std::uint64_t port_max = 65'535;
 
 template <class Number>
-bool parse_number(string_view text, Number& number) {
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    return error == std::errc{} && end == text.data() + text.size();
+bool set_number(string_view text, Number& number) {
+    const auto read = parse_number<Number>(text);
+    if (read) number = *read;
+    return read.has_value();
 }
 
 struct Names {
@@ -50,7 +51,7 @@ Key counted(Names names, Range range, const char* unit, std::string help,
             .set =
                 [range, store = std::move(store)](Settings& settings, string_view text) {
                     std::uint64_t value = 0;
-                    if (!parse_number(text, value) || !range.has(value)) return false;
+                    if (!set_number(text, value) || !range.has(value)) return false;
                     store(settings, value);
                     return true;
                 },
@@ -98,7 +99,7 @@ Key bytes(Names names, Range range, Field field, std::string help) {
             break;
         }
         std::uint64_t value = 0;
-        if (!parse_number(text, value) || value > range.most / unit || !range.has(value * unit)) return false;
+        if (!set_number(text, value) || value > range.most / unit || !range.has(value * unit)) return false;
         field(settings) = value * unit;
         return true;
     };
@@ -168,7 +169,7 @@ bool set_peers(Settings& settings, string_view text) {
         if (comma != string_view::npos && text.empty()) return false;
         const auto equals = entry.find('=');
         NodeId id;
-        if (equals == string_view::npos || !parse_number(entry.substr(0, equals), id.value)) return false;
+        if (equals == string_view::npos || !set_number(entry.substr(0, equals), id.value)) return false;
         const auto endpoint = parse_endpoint(entry.substr(equals + 1));
         if (!endpoint || id.value >= limits::nodes_max || !peers.emplace(id, *endpoint).second) return false;
         for (const auto& [other, where] : peers) {
@@ -194,8 +195,8 @@ bool set_link_ports(Settings& settings, string_view text) {
         settings.link_ports = range;
         return true;
     }
-    if (dash == string_view::npos || !parse_number(text.substr(0, dash), range.first) ||
-        !parse_number(text.substr(dash + 1), range.last) || range.first == 0 || range.first > range.last) {
+    if (dash == string_view::npos || !set_number(text.substr(0, dash), range.first) ||
+        !set_number(text.substr(dash + 1), range.last) || range.first == 0 || range.first > range.last) {
         return false;
     }
     settings.link_ports = range;

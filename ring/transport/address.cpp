@@ -10,11 +10,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstring>
 #include <memory>
 
 #include "common/descriptor.hpp"
+#include "common/lines.hpp"
 
 namespace anel {
 namespace {
@@ -46,10 +46,8 @@ std::optional<Endpoint> parse_endpoint(std::string_view text) {
     const auto colon = text.rfind(':');
     if (colon == std::string_view::npos || colon == 0) return std::nullopt;
     auto host = text.substr(0, colon);
-    const auto digits = text.substr(colon + 1);
-    std::uint16_t port = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-    if (error != std::errc{} || end != digits.data() + digits.size() || port == 0) return std::nullopt;
+    const auto port = parse_number<std::uint16_t>(text.substr(colon + 1)).value_or(0);
+    if (port == 0) return std::nullopt;
     if (host.size() > 2 && host.front() == '[' && host.back() == ']') {
         host = host.substr(1, host.size() - 2);
         if (!is_ipv6(std::string{host}) || !is_numeric_host(std::string{host})) return std::nullopt;

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "common/lines.hpp"
+
 namespace anel::command {
 namespace {
 
@@ -28,13 +30,9 @@ const char* colour_of(const NodeAnswer& answer) {
 }
 
 /// The lines of the table: its head, and then one for each node.
-std::vector<std::string> lines_of(const std::string& table) {
+std::vector<std::string> lines_of(std::string_view table) {
     std::vector<std::string> lines;
-    for (std::size_t begin = 0; begin < table.size();) {
-        const auto end = std::min(table.find('\n', begin), table.size());
-        lines.push_back(table.substr(begin, end - begin));
-        begin = end + 1;
-    }
+    while (!table.empty()) lines.emplace_back(take_until('\n', table));
     return lines;
 }
 

@@ -9,9 +9,6 @@
 
 namespace anel::command {
 
-/// The N of `--from N`; none: the text is no number.
-[[nodiscard]] std::optional<std::uint64_t> rounds_of(std::string_view from);
-
 /// Reads `size` bytes from `begin` on. None: they cannot be read.
 using ReadBack = std::function<std::optional<std::string>(std::uint64_t begin, std::size_t size)>;
 

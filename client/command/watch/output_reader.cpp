@@ -1,7 +1,8 @@
 #include "client/command/watch/output_reader.hpp"
 
-#include <charconv>
 #include <nlohmann/json.hpp>
+
+#include "common/lines.hpp"
 
 namespace anel::command {
 namespace {
@@ -10,11 +11,7 @@ constexpr std::string_view container_word = "Container ";
 constexpr std::string_view message_word = "Mensagem: ";
 
 std::optional<std::uint64_t> number_before_blank(std::string_view text) {
-    std::uint64_t number = 0;
-    const auto* end = text.data() + text.size();
-    const auto read = std::from_chars(text.data(), end, number);
-    if (read.ec != std::errc{} || read.ptr + 1 != end || *read.ptr != ' ') return std::nullopt;
-    return number;
+    return text.ends_with(' ') ? parse_number(text.substr(0, text.size() - 1)) : std::nullopt;
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "client/command/watch/growing_file.hpp"
 #include "client/command/watch/last_rounds.hpp"
 #include "client/command/watch/watch_feed.hpp"
+#include "common/lines.hpp"
 
 namespace anel::command {
 namespace {
@@ -22,7 +23,7 @@ struct WatchOptions {
 void seek_start(const std::string& from, bool whole, Follower& follower) {
     if (from == "end") follower.seek(follower.size());
     else if (from == "start") follower.seek(whole ? follower.begin() : follower.newest());
-    else if (const auto rounds = rounds_of(from)) follower.seek(follower.offset_of_last_rounds(*rounds));
+    else if (const auto rounds = parse_number(from)) follower.seek(follower.offset_of_last_rounds(*rounds));
 }
 
 int follow_file(const std::string& where, const WatchFeedOptions& options) {
@@ -65,7 +66,7 @@ int follow_file(const std::string& where, const WatchFeedOptions& options) {
 
 int run(WatchOptions& options) {
     auto& feed = options.feed;
-    if (feed.from != "start" && feed.from != "end" && !rounds_of(feed.from)) {
+    if (feed.from != "start" && feed.from != "end" && !parse_number(feed.from)) {
         return fail("watch", fmt::format("--from {}: start, end or a number of rounds is allowed", feed.from),
                     exit_usage);
     }

@@ -6,6 +6,7 @@
 #include "client/command/watch/feed_cursor.hpp"
 #include "client/command/watch/feed_link.hpp"
 #include "client/command/watch/last_rounds.hpp"
+#include "common/lines.hpp"
 
 namespace anel::command {
 namespace {
@@ -29,7 +30,7 @@ public:
             fmt::print("{} {} {}\n", cursor_.ledger(), cursor_.end(), cursor_.round().value);
             return exit_success;
         }
-        if (const auto rounds = rounds_of(options_.from); rounds && !go_back(*rounds)) return exit_code_;
+        if (const auto rounds = parse_number(options_.from); rounds && !go_back(*rounds)) return exit_code_;
         std::optional<std::uint64_t> target;
         while (auto bytes = next()) {
             if (!target) target = cursor_.end();

@@ -15,10 +15,10 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 
 #include "common/assert.hpp"
+#include "common/lines.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 
 namespace anel {
@@ -252,11 +252,8 @@ Result<std::vector<std::uint64_t>> list_numbers(int folder, std::string_view wha
     auto names = ANEL_TRY(list_names(folder, what));
     std::vector<std::uint64_t> numbers;
     for (const auto& name : names) {
-        std::uint64_t number = 0;
-        const auto [end, problem] = std::from_chars(name.data(), name.data() + name.size(), number);
-        if (problem == std::errc{} && end == name.data() + name.size() && name == std::to_string(number)) {
-            numbers.push_back(number);
-        }
+        const auto number = parse_number(name);
+        if (number && name == std::to_string(*number)) numbers.push_back(*number);
     }
     std::sort(numbers.begin(), numbers.end());
     return numbers;

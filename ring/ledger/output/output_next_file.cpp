@@ -7,10 +7,10 @@
 #include <fmt/format.h>
 
 #include <cerrno>
-#include <charconv>
 #include <cstdio>
 #include <random>
 
+#include "common/lines.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/disk/remedies.hpp"
 #include "ring/ledger/output/output.hpp"
@@ -203,11 +203,7 @@ std::optional<std::uint64_t> finished_number(std::string_view name) {
     if (!name.starts_with(before) || !name.ends_with(after) || name.size() <= before.size() + after.size()) {
         return std::nullopt;
     }
-    const auto digits = name.substr(before.size(), name.size() - before.size() - after.size());
-    std::uint64_t number = 0;
-    const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-    if (read.ec != std::errc{} || read.ptr != digits.data() + digits.size()) return std::nullopt;
-    return number;
+    return parse_number(name.substr(before.size(), name.size() - before.size() - after.size()));
 }
 
 Result<void> trim_waiting_outputs(FileSystem& files, const Folders& folders, const OutputFile& file) {
