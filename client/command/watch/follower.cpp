@@ -19,8 +19,6 @@ constexpr std::size_t chunk_bytes = 256 * 1024;
 
 Follower::Follower(std::filesystem::path path) : path_{std::move(path)}, file_{growing_file(path_)} { watch_folder(); }
 
-Follower::~Follower() = default;
-
 /// The events of the folder tell when the file is created or replaced, and when it grows.
 void Follower::watch_folder() {
     if (watching_) return;

@@ -20,9 +20,6 @@ namespace anel::command {
 class Follower {
 public:
     explicit Follower(std::filesystem::path path);
-    ~Follower();
-    Follower(const Follower&) = delete;
-    Follower& operator=(const Follower&) = delete;
 
     /// Opens the file if it is there. @return whether it is open.
     bool open();
@@ -30,7 +27,6 @@ public:
     /// The first byte that was not removed, and the first byte of the file that has the name now.
     [[nodiscard]] std::uint64_t begin() const { return file_->begin(); }
     [[nodiscard]] std::uint64_t newest() const { return file_->newest(); }
-    [[nodiscard]] std::uint64_t offset() const { return offset_; }
     void seek(std::uint64_t offset) { offset_ = offset; }
     /// The offset at which the last `rounds` rounds begin. They are told apart by the separators of the classic format.
     [[nodiscard]] std::uint64_t offset_of_last_rounds(std::uint64_t rounds) const;

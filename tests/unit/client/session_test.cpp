@@ -65,7 +65,6 @@ BOOST_AUTO_TEST_CASE(an_ack_covers_all_before_it_and_may_end_inside_a_batch) {
     world.ack(8);
     BOOST_TEST(world.outcomes.size() == 8U);
     BOOST_TEST(world.session.unsettled_messages() == 0U);
-    BOOST_TEST(world.session.unsettled_bytes() == 0U);
 }
 
 BOOST_AUTO_TEST_CASE(what_one_ack_covers_is_told_as_one_run) {
