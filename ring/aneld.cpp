@@ -175,31 +175,59 @@ void keep_freed_memory() {
     mallopt(M_TRIM_THRESHOLD, 64 * 1024 * 1024);
 }
 
-Ending run(Settings settings) {
+LedgerOptions ledger_options_of(const Settings& settings, SharedHistogram& sync_us, Mailbox<Result<Input>>& answers) {
+    LedgerOptions options;
+    options.folder = settings.data;
+    options.format = settings.node.format;
+    options.rotation = settings.rotation;
+    options.adopt = settings.adopt;
+    options.sync_took = [&](std::chrono::microseconds took) {
+        sync_us.observe(static_cast<std::uint64_t>(took.count()));
+    };
+    options.durable = [&](const Result<Round>& durable) {
+        answers.put(durable.map([](Round round) -> Input { return BecameDurable{round}; }));
+    };
+    return options;
+}
+
+/// Both parts are empty for a node without an HTTP port.
+struct StatusPage {
+    std::unique_ptr<RingWatch> watch;
+    std::unique_ptr<HttpServer> http;
+};
+
+Result<StatusPage> start_status_page(const Settings& settings, const Life& life, zmq::context_t& context,
+                                     const KeyPair& key, PictureStream& pictures, Mailbox<Question>& questions) {
+    StatusPage page;
+    if (settings.http_port == 0) return page;
+    FileSystem files;
+    const auto token = ANEL_TRY(page_token(files, settings.data));
+    const auto answer = [&](std::string_view path) { return answer_http(std::string{path}, questions, life); };
+    page.http =
+        ANEL_TRY(HttpServer::start(listening_hosts(settings.http_bind), settings.http_port, token, pictures, answer));
+    const auto own_figures = [&] {
+        const auto figures = [&life](const Report& report) { return figures_json(report, life, steady_now()); };
+        return ask_loop<std::string>(questions, figures).value_or("");
+    };
+    page.watch = std::make_unique<RingWatch>(RingWatch::Parts{
+        .context = context, .key = key, .settings = settings, .pictures = pictures, .own_figures = own_figures});
+    return page;
+}
+
+/// An error: the node could not start.
+Result<Ending> run(Settings settings) {
     keep_freed_memory();
     Signals signals;  // before any thread
     SharedHistogram sync_us;
     Mailbox<Result<Input>> answers;
-    LedgerOptions ledger_options;
-    ledger_options.folder = settings.data;
-    ledger_options.format = settings.node.format;
-    ledger_options.rotation = settings.rotation;
-    ledger_options.adopt = settings.adopt;
-    ledger_options.sync_took = [&](std::chrono::microseconds took) {
-        sync_us.observe(static_cast<std::uint64_t>(took.count()));
-    };
-    ledger_options.durable = [&](const Result<Round>& durable) {
-        answers.put(durable.map([](Round round) -> Input { return BecameDurable{round}; }));
-    };
+    const auto ledger_options = ledger_options_of(settings, sync_us, answers);
     // The servers of a remote ledger may need minutes, and this node can be told to end meanwhile.
     std::optional<EndWhenTold> until_loop;
     if (settings.node.remote_ledger) until_loop.emplace(signals);
-    const auto shared = settings.ledger.empty() ? share_folder(ledger_options) : share_log(settings, ledger_options);
-    if (!shared) return ending_of(shared.error());
-    const auto& [ledger, nodes] = *shared;
-    const auto id = nodes->take_id(settings.id);
-    if (!id) return ending_of(id.error());
-    const auto self = settings.node.self = *id;
+    const auto shared =
+        ANEL_TRY(settings.ledger.empty() ? share_folder(ledger_options) : share_log(settings, ledger_options));
+    const auto& [ledger, nodes] = shared;
+    const auto self = settings.node.self = ANEL_TRY(nodes->take_id(settings.id));
 
     start_log(settings);
     if (nodes->descriptor() < 0) {
@@ -207,68 +235,45 @@ Ending run(Settings settings) {
             "the system gives no inotify watch, so this node hears late of nodes that start after it; raise "
             "fs.inotify.max_user_instances");
     }
-    if (const auto fits = fit_connections(settings); !fits) return ending_of(fits.error());
+    ANEL_TRY(fit_connections(settings));
     const auto own_host = find_own_host(settings, signals);
     if (!own_host) {
-        return {2, fmt::format("peers (ANEL_PEERS), entry {}={}: {}; allowed is a name or number that others reach "
-                               "this node by",
-                               self.value, to_text(settings.peers.at(self)), own_host.error().text)};
+        return Ending{2,
+                      fmt::format("peers (ANEL_PEERS), entry {}={}: {}; allowed is a name or number that others reach "
+                                  "this node by",
+                                  self.value, to_text(settings.peers.at(self)), own_host.error().text)};
     }
     PictureStream pictures{status_viewers_max};
     FeedFigures feed_figures;
     const Life life{settings, new_incarnation(), moment_now(), &sync_us, &pictures, &feed_figures};
 
-    const auto key = new_key_pair();
-    if (!key) return ending_of(key.error());
+    const auto key = ANEL_TRY(new_key_pair());
     zmq::context_t context{2};  // threads: one for other nodes, one for clients
-    const auto options = transport_options(settings, life.incarnation, *key, *own_host);
-    const auto transport = Transport::open(context, options);
-    if (!transport) return ending_of(transport.error());
+    const auto options = transport_options(settings, life.incarnation, key, *own_host);
+    const auto transport = ANEL_TRY(Transport::open(context, options));
 
     Mailbox<Question> questions;
-    std::unique_ptr<RingWatch> watch;
-    std::unique_ptr<HttpServer> http;
-    if (settings.http_port != 0) {
-        FileSystem key_files;
-        const auto token = page_token(key_files, settings.data);
-        if (!token) return ending_of(token.error());
-        auto started =
-            HttpServer::start(listening_hosts(settings.http_bind), settings.http_port, *token, pictures,
-                              [&](std::string_view path) { return answer_http(std::string{path}, questions, life); });
-        if (!started) return ending_of(started.error());
-        http = std::move(*started);
-        watch = std::make_unique<RingWatch>(RingWatch::Parts{
-            .context = context, .key = *key, .settings = settings, .pictures = pictures, .own_figures = [&] {
-                return ask_loop<std::string>(
-                           questions,
-                           [&life](const Report& report) { return figures_json(report, life, steady_now()); })
-                    .value_or(std::string{});
-            }});
-    }
-
-    const auto history = ledger->read(Round{});
-    if (!history) return ending_of(history.error());
+    const auto page = ANEL_TRY(start_status_page(settings, life, context, key, pictures, questions));
+    const auto history = ANEL_TRY(ledger->read(Round{}));
     until_loop.reset();
     ClientFolder clients{settings.data};
     std::unique_ptr<OutputFeed> output_feed;
     if (settings.feed_port != 0) {
-        auto started = OutputFeed::start(context, {.folder = settings.data,
-                                                   .at = {options.bind_host, settings.feed_port},
-                                                   .now = steady_now,
-                                                   .connections = settings.connections / readers_part,
-                                                   .keys_needed = clients.read().needed,
-                                                   .figures = feed_figures});
-        if (!started) return ending_of(started.error());
-        output_feed = std::move(*started);
+        output_feed = ANEL_TRY(OutputFeed::start(context, {.folder = settings.data,
+                                                           .at = {options.bind_host, settings.feed_port},
+                                                           .now = steady_now,
+                                                           .connections = settings.connections / readers_part,
+                                                           .keys_needed = clients.read().needed,
+                                                           .figures = feed_figures}));
     }
 
     FileSystem files;
     BidFiles bids{files, settings.data, self};
     std::random_device seed;
-    Node node{settings.node, life.incarnation, *history, std::mt19937_64{seed()}, moment_now()};
-    const auto at = (*transport)->registration();
+    Node node{settings.node, life.incarnation, history, std::mt19937_64{seed()}, moment_now()};
+    const auto at = transport->registration();
     spdlog::info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", ANEL_VERSION,
-                 life.incarnation.value, at.clients, at.nodes, settings.data, history->tip.round.value);
+                 life.incarnation.value, at.clients, at.nodes, settings.data, history.tip.round.value);
     std::optional<LedgerThread> ledger_thread;
     if (settings.node.remote_ledger) ledger_thread.emplace(*ledger, answers);
     const auto tell_feed = [&](const ClientKeys& keys) {
@@ -278,7 +283,7 @@ Ending run(Settings settings) {
                    .ledger = *ledger,
                    .ledger_thread = ledger_thread ? &*ledger_thread : nullptr,
                    .nodes = *nodes,
-                   .transport = **transport,
+                   .transport = *transport,
                    .keys_descriptor = clients.descriptor(),
                    .read_keys = [&] { return clients.read(); },
                    .tell_feed = tell_feed,
@@ -308,7 +313,8 @@ int main(int argc, char** argv) {
         fmt::print("{}", asked->print);
         return 0;
     }
-    const auto ending = anel::run(asked->settings);
+    const auto ran = anel::run(asked->settings);
+    const auto ending = ran ? *ran : anel::ending_of(ran.error());
     if (!ending.text.empty()) fmt::print(stderr, "aneld: {}\n", ending.text);
     return ending.exit_code;
 }
