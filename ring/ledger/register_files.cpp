@@ -44,9 +44,9 @@ bool is_locked(int fd) {
     return ::fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
-tl::unexpected<Error> unusable(const std::string& what, int error) {
+tl::unexpected<Error> unusable(const std::string& path, int error) {
     return failure(error == ENOSPC || error == EDQUOT ? ErrorCode::disk_full : ErrorCode::folder_unusable,
-                   fmt::format("{}: {}; a node needs to read and write there", what, std::strerror(error)));
+                   fmt::format("{}: {}; a node needs to read and write there", path, std::strerror(error)));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Files that other processes write: of the ledger, of the register, of a client's outbox, and settings.
+// Files that other processes write: of the ledger, of the register, of a client's outbox, keys, and settings.
 //
 // no_checksums.cpp makes all CRC32C sums 0. Otherwise every changed input would end at the first checksum.
 #define XXH_INLINE_ALL
@@ -10,6 +10,7 @@
 #include <fstream>
 
 #include "client/outbox/outbox_file.hpp"
+#include "common/certificate.hpp"
 #include "ring/daemon/settings.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
@@ -152,7 +153,8 @@ std::vector<Bytes> registrations() {
     return {Bytes{text.begin(), text.end()}};
 }
 
-/// The input is a row of records: kind, number, length, text. They get their checksums here.
+/// The input is a row of records: kind, number, length, text. They get their checksums here. In every second
+/// input one byte is damaged then.
 void read_outbox(BytesView input) {
     std::string records;
     for (ByteReader reader{input}; reader.left() > 0;) {
@@ -160,6 +162,7 @@ void read_outbox(BytesView input) {
         const auto number = reader.number<std::uint64_t>();
         client::put_record(records, kind, number, reader.short_text());
     }
+    if (input.size() % 2 == 1) records[std::to_integer<std::size_t>(input.back()) % records.size()] ^= 1;
     data().write("outbox", as_bytes(records));
     static_cast<void>(
         client::OutboxFile::open(data().path() / "outbox", {.client_id = "", .fresh_client_id = "alice"}));
@@ -181,6 +184,17 @@ std::vector<Bytes> outboxes() {
     return {bytes};
 }
 
+void read_key_file(BytesView input) {
+    const auto certificate = parse_certificate(as_text(input));
+    if (!certificate) return;
+    if (const auto rights = rights_of(*certificate, "alice")) static_cast<void>(rights->may_use("alice/tea"));
+}
+std::vector<Bytes> key_files() {
+    const std::string key(40, 'a');
+    const auto text = text_of({key, key, {{"ids", "alice, alice/*"}, {"rights", "push, read"}, {"rate", "100000"}}});
+    return {Bytes{as_bytes(text).begin(), as_bytes(text).end()}};
+}
+
 void read_settings(BytesView input) {
     if (auto values = values_of_toml(as_text(input), "input"))
         static_cast<void>(settle({{"input", std::move(*values)}}));
@@ -190,7 +204,10 @@ std::vector<Bytes> settings() {
     require(usual.has_value(), "the defaults fit together");
     const auto text = as_toml(*usual);
     const auto bytes = as_bytes(text);
-    return {Bytes{bytes.begin(), bytes.end()}};
+    const auto others = as_bytes(
+        "id = 1\npeers = \"0=a:6000,1=[::1]:6001\"\nport = 6000\nhttp_port = 6002\nledger = "
+        "\"nats://a:4222/orders\"\n");
+    return {Bytes{bytes.begin(), bytes.end()}, Bytes{others.begin(), others.end()}};
 }
 
 }  // namespace
@@ -202,6 +219,7 @@ std::vector<Target> file_targets() {
             {"series", read_list_of_files, lists_of_files},
             {"register", read_register, registrations},
             {"outbox", read_outbox, outboxes},
+            {"key", read_key_file, key_files},
             {"settings", read_settings, settings}};
 }
 

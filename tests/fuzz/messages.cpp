@@ -1,5 +1,8 @@
 // Messages from the network: of clients, of nodes to clients, of readers of the feed, between nodes, and of the log.
+#include <nlohmann/json.hpp>
+
 #include "common/client_protocol.hpp"
+#include "common/escape.hpp"
 #include "common/feed_protocol.hpp"
 #include "ring/replicated/engine_address.hpp"
 #include "ring/replicated/log_entry.hpp"
@@ -19,7 +22,7 @@ std::vector<Message> messages_of(const PushRequest& push) {
 void read_request(BytesView input) {
     static_cast<void>(is_plain_text(input));
     static_cast<void>(decode_taken(input));
-    const auto request = decode_request(input, {});
+    const auto request = decode_request(input, {.message_bytes = 100, .batch_bytes = 1000});
     const auto* push = request ? std::get_if<PushRequest>(&*request) : nullptr;
     if (push == nullptr) return;
     const auto taken = decode_taken(input);
@@ -29,6 +32,23 @@ void read_request(BytesView input) {
 std::vector<Bytes> requests() {
     return {encode(HelloRequest{"alice", {7}, {3}, {2}}), encode(ByeRequest{"alice", {7}}), encode(StatusRequest{}),
             encode(NodesRequest{}), encode_push("alice", {7}, {1}, {{1'700'000'000'000'000, "hello"}, {2, "there"}})};
+}
+
+/// No payload may end its line of the output, or its string.
+void read_payload(BytesView input) {
+    const auto payload = as_text(input);
+    std::string line;
+    append_escaped(line, payload);
+    require(is_utf8(line) && line.find_first_of("\n\r") == std::string::npos, "a payload becomes one line of UTF-8");
+    std::string json;
+    append_json_string(json, payload);
+    const auto read = nlohmann::json::parse(json, nullptr, false);
+    require(read.is_string() && (read.get<std::string>() == payload) == is_utf8(payload),
+            "a JSON string has the payload, if that is UTF-8");
+}
+std::vector<Bytes> payloads() {
+    const auto text = as_bytes("a \"word\"\n\t\\ \u00e9 \u2028 \U0001f375 \xff");
+    return {Bytes{text.begin(), text.end()}};
 }
 
 void read_reply(BytesView input) {
@@ -72,7 +92,7 @@ void read_control(BytesView input) {
 }
 std::vector<Bytes> control_messages() {
     test::RandomMessages random{1};
-    std::vector<Bytes> all;
+    std::vector<Bytes> all{encode_control(Figures{1, {2}, Blob::copy("{}")})};
     for (int count = 0; count < 50; ++count) all.push_back(encode_control(random.control()));
     return all;
 }
@@ -93,13 +113,14 @@ std::vector<Bytes> link_messages() {
 void read_log_entry(BytesView input) {
     const auto entry = decode_log_entry(input);
     if (!entry) return;
+    if (entry->compressed) static_cast<void>(decompress(entry->bytes));
     const auto again = encode(*entry);
     require(decode_log_entry(again.bytes()).has_value(), "an entry of the log can be read after packing it again");
 }
 std::vector<Bytes> log_entries() {
-    const std::string record = "the piece of a record";
+    const auto record = compress(Bytes(200)).value();
     const auto packed =
-        encode(LogEntry{.kind = LogEntry::Kind::part, .round = {7}, .parts = 1, .bytes = as_bytes(record)});
+        encode(LogEntry{.kind = LogEntry::Kind::part, .round = {7}, .compressed = true, .parts = 1, .bytes = record});
     return {Bytes{packed.bytes().begin(), packed.bytes().end()}};
 }
 
@@ -112,13 +133,10 @@ std::vector<Bytes> engine_addresses() {
 }  // namespace
 
 std::vector<Target> message_targets() {
-    return {{"client_request", read_request, requests},
-            {"client_reply", read_reply, replies},
-            {"feed", read_feed, feed_messages},
-            {"control", read_control, control_messages},
-            {"link", read_link, link_messages},
-            {"log_entry", read_log_entry, log_entries},
-            {"engine_address", read_engine_address, engine_addresses}};
+    return {{"client_request", read_request, requests},  {"payload", read_payload, payloads},
+            {"client_reply", read_reply, replies},       {"feed", read_feed, feed_messages},
+            {"control", read_control, control_messages}, {"link", read_link, link_messages},
+            {"log_entry", read_log_entry, log_entries},  {"engine_address", read_engine_address, engine_addresses}};
 }
 
 }  // namespace anel::fuzz
