@@ -66,6 +66,22 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_by_instruction(BytesView 
     std::uint64_t value = static_cast<std::uint32_t>(~before);
     const std::byte* at = bytes.data();
     std::size_t left = bytes.size();
+    // The instruction takes three cycles, and a new one can begin in each. So a long text is summed in thirds at once.
+    if (left >= 32 * 1024) {
+        const std::size_t third = left / 24 * 8;
+        std::uint64_t middle = 0;
+        std::uint64_t last = 0;
+        for (std::size_t offset = 0; offset < third; offset += 8) {
+            value = __builtin_ia32_crc32di(value, load64(at + offset));
+            middle = __builtin_ia32_crc32di(middle, load64(at + third + offset));
+            last = __builtin_ia32_crc32di(last, load64(at + 2 * third + offset));
+        }
+        for (const auto next : {middle, last}) {
+            value = crc32c_joined(static_cast<std::uint32_t>(value), static_cast<std::uint32_t>(next), third);
+        }
+        at += 3 * third;
+        left -= 3 * third;
+    }
     for (; left >= 8; at += 8, left -= 8) {
         value = __builtin_ia32_crc32di(value, load64(at));
     }

@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(checksums_agree_with_rfc_3720) {
 BOOST_AUTO_TEST_CASE(instruction_table_parts_and_joins_agree) {
     std::mt19937_64 random{1};
     for (int turn = 0; turn < 200; ++turn) {
-        const auto bytes = random_bytes(random, random() % 5000);
+        const auto bytes = random_bytes(random, random() % (turn % 4 == 0 ? 150'000 : 5000));
         const std::size_t cut = bytes.empty() ? 0 : random() % bytes.size();
         const auto left = BytesView{bytes}.first(cut);
         const auto right = BytesView{bytes}.subspan(cut);
