@@ -112,10 +112,10 @@ Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message
     socket.set(zmq::sockopt::handshake_ivl, as_int(handshake_timeout));
     socket.set(zmq::sockopt::connect_timeout, as_int(connect_timeout));
     socket.set(zmq::sockopt::ipv6, true);  // IPv4 works, too, and libzmq does without IPv6 if the machine has none
-    // Clients have the last thread of libzmq, so the token does not wait behind what they send.
-    const bool for_clients = kind == SocketKind::client_port || kind == SocketKind::feed_port;
-    socket.set(zmq::sockopt::affinity,
-               std::uint64_t{1} << (for_clients ? context.get(zmq::ctxopt::io_threads) - 1 : 0));
+    // Links have the last thread of libzmq, so the token does not wait behind what clients send. Control messages share
+    // the clients' thread: a lone message passes both, and one thread less has to wake up for it.
+    const bool is_link = kind == SocketKind::link_in || kind == SocketKind::link_out;
+    socket.set(zmq::sockopt::affinity, std::uint64_t{1} << (is_link ? context.get(zmq::ctxopt::io_threads) - 1 : 0));
     switch (kind) {
         case SocketKind::client_port:
             make_port(socket);
