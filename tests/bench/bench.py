@@ -48,10 +48,13 @@ class Bench:
     def take_in_turn(self, several):
         """One run of each row, again and again: the speed of a shared machine changes from one minute to the next."""
         count, seconds = self.times[several[0].group]
-        turns = count if len(several) > 1 else 1
+        if len(several) == 1:
+            self.take(several[0], count, seconds, [])
+            return
         runs = {row.name: [] for row in several}
-        for _, row in itertools.product(range(turns), several):
-            self.take(row, count // turns, seconds, runs[row.name])
+        for turn in range(self.times["lone"][0]):
+            for row in several[::-1] if turn % 2 else several:  # so that none always comes after the same one
+                self.take(row, 1, seconds, runs[row.name])
 
     def take(self, row, count, seconds, runs):
         begun = time.monotonic()
