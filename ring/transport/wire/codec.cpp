@@ -27,8 +27,7 @@ template <class Variant, class Message, class... Rest>
 bool get_named(Reader& reader, std::string_view kind, std::uint32_t field_count, Variant& out) {
     if (kind == wire::shape_of<Message>.kind) {
         Message message;
-        reader.require(field_count == wire::field_count<Message>);
-        if (reader.ok()) wire::fields(reader, message);
+        reader.get_fields(message, field_count);
         out = std::move(message);
         return true;
     }

@@ -118,7 +118,12 @@ public:
     }
     template <HasShape Message>
     void get(Message& message) {
-        require(array() == field_count<Message>);
+        get_fields(message, array());
+    }
+    /// @param count  how many fields the sender says that there are
+    template <HasShape Message>
+    void get_fields(Message& message, std::uint32_t count) {
+        require(count == field_count<Message>);
         if (ok()) fields(*this, message);
         require(sound(message));
     }

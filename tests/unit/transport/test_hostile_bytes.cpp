@@ -133,6 +133,13 @@ BOOST_AUTO_TEST_CASE(what_the_fields_may_not_be_is_refused) {
     BOOST_TEST(!decode_link(Blob::of(encode_link(LinkHello{Epoch{1}, NodeId{1}, Incarnation{0}}))));
 }
 
+BOOST_AUTO_TEST_CASE(the_entries_of_a_wake_fill_its_frames_exactly) {
+    for (const std::uint32_t bytes : {0U, 2U, 3U, 4U}) {
+        const Wake wake{Epoch{1}, {{Round{1}, bytes}}, Blob::copy("abc")};
+        BOOST_TEST(decode_control(encode_control(ControlEnvelope{{1}, {2}, {3}, wake})).has_value() == (bytes == 3));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(declared_counts_cost_no_memory) {
     // [version, "token", 1, 1, [], [2^32-1 elements and nothing of them
     const unsigned char bytes[] = {
