@@ -7,6 +7,7 @@
 
 #include "client/random_number.hpp"
 #include "client/shell.hpp"
+#include "common/try.hpp"
 
 namespace anel::client {
 namespace {

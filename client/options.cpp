@@ -5,6 +5,7 @@
 #include "client/address.hpp"
 #include "common/client_protocol.hpp"
 #include "common/lines.hpp"
+#include "common/try.hpp"
 
 namespace anel::client {
 namespace {

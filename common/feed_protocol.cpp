@@ -6,6 +6,7 @@
 
 #include "common/field_reader.hpp"
 #include "common/msgpack_writer.hpp"
+#include "common/try.hpp"
 
 namespace anel {
 namespace {

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "common/ending.hpp"
+#include "common/try.hpp"
 #include "ring/client_folder.hpp"
 #include "ring/daemon/clock.hpp"
 #include "ring/daemon/command_line.hpp"

@@ -9,6 +9,7 @@
 
 #include "client/command/commands.hpp"
 #include "client/command/print_json.hpp"
+#include "common/try.hpp"
 #include "ring/ledger/key_files.hpp"
 #include "ring/transport/key_pair.hpp"
 

@@ -12,6 +12,7 @@
 #include "client/command/print_json.hpp"
 #include "client/command/tally.hpp"
 #include "common/descriptor.hpp"
+#include "common/try.hpp"
 
 namespace anel::command {
 namespace {

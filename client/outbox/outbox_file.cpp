@@ -14,6 +14,7 @@
 
 #include "client/outbox/outbox_records.hpp"
 #include "common/escape.hpp"
+#include "common/try.hpp"
 
 namespace anel::client {
 namespace {

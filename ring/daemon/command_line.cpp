@@ -5,6 +5,8 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
+#include "common/try.hpp"
+
 namespace anel {
 namespace {
 

@@ -2,6 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "common/try.hpp"
 #include "ring/daemon/clock.hpp"
 
 namespace anel {

@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "common/lines.hpp"
+#include "common/try.hpp"
 
 namespace anel {
 namespace {

@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "common/file_watch.hpp"
+#include "common/try.hpp"
 #include "ring/feed/waiting_readers.hpp"
 #include "ring/inspect/durable_end.hpp"
 #include "ring/transport/frames.hpp"

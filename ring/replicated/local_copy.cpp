@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "common/try.hpp"
 #include "ring/inspect/repair.hpp"
 #include "ring/ledger/journal/record.hpp"
 

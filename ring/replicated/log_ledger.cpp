@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "common/try.hpp"
+
 namespace anel {
 namespace {
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/try.hpp"
+
 namespace anel {
 namespace {
 

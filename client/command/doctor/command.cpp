@@ -5,6 +5,7 @@
 #include "client/command/doctor/checks.hpp"
 #include "client/command/print_json.hpp"
 #include "client/options.hpp"
+#include "common/try.hpp"
 #include "ring/daemon/clock.hpp"
 #include "ring/daemon/command_line.hpp"
 

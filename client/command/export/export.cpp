@@ -9,6 +9,7 @@
 #include "client/command/export/pieces.hpp"
 #include "client/command/print_json.hpp"
 #include "common/file_watch.hpp"
+#include "common/try.hpp"
 
 namespace anel::command {
 namespace {

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <optional>
 
+#include "common/try.hpp"
 #include "ring/inspect/durable_end.hpp"
 
 namespace anel::command {

@@ -17,6 +17,7 @@
 #include "common/blob.hpp"
 #include "common/descriptor.hpp"
 #include "common/result.hpp"
+#include "common/try.hpp"
 
 namespace anel {
 

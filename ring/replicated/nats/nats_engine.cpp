@@ -5,6 +5,7 @@
 #include <sstream>
 #include <thread>
 
+#include "common/try.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/replicated/engine.hpp"
 #include "ring/replicated/nats/nats_check.hpp"

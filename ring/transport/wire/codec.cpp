@@ -1,5 +1,6 @@
 #include "ring/transport/wire/codec.hpp"
 
+#include "common/try.hpp"
 #include "ring/transport/wire/wire.hpp"
 
 namespace anel {

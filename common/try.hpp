@@ -1,0 +1,30 @@
+// Passes errors on to the caller. It is not a part of result.hpp, because users of the library get no macros.
+#pragma once
+
+#include "common/result.hpp"
+
+namespace anel {
+
+template <class T>
+[[nodiscard]] tl::unexpected<Error> forward_error(Result<T>& failed) {
+    return tl::unexpected<Error>{std::move(failed.error())};
+}
+
+template <class T>
+T value_of(Result<T>& found) {
+    if constexpr (!std::is_void_v<T>) return std::move(*found);
+}
+
+/// The value of a Result, or the end of the calling function with its error, as `try` of Zig and `?` of Rust:
+///
+///     const auto slots = ANEL_TRY(segment.slots());
+///
+/// A third of the ledger's lines would pass errors on without it. It needs GCC's statement expressions, which Clang has.
+#define ANEL_TRY(...)                                  \
+    __extension__({                                    \
+        auto tried = (__VA_ARGS__);                    \
+        if (!tried) return anel::forward_error(tried); \
+        anel::value_of(tried);                         \
+    })
+
+}  // namespace anel
