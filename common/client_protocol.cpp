@@ -6,7 +6,7 @@
 #include <array>
 
 #include "common/assert.hpp"
-#include "common/msgpack_writer.hpp"
+#include "common/msgpack/msgpack_writer.hpp"
 
 namespace anel {
 namespace {

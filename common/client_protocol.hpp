@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "common/blob.hpp"
-#include "common/field_reader.hpp"
 #include "common/ids.hpp"
 #include "common/limits.hpp"
+#include "common/msgpack/field_reader.hpp"
 #include "common/result.hpp"
 
 namespace anel {

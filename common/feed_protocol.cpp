@@ -4,8 +4,8 @@
 
 #include <array>
 
-#include "common/field_reader.hpp"
-#include "common/msgpack_writer.hpp"
+#include "common/msgpack/field_reader.hpp"
+#include "common/msgpack/msgpack_writer.hpp"
 #include "common/try.hpp"
 
 namespace anel {

@@ -51,7 +51,7 @@ private:
 }  // namespace anel::client
 
 #include "common/assert.hpp"
-#include "common/msgpack_reader.hpp"
+#include "common/msgpack/msgpack_reader.hpp"
 
 template <class Each>
 void anel::client::Batch::for_each(Each each) const {

@@ -8,8 +8,8 @@
 #include <type_traits>
 #include <vector>
 
-#include "common/msgpack_reader.hpp"
-#include "common/msgpack_writer.hpp"
+#include "common/msgpack/msgpack_reader.hpp"
+#include "common/msgpack/msgpack_writer.hpp"
 #include "ring/transport/wire/codec.hpp"
 #include "ring/transport/wire/fields.hpp"
 

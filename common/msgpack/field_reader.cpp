@@ -1,4 +1,4 @@
-#include "common/field_reader.hpp"
+#include "common/msgpack/field_reader.hpp"
 
 #include <fmt/format.h>
 

@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "common/blob.hpp"
-#include "common/msgpack_reader.hpp"
+#include "common/msgpack/msgpack_reader.hpp"
 
 namespace anel {
 
