@@ -1,9 +1,7 @@
 #include "ring/status/endless_requests.hpp"
 
-#include <linux/sockios.h>
 #include <linux/tcp.h>  // not the one of netinet: that knows fewer figures
 #include <netinet/in.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <array>
@@ -39,11 +37,11 @@ void EndlessRequests::end(bool crowded) {
     std::error_code error;
     for (const auto& entry : std::filesystem::directory_iterator{"/proc/self/fd", error}) {
         const int descriptor = std::atoi(entry.path().filename().c_str());
-        int unread = 0;
+        int listens = 0;
         tcp_info info{};
         std::uint64_t socket = 0;
-        // The ioctl fails for the socket that listens.
-        if (local_port(descriptor) != port_ || ioctl(descriptor, SIOCINQ, &unread) != 0) continue;
+        if (local_port(descriptor) != port_) continue;
+        if (!read_option(descriptor, SOL_SOCKET, SO_ACCEPTCONN, listens) || listens != 0) continue;
         if (!read_option(descriptor, IPPROTO_TCP, TCP_INFO, info)) continue;
         if (!read_option(descriptor, SOL_SOCKET, SO_COOKIE, socket)) continue;
         const std::uint64_t received = info.tcpi_bytes_received;
@@ -52,7 +50,7 @@ void EndlessRequests::end(bool crowded) {
         // The times are in milliseconds, back from now.
         const bool says_more =
             !complete && (info.tcpi_data_segs_out == 0 || info.tcpi_last_data_recv < info.tcpi_last_data_sent);
-        if (received > request_bytes_max || (crowded && unread == 0 && says_more)) cut_connection(descriptor, port_);
+        if (received > request_bytes_max || (crowded && says_more)) cut_connection(descriptor, port_);
     }
 }
 

@@ -15,7 +15,7 @@ public:
 
     /// Ends the connections that have said far more than a request has. Call it after a connection was accepted and
     /// before a thread reads it: only then it can see that the request is complete. May be called on any thread.
-    /// @param crowded  All threads are busy and others wait. Then all are ended for whose next byte a thread may wait.
+    /// @param crowded  All threads are busy and others wait. Then every unfinished request is ended.
     void end(bool crowded);
 
 private:

@@ -31,7 +31,7 @@ constexpr const char* content_security_policy =
 /// httplib would set SO_REUSEPORT. Then two nodes could have the same port, and each would get half of the requests.
 void set_options(int descriptor) {
     const int on = 1;
-    // Who connects and says nothing never gets as far as a thread.
+    // A client that connects and says nothing never gets as far as a thread.
     setsockopt(descriptor, IPPROTO_TCP, TCP_DEFER_ACCEPT, &on, sizeof on);
     const int off = 0;
     setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
@@ -116,11 +116,18 @@ public:
         auto& place = *places_.emplace_back(std::make_unique<Place>());
         auto& server = place.server;
         set_up(server);
+        server.set_socket_options([&place](int descriptor) {
+            place.descriptor = descriptor;
+            set_options(descriptor);
+        });
         errno = 0;
         bool bound = server.bind_to_port(host == "*" ? "::" : host, port);
         // The machine may have no IPv6.
         if (!bound && host == "*" && errno != EADDRINUSE) bound = server.bind_to_port("0.0.0.0", port);
         if (!bound) return errno != 0 ? errno : EADDRNOTAVAIL;
+        // httplib lets 5 connections wait. The kernel would ignore a health check that comes after a burst, and its
+        // sender would try again only a second later.
+        if (::listen(place.descriptor, SOMAXCONN) != 0) return errno;
         place.thread = std::thread{[&server] { server.listen_after_bind(); }};
         // Wait until it runs, because stop() has no effect before.
         while (!server.is_running()) std::this_thread::yield();
@@ -131,11 +138,11 @@ private:
     /// One address to listen on. httplib needs a server for each.
     struct Place {
         httplib::Server server;
+        int descriptor = -1;  ///< of the socket that listens
         std::thread thread;
     };
 
     void set_up(httplib::Server& server) {
-        server.set_socket_options(set_options);
         server.set_tcp_nodelay(true);
         // One request for each connection: an open connection occupies a thread even while it is silent.
         server.set_keep_alive_max_count(1);

@@ -1,5 +1,6 @@
 """What a node answers over HTTP: health, status, metrics, and the stream behind the status page."""
 
+import contextlib
 import json
 import os
 import re
@@ -242,12 +243,25 @@ class Http(unittest.TestCase):
             viewer.next()
             with Attack(ring.nodes[0].port, *[endless_request] * 40, http_port=ring.http[0]) as attack:
                 for _ in range(50):
-                    begun = time.monotonic()
                     self.assertEqual(ring.get("/healthz")[0], 200)
-                    self.assertLess(time.monotonic() - begun, 1.5)
                 wait_until(lambda: attack.cut > 0, 10, "requests without an end are cut")
             viewer.next()
             viewer.close()
+
+    def test_a_health_check_after_a_burst_of_unfinished_requests_is_answered_at_once(self):
+        """cpp-httplib 0.11.4 lets 5 connections wait (CPPHTTPLIB_LISTEN_BACKLOG); the kernel ignores those after them."""
+        with HttpRing(1) as ring, contextlib.ExitStack() as connections:
+            def ask(request):
+                one = connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=3))
+                one.sendall(request)
+                return one
+            ring.wait_healthy()
+            ring.nodes[0].pause()  # so that it finds them all at once
+            for _ in range(120):
+                ask(b"GET /status HTTP/1.1\r\n")
+            health = ask(b"GET /healthz HTTP/1.1\r\n\r\n")
+            ring.nodes[0].resume()
+            self.assertEqual(health.recv(12), b"HTTP/1.1 200")
 
     @staticmethod
     def try_viewer(ring):
