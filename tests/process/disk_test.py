@@ -83,7 +83,7 @@ class SmallDisk:
 class Disk(unittest.TestCase):
     # --- full ---------------------------------------------------------------------------------------
     def test_a_disk_that_is_full_for_a_while(self):
-        with SmallDisk(48) as disk, Ring(BINARIES, folder=disk.folder) as ring, Load(ring) as load:
+        with SmallDisk(48) as disk, Ring(BINARIES, folder=disk.folder) as ring, Load(ring, on_demand=True) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2, 3, 4], filler=2000)
             load.wait_acks()
@@ -100,7 +100,7 @@ class Disk(unittest.TestCase):
             with self.subTest(kind), SmallDisk(48, kind) as disk:
                 data = os.path.join(disk.folder, "data")
                 os.mkdir(data)
-                with Ring(BINARIES, nodes=3, folder=data) as ring, Load(ring) as load:
+                with Ring(BINARIES, nodes=3, folder=data) as ring, Load(ring, on_demand=True) as load:
                     ring.wait_healthy()
                     load.start_everywhere([0, 1, 2], filler=2000)
                     load.wait_acks()
@@ -120,7 +120,7 @@ class Disk(unittest.TestCase):
         """Nobody sends anything after the refusal: the nodes find out by themselves that there is room again."""
         with SmallDisk(48) as disk, HttpRing(BINARIES, nodes=3, folder=disk.folder) as ring:
             ring.wait_healthy()
-            with Load(ring) as load:
+            with Load(ring, on_demand=True) as load:
                 load.start_everywhere([0, 1, 2], filler=2000)
                 load.wait_acks()
                 disk.fill()
@@ -141,7 +141,7 @@ class Disk(unittest.TestCase):
             self.assertEqual(ring.anel("status", "--healthy").returncode, 0)
 
     def test_a_full_disk_gives_no_new_epoch_and_all_goes_on_when_there_is_room(self):
-        with SmallDisk(48) as disk, Ring(BINARIES, folder=disk.folder) as ring, Load(ring) as load:
+        with SmallDisk(48) as disk, Ring(BINARIES, folder=disk.folder) as ring, Load(ring, on_demand=True) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2, 3, 4], filler=2000)
             load.wait_acks()
@@ -150,8 +150,8 @@ class Disk(unittest.TestCase):
             ring.nodes[2].kill()
             load.wait_reject("disk_full")  # also by nodes that cannot form a ring
             disk.clear()
-            ring.wait_healthy([0, 1, 3, 4])
             load.wait_acks()
+            ring.wait_healthy([0, 1, 3, 4])
             ring.nodes[2].start()
             ring.wait_healthy()
             load.finish()
@@ -160,7 +160,7 @@ class Disk(unittest.TestCase):
     def test_a_disk_that_is_full_whenever_a_segment_or_a_checkpoint_is_due(self):
         """Segments are so short that it is mostly a new one that finds no room: clients are told just the same."""
         with SmallDisk(48) as disk, Ring(BINARIES, nodes=3, folder=disk.folder, settings=SHORT_SEGMENTS) as ring, \
-                Load(ring) as load:
+                Load(ring, on_demand=True) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2], filler=2000)
             load.wait_acks()
@@ -168,8 +168,8 @@ class Disk(unittest.TestCase):
                 disk.fill()
                 load.wait_reject("disk_full")
                 disk.clear()
-                load.wait_acks()
-            self.assertGreater(numbers_in(ring, "journal")[0], 1)
+                load.wait_acks(100)
+            wait_until(lambda: numbers_in(ring, "journal")[0] > 1, 20, "the first segment is removed")
             load.finish()
             ring.wait_healthy()
             check(self, ring, load)
@@ -178,7 +178,7 @@ class Disk(unittest.TestCase):
         """Nobody keeps them open, although no checkpoint can be made."""
         settings = {"ANEL_OUTPUT_BYTES": "2MiB", "ANEL_OUTPUT_SECONDS_MIN": "0"}
         with SmallDisk(48) as disk, Ring(BINARIES, nodes=3, folder=disk.folder, settings=settings) as ring, \
-                Load(ring) as load:
+                Load(ring, on_demand=True) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2], filler=20_000)
             load.wait_reject("disk_full")

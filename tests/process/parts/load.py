@@ -7,6 +7,7 @@
         check(test, ring, load)
 """
 
+import math
 import os
 import random
 import threading
@@ -19,11 +20,11 @@ FINAL = ("too_large", "malformed", "conflict", "session_retired")
 
 class Pusher(threading.Thread):
     """One client with an outbox. `nodes`: where it may go, in this order, beginning with the first. `may_push`: a
-    condition that it waits for before each new batch."""
+    condition that it waits for before each new batch. `limit`: no new batch begins after so many messages."""
 
     PATIENCE = 0.4  # s without an answer: the next node
 
-    def __init__(self, ring, client_id, nodes, batch=3, filler=0, may_push=None):
+    def __init__(self, ring, client_id, nodes, batch=3, filler=0, may_push=None, limit=math.inf):
         super().__init__(name=client_id, daemon=True)
         self.ring = ring
         self.client_id = client_id
@@ -31,6 +32,7 @@ class Pusher(threading.Thread):
         self.nodes = list(nodes)
         self.batch = batch
         self.may_push = may_push
+        self.limit = limit
         self.filler = b" " + b"x" * filler if filler else b""
         self.sent = 0
         self.acked = 0
@@ -81,6 +83,9 @@ class Pusher(threading.Thread):
                 if self.acked == self.sent:
                     if self.ending:
                         return
+                    if self.sent >= self.limit:
+                        time.sleep(0.002)
+                        continue
                     if self.may_push:
                         wait_until(self.may_push, 20, self.may_push.__name__, step=0.002)
                     self.sent += self.batch
@@ -101,8 +106,12 @@ class Pusher(threading.Thread):
 
 
 class Load:
-    def __init__(self, ring):
+    """`on_demand`: clients push no more than wait_acks() asks for, and freely only from a wait_reject() to the next
+    wait_acks(). For small disks, which a fast machine would otherwise fill at any point of a test."""
+
+    def __init__(self, ring, on_demand=False):
         self.ring = ring
+        self.on_demand = on_demand
         self.pushers = []
 
     def __enter__(self):
@@ -116,7 +125,7 @@ class Load:
             pusher.join(10)
 
     def start(self, client_id, nodes, **options):
-        pusher = Pusher(self.ring, client_id, nodes, **options)
+        pusher = Pusher(self.ring, client_id, nodes, limit=0 if self.on_demand else math.inf, **options)
         self.pushers.append(pusher)
         pusher.start()
         return pusher
@@ -134,6 +143,9 @@ class Load:
     def wait_acks(self, more=10, seconds=30):
         """Until every client has got `more` messages acked that it had not got acked before."""
         marks = {pusher: pusher.acked + more for pusher in self.pushers if not pusher.ending}
+        if self.on_demand:
+            for pusher, mark in marks.items():
+                pusher.limit = mark
 
         def reached():
             self.look()
@@ -143,6 +155,8 @@ class Load:
     def wait_reject(self, code, seconds=30):
         """Until every client was refused with `code` once more."""
         marks = {pusher: pusher.rejects.get(code, 0) for pusher in self.pushers}
+        for pusher in self.pushers:
+            pusher.limit = math.inf
 
         def reached():
             self.look()
