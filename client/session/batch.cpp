@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 
 #include "common/assert.hpp"
 #include "common/limits.hpp"
@@ -9,14 +10,19 @@
 namespace anel::client {
 namespace {
 
+/// @return where the next value goes.
+template <class Integer>
+std::byte* put_big_endian(std::byte* at, std::uint8_t lead, Integer value) {
+    const auto swapped = __builtin_bswap64(static_cast<std::uint64_t>(value)) >> (64 - 8 * sizeof value);
+    *at = std::byte{lead};
+    std::memcpy(at + 1, &swapped, sizeof value);
+    return at + 1 + sizeof value;
+}
+
 template <class Integer>
 void append_big_endian(Bytes& bytes, std::uint8_t lead, Integer value) {
-    std::array<std::byte, sizeof(Integer) + 1> raw{std::byte{lead}};
-    for (std::size_t index = 0; index < sizeof(Integer); ++index) {
-        const auto shift = 8 * (sizeof(Integer) - 1 - index);
-        raw[index + 1] = static_cast<std::byte>((static_cast<std::uint64_t>(value) >> shift) & 0xffU);
-    }
-    bytes.insert(bytes.end(), raw.begin(), raw.end());
+    std::array<std::byte, sizeof(Integer) + 1> raw;
+    bytes.insert(bytes.end(), raw.data(), put_big_endian(raw.data(), lead, value));
 }
 
 void append_text(Bytes& bytes, std::string_view text) {
@@ -54,13 +60,14 @@ Batch::Batch(std::string_view client_id, std::size_t expected_bytes) : bytes_{st
 
 void Batch::append(Timestamp timestamp, std::string_view payload) {
     ANEL_ASSERT(count_ < limits::batch_messages_max);
-    auto& bytes = *bytes_;
-    bytes.push_back(std::byte{0x92});
-    append_big_endian(bytes, lead_int64, timestamp);
-    if (payload.size() <= 0xff) append_big_endian(bytes, lead_bin8, static_cast<std::uint8_t>(payload.size()));
-    else if (payload.size() <= 0xffff) append_big_endian(bytes, lead_bin16, static_cast<std::uint16_t>(payload.size()));
-    else append_big_endian(bytes, lead_bin32, static_cast<std::uint32_t>(payload.size()));
-    append_text(bytes, payload);
+    std::array<std::byte, 1 + 2 * number_field_bytes> head{std::byte{0x92}};  // [timestamp, payload]
+    auto* end = put_big_endian(&head[1], lead_int64, timestamp);
+    if (payload.size() <= 0xff) end = put_big_endian(end, lead_bin8, static_cast<std::uint8_t>(payload.size()));
+    else if (payload.size() <= 0xffff)
+        end = put_big_endian(end, lead_bin16, static_cast<std::uint16_t>(payload.size()));
+    else end = put_big_endian(end, lead_bin32, static_cast<std::uint32_t>(payload.size()));
+    bytes_->insert(bytes_->end(), head.data(), end);
+    append_text(*bytes_, payload);
     ++count_;
 }
 
