@@ -140,7 +140,8 @@ private:
         return push;
     }
 
-    tl::expected<void, BadRequest> check_messages(const PushRequest& push) {
+    /// All its calls are inlined, because a node checks millions of messages a second.
+    [[gnu::flatten]] tl::expected<void, BadRequest> check_messages(const PushRequest& push) {
         for (std::uint32_t index = 0; index < push.count; ++index) {
             const auto of_message = [&](std::string_view part) { return fmt::format("{} of message {}", part, index); };
             if (!reader_.array(2, 2)) return wrong(fmt::format("message {}", index), "an array [timestamp, payload]");
@@ -241,6 +242,9 @@ Message MessageReader::next() {
 [[gnu::flatten]] std::optional<Message> MessageReader::try_next() {
     if (left_ == 0) return std::nullopt;
     --left_;
+    // Each message says where the next one begins, so without a hint the processor would wait for memory at each.
+    constexpr std::size_t ahead = 1024;
+    if (reader_.rest().size() > ahead) __builtin_prefetch(&reader_.rest()[ahead]);
     const auto timestamp = reader_.array(2, 2) ? reader_.moment() : std::nullopt;
     const auto payload = timestamp ? reader_.payload() : std::nullopt;
     if (!payload) return std::nullopt;

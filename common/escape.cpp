@@ -191,7 +191,7 @@ void append_escaped(std::string& text, std::string_view payload) {
         const std::size_t plain = plain_length(payload);
         text.append(payload.substr(0, plain));
         payload.remove_prefix(plain);
-        append_mixed(text, payload);
+        if (!payload.empty()) append_mixed(text, payload);
     }
 }
 

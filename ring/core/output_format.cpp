@@ -1,10 +1,11 @@
 #include "ring/core/output_format.hpp"
 
-#include <fmt/format.h>
+#include <fmt/compile.h>
 
-#include <iterator>
+#include <array>
 
 #include "common/escape.hpp"
+#include "common/limits.hpp"
 
 namespace anel {
 namespace {
@@ -12,23 +13,36 @@ namespace {
 constexpr std::string_view classic_separator = "########################################################\n";
 static_assert(classic_separator.size() == 57);
 
+/// What stands before a message, for each container.
+const auto classic_heads = [] {
+    std::array<std::string, limits::nodes_max> heads;
+    for (std::size_t id = 0; id < heads.size(); ++id) heads[id] = fmt::format("Container {} \nMensagem: ", id);
+    return heads;
+}();
+
+/// Appends a text with numbers in it. The holder of the token does that millions of times a second, and one
+/// append of the whole is much faster than one of each part.
+void append(std::string& text, auto format, std::integral auto... numbers) {
+    constexpr std::size_t digits_max = 20;  // of 64 bits, with the sign
+    std::array<char, fmt::string_view{decltype(format){}}.size() + digits_max * sizeof...(numbers)> buffer;
+    const char* end = fmt::format_to(buffer.data(), format, numbers...);
+    text.append(buffer.data(), static_cast<std::size_t>(end - buffer.data()));
+}
+
 }  // namespace
 
 void append_message(std::string& text, OutputFormat format, const OutputLine& line) {
     if (format == OutputFormat::classic) {
-        text += "Container ";
-        const fmt::format_int container{line.container.value};
-        text.append(container.data(), container.size());
-        text += " \nMensagem: ";
+        text += classic_heads.at(line.container.value);
         append_escaped(text, line.message.payload);
         text += '\n';
         return;
     }
-    fmt::format_to(std::back_inserter(text), R"({{"sequence":{},"round":{},"container":{},"client":)",
-                   line.sequence.value, line.round.value, line.container.value);
+    append(text, FMT_COMPILE(R"({{"sequence":{},"round":{},"container":{},"client":)"), line.sequence.value,
+           line.round.value, line.container.value);
     append_json_string(text, line.client_id);
-    fmt::format_to(std::back_inserter(text), R"(,"client_sequence":{},"timestamp":{},"message":)",
-                   line.client_sequence.value, line.message.timestamp);
+    append(text, FMT_COMPILE(R"(,"client_sequence":{},"timestamp":{},"message":)"), line.client_sequence.value,
+           line.message.timestamp);
     append_json_string(text, line.message.payload);
     text += "}\n";
 }

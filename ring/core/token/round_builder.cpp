@@ -39,7 +39,15 @@ struct ClientShare {
     Sequence last_written;
 };
 
-using Shares = std::map<std::string_view, ClientShare>;
+/// The messages of one client that are still to be written.
+struct Run {
+    std::span<const Item> items;
+    std::size_t place = 0;  ///< of the client id among those of the round, in their order
+    std::string_view client_id;
+    ClientShare* share = nullptr;
+    /// By this the first message is ordered.
+    [[nodiscard]] auto key() const { return std::tuple{items.front().time, items.front().rank.value, place}; }
+};
 
 class Builder {
 public:
@@ -115,10 +123,7 @@ private:
     ClientShare& share_of(std::string_view client_id) {
         const auto found = shares_.find(client_id);
         if (found != shares_.end()) return found->second;
-        // The key has to live longer than the decoded request. There are few client ids and many messages, so only the
-        // ids are copied.
-        names_.emplace_back(client_id);
-        auto& share = shares_[names_.back()];
+        auto& share = shares_[std::string{client_id}];
         share.session = context_.sessions.find(client_id);
         return share;
     }
@@ -176,47 +181,44 @@ private:
     /// Writes the messages of all clients. Those of one client are in order already, so this merges the clients by
     /// (time, container, client id).
     void write_in_order() {
-        struct Run {
-            Shares::iterator share;
-            std::size_t next = 0;
-            [[nodiscard]] const Item& item() const { return share->second.items[next]; }
-        };
-        const auto later = [](const Run& left, const Run& right) {
-            return std::tie(left.item().time, left.item().rank, left.share->first) >
-                   std::tie(right.item().time, right.item().rank, right.share->first);
-        };
-        std::priority_queue<Run, std::vector<Run>, decltype(later)> runs{later};
-        std::size_t bytes = 64;
-        for (auto share = shares_.begin(); share != shares_.end(); ++share) {
-            for (const auto& item : share->second.items) bytes += item.message.payload.size() + 32;
-            if (!share->second.items.empty()) runs.push({share});
+        std::vector<Run> runs;
+        std::size_t bytes = 0;
+        for (auto& [client_id, share] : shares_) {
+            if (share.items.empty()) continue;
+            for (const auto& batch : share.batches) bytes += batch.push.messages.size();
+            bytes += share.items.size() * usual_bytes_around_message(context_.config.format);
+            runs.push_back({share.items, runs.size(), client_id, &share});
         }
-        record_.text.reserve(bytes);
-        while (!runs.empty()) {
-            auto run = runs.top();
-            runs.pop();
+        record_.text.reserve(bytes + 64);
+        const auto later = [](const Run* left, const Run* right) { return left->key() > right->key(); };
+        std::priority_queue<Run*, std::vector<Run*>, decltype(later)> waiting{later};
+        for (auto& run : runs) waiting.push(&run);
+        while (!waiting.empty()) {
+            auto* run = waiting.top();
+            waiting.pop();
             // Stays with one client as long as it is its turn. Mostly that is one long run.
             do {
-                write(run.share, run.item());
-                ++run.next;
-            } while (run.next < run.share->second.items.size() && (runs.empty() || later(runs.top(), run)));
-            if (run.next < run.share->second.items.size()) runs.push(run);
+                write_first(*run);
+            } while (!run->items.empty() && (waiting.empty() || later(waiting.top(), run)));
+            if (!run->items.empty()) waiting.push(run);
         }
         if (record_.count > 0) append_round_end(record_.text, context_.config.format);
     }
 
-    void write(Shares::iterator share, const Item& item) {
+    void write_first(Run& run) {
+        const Item& item = run.items.front();
+        run.items = run.items.subspan(1);
         const Sequence sequence{record_.first.value + record_.count};
         ++record_.count;
         append_message(record_.text, context_.config.format,
-                       {item.container, share->first, item.sequence, sequence, record_.round, item.message});
-        share->second.last_written = sequence;
-        if (share->first.starts_with(anonymous_prefix)) share->second.written.push_back(sequence);
+                       {item.container, run.client_id, item.sequence, sequence, record_.round, item.message});
+        run.share->last_written = sequence;
+        if (run.client_id.starts_with(anonymous_prefix)) run.share->written.push_back(sequence);
     }
 
     void change_sessions() {
         for (auto& [client_id, share] : shares_) {
-            SessionChange change{std::string{client_id}, std::nullopt, std::move(share.written)};
+            SessionChange change{client_id, std::nullopt, std::move(share.written)};
             if (share.session) change.session = *share.session;
             if (!share.items.empty()) {
                 change.session->last = share.items.back().sequence;
@@ -234,7 +236,7 @@ private:
             // and that it is over. By the first, its client learns which of its messages are written.
             if (!ends || !share.items.empty()) record_.changes.push_back(std::move(change));
             if (!ends) continue;
-            record_.changes.push_back({std::string{client_id}, std::nullopt, {}});
+            record_.changes.push_back({client_id, std::nullopt, {}});
             --sessions_after_;
         }
     }
@@ -298,8 +300,7 @@ private:
     const Context& context_;
     const View& view_;
     RoundRecord record_;
-    std::list<std::string> names_;
-    Shares shares_;
+    std::map<std::string, ClientShare, std::less<>> shares_;
     std::size_t sessions_after_ = 0;
     std::list<SessionTable::Entry>::const_iterator idle_ = context_.sessions.by_idleness().begin();
 };
