@@ -15,7 +15,7 @@ FROM base AS runtime-base
 # These are patterns, because each release of Debian has other versions of the libraries.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libzmq5 '^libfmt[0-9]+$' '^libspdlog1[.][0-9]+$' \
-        '^libcpp-httplib0[.][0-9]+$' '^libprometheus-cpp-core1[.][0-9]+$' '^libnats3[.][0-9]+' liblz4-1 \
+        '^libcpp-httplib0[.][0-9]+$' '^libprometheus-cpp-core1[.][0-9]+$' '^libnats3[.][0-9]+' liblz4-1 libxxhash0 \
     && rm -rf /var/lib/apt/lists/*
 ARG UID=1000
 ARG GID=1000

@@ -4,5 +4,5 @@ add_library(ring_core STATIC
   clients/client_refusals.cpp clients/client_requests.cpp clients/clients.cpp clients/own_client.cpp
   membership/calling.cpp membership/membership.cpp
   token/placed_bids.cpp token/results.cpp token/round_builder.cpp token/token_handler.cpp token/waking.cpp)
-target_include_directories(ring_core SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
+target_link_libraries(ring_core PRIVATE PkgConfig::xxhash)
 target_link_libraries(ring_core PUBLIC common)

@@ -28,5 +28,5 @@ add_library(ring_ledger STATIC
   register_files.cpp
   open.cpp
   read.cpp)
-target_include_directories(ring_ledger SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
+target_link_libraries(ring_ledger PRIVATE PkgConfig::xxhash)
 target_link_libraries(ring_ledger PUBLIC common Threads::Threads)

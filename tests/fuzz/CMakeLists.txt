@@ -4,7 +4,7 @@ if(NOT ANEL_SANITIZE MATCHES fuzzer)
 endif()
 
 add_executable(fuzz main.cpp messages.cpp files.cpp http.cpp no_checksums.cpp ../unit/transport/random_messages.cpp)
-target_include_directories(fuzz SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
+target_link_libraries(fuzz PRIVATE PkgConfig::xxhash)
 target_link_libraries(fuzz PRIVATE anel_client ring_http ring_settings ring_ledger ring_replicated ring_transport fmt::fmt
                                    nlohmann_json::nlohmann_json)
 target_link_options(fuzz PRIVATE -fsanitize=fuzzer)

@@ -1,8 +1,7 @@
 // Files that other processes write: of the ledger, of the register, of a client's outbox, keys, and settings.
 //
 // no_checksums.cpp makes all CRC32C sums 0. Otherwise every changed input would end at the first checksum.
-#define XXH_INLINE_ALL
-#include <xxhash.h>
+#include "ring/core/xxh3.hpp"
 
 #include <unistd.h>
 

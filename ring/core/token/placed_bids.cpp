@@ -1,16 +1,19 @@
 #include "ring/core/token/placed_bids.hpp"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
+#include <memory>
+
+#include "common/assert.hpp"
+#include "ring/core/xxh3.hpp"
 
 namespace anel {
 namespace {
 
 std::uint64_t hash_of(std::span<const Blob> chunks) {
-    XXH3_state_t state;
-    XXH3_64bits_reset(&state);
-    for (const auto& chunk : chunks) XXH3_64bits_update(&state, chunk.bytes().data(), chunk.size());
-    return XXH3_64bits_digest(&state);
+    const std::unique_ptr<XXH3_state_t, decltype(&XXH3_freeState)> state{XXH3_createState(), XXH3_freeState};
+    ANEL_ASSERT(state);
+    XXH3_64bits_reset(state.get());
+    for (const auto& chunk : chunks) XXH3_64bits_update(state.get(), chunk.bytes().data(), chunk.size());
+    return XXH3_64bits_digest(state.get());
 }
 
 }  // namespace

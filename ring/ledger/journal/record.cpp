@@ -1,7 +1,6 @@
 #include "ring/ledger/journal/record.hpp"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
+#include "ring/core/xxh3.hpp"
 
 #include <fmt/format.h>
 

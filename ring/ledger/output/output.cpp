@@ -1,7 +1,6 @@
 #include "ring/ledger/output/output.hpp"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
+#include "ring/core/xxh3.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
