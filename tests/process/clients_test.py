@@ -84,13 +84,11 @@ class Clients(unittest.TestCase):
                 acked = client.receive_ack(2)
             with Dealer(ring, 1, "other", 1) as other:
                 other.hello()
-                number = 0
-                # An epoch that ended before anything was written leaves a segment that says nothing of the output.
-                while numbers_in(ring, "journal")[0] == 1 or self.exact_from(ring) == 0:
-                    number += 1
-                    self.assertLess(number, 1000, "the journal is not trimmed")
+                for number in range(1, 101):
                     other.push(number, [[1, b"x" * 4000]])
                     other.receive_ack(number)
+            # An epoch that ended before anything was written leaves a segment that says nothing of the output.
+            wait_until(lambda: numbers_in(ring, "journal")[0] > 1 and self.exact_from(ring) > 0, 20, "the journal is trimmed")
             for node in ring.nodes:
                 node.kill()
             ring.start()

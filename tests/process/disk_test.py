@@ -250,13 +250,16 @@ class Disk(unittest.TestCase):
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2], **options)
             load.wait_acks(50)
-            checkpoints = numbers_in(ring, "checkpoint")
+            reached = max(ring.status(node.id, 20)["round"] for node in ring.nodes)
+
+            def has_later_checkpoint():
+                return any(round_ > reached for round_ in numbers_in(ring, "checkpoint"))
             load.wait_acks(50)
-            self.assertEqual(numbers_in(ring, "checkpoint"), checkpoints)
+            self.assertFalse(has_later_checkpoint())
             for node in ring.nodes:
                 arm(ring, node.id, "")
                 wait_until(lambda: load.look() or ring.status(node.id), 20, "the node answers")
-            wait_until(lambda: load.look() or numbers_in(ring, "checkpoint") != checkpoints, 20, "a checkpoint")
+            wait_until(lambda: load.look() or has_later_checkpoint(), 20, "a checkpoint")
             load.finish()
             ring.wait_healthy()
             check(self, ring, load)

@@ -48,7 +48,7 @@ class Reader(threading.Thread):
         super().__init__(daemon=True)
         self.nodes = [ring.feed(1), ring.feed(0)]
         self.use = use
-        self.data = b""
+        self.data = bytearray()
         self.ending = False
         self.error = None
 

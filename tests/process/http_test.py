@@ -52,16 +52,22 @@ class Http(unittest.TestCase):
                 while not ended.is_set():
                     seen.add((ring.get("/readyz")[0], ring.get("/healthz")[0]))
 
+            def was_seen_without_a_ring():
+                for node in ring.nodes[1:]:
+                    node.kill()
+                ring.wait_healthy([0])
+                for node in ring.nodes[1:]:
+                    node.start()
+                ring.wait_healthy()
+                return (503, 200) in seen
+
             watching = threading.Thread(target=look)
             watching.start()
             try:
-                ring.nodes[1].kill()
-                ring.nodes[2].kill()
-                wait_until(lambda: ring.is_healthy([0]), 10, "the last node is a ring of its own")
+                wait_until(was_seen_without_a_ring, 30, "without a ring it is not ready")
             finally:
                 ended.set()
                 watching.join()
-            self.assertIn(503, {ready for ready, _ in seen}, "without a ring it is not ready")
             self.assertEqual({alive for _, alive in seen}, {200})
 
     def test_only_this_machine_sees_the_page_unless_told_otherwise(self):

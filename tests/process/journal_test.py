@@ -30,7 +30,10 @@ class Journal(unittest.TestCase):
         with Ring(BINARIES, nodes=NODES, settings=SETTINGS) as ring, Load(ring) as load:
             ring.wait_healthy()
             epoch = ring.status(0)["epoch"]
-            load.start_everywhere(list(range(NODES)), batch=2, filler=200)
+
+            def checkpoints_keep_up():
+                return len(numbers_in(ring, "journal")) < SEGMENTS // 2
+            load.start_everywhere(list(range(NODES)), batch=2, filler=200, may_push=checkpoints_keep_up)
             most = {"segments": 0, "bytes": 0, "checkpoints": 0}
             first = max(numbers_in(ring, "journal"))
 
