@@ -4,7 +4,6 @@
 #include <zmq.h>
 
 #include <algorithm>
-#include <limits>
 
 #include "client/random_number.hpp"
 #include "common/certificate.hpp"
@@ -39,14 +38,6 @@ std::string fresh_client_id(const Key& key) {
     if (!id.ends_with('*')) return id;
     id.pop_back();
     return (id + fmt::format("{:016x}", random_number())).substr(0, limits::client_id_bytes_max);
-}
-
-Result<Address> encrypted(const Address& address) {
-    if (address.port > std::numeric_limits<std::uint16_t>::max() - encrypted_port_distance) {
-        return unusable(fmt::format("{}:{} has no port for clients with keys, which would be {} above", address.host,
-                                    address.port, encrypted_port_distance));
-    }
-    return Address{address.host, static_cast<std::uint16_t>(address.port + encrypted_port_distance)};
 }
 
 }  // namespace anel::client

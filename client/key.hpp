@@ -21,7 +21,4 @@ struct Key {
 /// A client id that the key may use. If it may use many, nobody else has this one.
 [[nodiscard]] std::string fresh_client_id(const Key& key);
 
-/// Where a node listens for clients with keys, if it listens at `address` for those without.
-[[nodiscard]] Result<Address> encrypted(const Address& address);
-
 }  // namespace anel::client

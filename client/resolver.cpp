@@ -1,14 +1,8 @@
 #include "client/resolver.hpp"
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
-#include <netdb.h>
-#include <sys/socket.h>
 
-#include <array>
-#include <cerrno>
 #include <chrono>
-#include <cstring>
 #include <map>
 #include <mutex>
 #include <system_error>
@@ -17,45 +11,9 @@
 namespace anel::client {
 namespace {
 
-bool is_numeric(const std::string& host) {
-    std::array<unsigned char, sizeof(in6_addr)> raw{};
-    return inet_pton(AF_INET, host.c_str(), raw.data()) == 1 || inet_pton(AF_INET6, host.c_str(), raw.data()) == 1;
-}
-
-std::string endpoint(const std::string& numeric, std::uint16_t port) {
-    if (numeric.find(':') != std::string::npos) return fmt::format("tcp://[{}]:{}", numeric, port);
-    return fmt::format("tcp://{}:{}", numeric, port);
-}
-
-Result<std::string> resolve(const std::string& host) {
-    const auto failed = [&](int error) {
-        const char* why = error == EAI_SYSTEM ? std::strerror(errno) : gai_strerror(error);
-        return failure(ErrorCode::io_failed, fmt::format("the name '{}' cannot be resolved: {}", host, why));
-    };
-    addrinfo hints{};
-    hints.ai_socktype = SOCK_STREAM;
-    hints.ai_family = AF_UNSPEC;
-    addrinfo* found = nullptr;
-    if (const int error = getaddrinfo(host.c_str(), nullptr, &hints, &found); error != 0) return failed(error);
-    // Takes IPv4 if there is any. Containers and the name of this machine have it, and IPv6 often works only in part.
-    const addrinfo* best = found;
-    for (const auto* one = found; one != nullptr; one = one->ai_next) {
-        if (one->ai_family == AF_INET) {
-            best = one;
-            break;
-        }
-    }
-    std::array<char, NI_MAXHOST> text{};
-    const int error =
-        getnameinfo(best->ai_addr, best->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
-    freeaddrinfo(found);
-    if (error != 0) return failed(error);
-    return std::string{text.data()};
-}
-
 Result<std::string> endpoint_at(Result<std::string> numeric, std::uint16_t port) {
     if (!numeric) return numeric;
-    return endpoint(*numeric, port);
+    return tcp_address(*numeric, port);
 }
 
 /// If an answer comes too late for its connection, the next one may still use it for this long.
@@ -64,8 +22,7 @@ constexpr std::chrono::seconds answer_lasts{10};
 }  // namespace
 
 Result<std::string> resolve_now(const Address& address) {
-    if (is_numeric(address.host)) return endpoint(address.host, address.port);
-    return endpoint_at(resolve(address.host), address.port);
+    return endpoint_at(resolve_host(address.host), address.port);
 }
 
 struct Resolver::Lookups {
@@ -94,7 +51,7 @@ Resolver::~Resolver() {
 }
 
 std::optional<Result<std::string>> Resolver::endpoint_of(const Address& address) {
-    if (is_numeric(address.host)) return endpoint(address.host, address.port);
+    if (is_numeric_host(address.host)) return tcp_address(address.host, address.port);
     const std::lock_guard lock{lookups_->mutex};
     auto& by_host = lookups_->by_host;
     if (const auto asked = by_host.find(address.host); asked != by_host.end()) {
@@ -106,7 +63,7 @@ std::optional<Result<std::string>> Resolver::endpoint_of(const Address& address)
         }
     }
     try {
-        std::thread{[lookups = lookups_, host = address.host] { lookups->answer(host, resolve(host)); }}.detach();
+        std::thread{[lookups = lookups_, host = address.host] { lookups->answer(host, resolve_host(host)); }}.detach();
     } catch (const std::system_error& error) {
         return failure(ErrorCode::io_failed,
                        fmt::format("the name '{}' cannot be resolved: {}", address.host, error.code().message()));

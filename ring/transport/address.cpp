@@ -1,7 +1,6 @@
 #include "ring/transport/address.hpp"
 
 #include <arpa/inet.h>
-#include <fmt/format.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
@@ -10,29 +9,12 @@
 
 #include <algorithm>
 #include <array>
-#include <cstring>
-#include <memory>
 
 #include "common/descriptor.hpp"
 #include "common/lines.hpp"
 
 namespace anel {
 namespace {
-
-struct FreeAddresses {
-    void operator()(addrinfo* list) const { freeaddrinfo(list); }
-};
-using Addresses = std::unique_ptr<addrinfo, FreeAddresses>;
-
-tl::expected<Addresses, int> look_up(const std::string& host, int flags) {
-    addrinfo hints{};
-    hints.ai_socktype = SOCK_STREAM;
-    hints.ai_flags = flags;
-    addrinfo* list = nullptr;
-    const int error = getaddrinfo(host.c_str(), nullptr, &hints, &list);
-    if (error != 0) return tl::unexpected{error};
-    return Addresses{list};
-}
 
 std::string numeric(const sockaddr* address, socklen_t length) {
     std::array<char, NI_MAXHOST> text{};
@@ -61,24 +43,6 @@ std::optional<Endpoint> parse_endpoint(std::string_view text) {
     return Endpoint{std::string{host}, port};
 }
 
-std::string to_text(const Endpoint& endpoint) {
-    return is_ipv6(endpoint.host) ? fmt::format("[{}]:{}", endpoint.host, endpoint.port)
-                                  : fmt::format("{}:{}", endpoint.host, endpoint.port);
-}
-
-Result<std::string> resolve_host(const std::string& host) {
-    const auto found = look_up(host, 0);
-    if (!found) return failure(ErrorCode::unreachable, fmt::format("{}: {}", host, gai_strerror(found.error())));
-    const addrinfo* chosen = found->get();
-    for (const addrinfo* entry = chosen; entry != nullptr; entry = entry->ai_next) {
-        if (entry->ai_family == AF_INET) {
-            chosen = entry;
-            break;
-        }
-    }
-    return numeric(chosen->ai_addr, chosen->ai_addrlen);
-}
-
 std::string address_in_network() {
     ifaddrs* list = nullptr;
     if (getifaddrs(&list) != 0) return "127.0.0.1";
@@ -98,11 +62,7 @@ std::string address_in_network() {
     return ipv6.empty() ? "127.0.0.1" : ipv6;
 }
 
-bool is_numeric_host(const std::string& host) { return look_up(host, AI_NUMERICHOST).has_value(); }
-
 bool is_loopback(const std::string& numeric_host) { return numeric_host.starts_with("127.") || numeric_host == "::1"; }
-
-bool is_ipv6(const std::string& numeric_host) { return numeric_host.find(':') != std::string::npos; }
 
 bool is_any_host(const std::string& host) { return host == "*" || host == "0.0.0.0" || host == "::"; }
 
@@ -114,10 +74,6 @@ std::vector<std::string> listening_hosts(const std::string& bind) {
     const Descriptor trial{::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0)};
     const bool has_ipv6 = trial.valid() && ::bind(trial.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0;
     return has_ipv6 ? std::vector<std::string>{"127.0.0.1", "::1"} : std::vector<std::string>{"127.0.0.1"};
-}
-
-std::string tcp_address(const std::string& numeric_host, std::uint16_t port) {
-    return "tcp://" + to_text(Endpoint{numeric_host, port});
 }
 
 bool is_numeric_tcp_address(std::string_view text) {

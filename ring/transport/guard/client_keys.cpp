@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <limits>
-
 namespace anel {
 namespace {
 
@@ -28,16 +26,6 @@ Reject addressed_to_sender(const std::optional<ClientRequest>& request) {
 }
 
 }  // namespace
-
-Result<Endpoint> encrypted(const Endpoint& plain) {
-    constexpr unsigned highest = std::numeric_limits<std::uint16_t>::max() - encrypted_port_distance;
-    if (plain.port <= highest) {
-        return Endpoint{plain.host, static_cast<std::uint16_t>(plain.port + encrypted_port_distance)};
-    }
-    return failure(ErrorCode::bad_configuration,
-                   fmt::format("port {}: clients with keys are served {} above it, so at most {} is allowed",
-                               plain.port, encrypted_port_distance, highest));
-}
 
 std::optional<ClientReply> refusal_without_key(BytesView request) {
     constexpr auto why = "clients of this ring need a key: anel key new makes one";

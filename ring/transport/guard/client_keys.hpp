@@ -24,10 +24,6 @@ struct ClientKeys {
     bool certain = true;  ///< false: nobody tells when this changes, so one has to look again
 };
 
-/// Where clients with keys are served, if those without one are served at `plain`. `bad_configuration`: there is no such
-/// port.
-[[nodiscard]] Result<Endpoint> encrypted(const Endpoint& plain);
-
 /// The answer to a client without a key, where keys are needed. None: everybody may ask that, for example whether this
 /// node is healthy.
 [[nodiscard]] std::optional<ClientReply> refusal_without_key(BytesView request);

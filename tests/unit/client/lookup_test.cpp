@@ -64,7 +64,8 @@ extern "C" int getaddrinfo(const char* host, const char* service, const addrinfo
     using Lookup = int(const char*, const char*, const addrinfo*, addrinfo**);
     static const auto lookup = reinterpret_cast<Lookup*>(::dlsym(RTLD_NEXT, "getaddrinfo"));
     const std::string name = host == nullptr ? "" : host;
-    if (!name.ends_with(".example")) return lookup(host, service, hints, found);
+    const bool numbers_only = hints != nullptr && (hints->ai_flags & AI_NUMERICHOST) != 0;
+    if (numbers_only || !name.ends_with(".example")) return lookup(host, service, hints, found);
     std::string address;
     {
         const std::lock_guard lock{names.mutex};

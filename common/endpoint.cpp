@@ -1,0 +1,69 @@
+#include "common/endpoint.hpp"
+
+#include <fmt/format.h>
+#include <netdb.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <limits>
+
+#include "common/certificate.hpp"
+
+namespace anel {
+namespace {
+
+Result<std::string> numeric_address(const std::string& host, int flags) {
+    const auto failed = [&](int error) {
+        const char* why = error == EAI_SYSTEM ? std::strerror(errno) : gai_strerror(error);
+        return failure(ErrorCode::io_failed, fmt::format("the name '{}' cannot be resolved: {}", host, why));
+    };
+    addrinfo hints{};
+    hints.ai_socktype = SOCK_STREAM;
+    hints.ai_flags = flags;
+    addrinfo* found = nullptr;
+    if (const int error = getaddrinfo(host.c_str(), nullptr, &hints, &found); error != 0) return failed(error);
+    // Takes IPv4 if there is any. Containers and the name of this machine have it, and IPv6 often works only in part.
+    const addrinfo* best = found;
+    for (const auto* one = found; one != nullptr; one = one->ai_next) {
+        if (one->ai_family == AF_INET) {
+            best = one;
+            break;
+        }
+    }
+    std::array<char, NI_MAXHOST> text{};
+    const int error =
+        getnameinfo(best->ai_addr, best->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
+    freeaddrinfo(found);
+    if (error != 0) return failed(error);
+    return std::string{text.data()};
+}
+
+}  // namespace
+
+std::string to_text(const Endpoint& endpoint) {
+    return is_ipv6(endpoint.host) ? fmt::format("[{}]:{}", endpoint.host, endpoint.port)
+                                  : fmt::format("{}:{}", endpoint.host, endpoint.port);
+}
+
+std::string tcp_address(const std::string& numeric_host, std::uint16_t port) {
+    return "tcp://" + to_text(Endpoint{numeric_host, port});
+}
+
+Result<Endpoint> encrypted(const Endpoint& plain) {
+    constexpr unsigned highest = std::numeric_limits<std::uint16_t>::max() - encrypted_port_distance;
+    if (plain.port <= highest) {
+        return Endpoint{plain.host, static_cast<std::uint16_t>(plain.port + encrypted_port_distance)};
+    }
+    return failure(ErrorCode::bad_configuration,
+                   fmt::format("port {}: clients with keys are served {} above it, so at most {} is allowed",
+                               plain.port, encrypted_port_distance, highest));
+}
+
+bool is_numeric_host(const std::string& host) { return numeric_address(host, AI_NUMERICHOST).has_value(); }
+
+bool is_ipv6(const std::string& numeric_host) { return numeric_host.find(':') != std::string::npos; }
+
+Result<std::string> resolve_host(const std::string& host) { return numeric_address(host, 0); }
+
+}  // namespace anel
