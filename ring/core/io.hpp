@@ -134,28 +134,23 @@ using Input = std::variant<Ticked, ControlArrived, LinkBound, LinkArrived, LinkD
 struct SendControl {
     NodeId to;
     Control message;
-    friend bool operator==(const SendControl&, const SendControl&) = default;
 };
 /// Binds a new PAIR socket on a new port. Outcome: LinkBound, with its address.
 struct BindLink {
     LinkId link;
-    friend bool operator==(const BindLink&, const BindLink&) = default;
 };
 struct ConnectLink {
     LinkId link;
     std::string address;
-    friend bool operator==(const ConnectLink&, const ConnectLink&) = default;
 };
 struct CloseLink {
     LinkId link;
-    friend bool operator==(const CloseLink&, const CloseLink&) = default;
 };
 struct SendLink {
     LinkId link;
     LinkMessage message;
     /// For a token: leave this node's bid on the volume, if that is possible (placed_bids.hpp).
     bool place_bid = false;
-    friend bool operator==(const SendLink&, const SendLink&) = default;
 };
 struct ReplyClient {
     Connection connection;
@@ -163,40 +158,30 @@ struct ReplyClient {
     friend bool operator==(const ReplyClient&, const ReplyClient&) = default;
 };
 /// Looks into the ledger's register. LivingNodes follows.
-struct LookWhoLives {
-    friend bool operator==(const LookWhoLives&, const LookWhoLives&) = default;
-};
+struct LookWhoLives {};
 /// Says in the register that there is a ring that works, for living nodes that cannot reach it.
-struct Beat {
-    friend bool operator==(const Beat&, const Beat&) = default;
-};
+struct Beat {};
 /// Takes this node off the register, so that nobody waits for it any more.
-struct SignOff {
-    friend bool operator==(const SignOff&, const SignOff&) = default;
-};
+struct SignOff {};
 /// Ledger::grant, then Ledger::read. Outcome: Granted, or GrantRefused.
 struct AskGrant {
     Epoch highest_named;
     Round applied;
-    friend bool operator==(const AskGrant&, const AskGrant&) = default;
 };
 /// Ledger::read. Outcome: CaughtUp.
 struct CatchUp {
     Round applied;
-    friend bool operator==(const CatchUp&, const CatchUp&) = default;
 };
 /// Ledger::commit. Outcome: RoundWritten, RoundRefused, or OutputFull.
 struct DecideRound {
     SegmentNumber segment;
     RoundRecord record;
-    friend bool operator==(const DecideRound&, const DecideRound&) = default;
 };
 /// Ledger::sync. BecameDurable follows, perhaps much later, or this node ends because the sync failed. It may be put
 /// off until the next message over a link or the end of a turn, so that one sync serves several rounds.
 struct MakeDurable {
     SegmentNumber segment;
     Round round;
-    friend bool operator==(const MakeDurable&, const MakeDurable&) = default;
 };
 /// Ledger::rotate. Outcome: Rotated, RotationFenced, or RoundRefused if there is no space.
 struct RotateSegment {
@@ -204,26 +189,19 @@ struct RotateSegment {
     Round last;
     /// The time of the round that begins a new file of the output; none: the present file goes on.
     std::optional<WallTime> new_output;
-    friend bool operator==(const RotateSegment&, const RotateSegment&) = default;
 };
 /// Ledger::checkpoint with Node::snapshot().
-struct WriteCheckpoint {
-    friend bool operator==(const WriteCheckpoint&, const WriteCheckpoint&) = default;
-};
+struct WriteCheckpoint {};
 /// Ledger::has_room. If there is room, RoomFound follows, else nothing.
 struct LookForRoom {
     std::size_t bytes = 0;
-    friend bool operator==(const LookForRoom&, const LookForRoom&) = default;
 };
 /// Ledger::segment_state. Outcome: SegmentStateRead.
 struct ReadSegmentState {
     SegmentNumber segment;
-    friend bool operator==(const ReadSegmentState&, const ReadSegmentState&) = default;
 };
 /// This node has left the ring and can end.
-struct Stop {
-    friend bool operator==(const Stop&, const Stop&) = default;
-};
+struct Stop {};
 
 /// At most one action of a step has an outcome. That one is the last, unless the ledger is remote.
 using Action = std::variant<SendControl, BindLink, ConnectLink, CloseLink, SendLink, ReplyClient, LookWhoLives, Beat,
