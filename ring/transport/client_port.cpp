@@ -54,7 +54,6 @@ std::optional<ClientArrived> ClientPort::next() {
         arrived->connection.has_key = has_keys_;
         if (!admits(*arrived, client, descriptor)) continue;
         if (client != nullptr && client->rights.rate != 0) arrived->rate = {client->name, client->rights.rate};
-        ++counters_.received;
         return arrived;
     }
     readable_ = false;
@@ -63,7 +62,7 @@ std::optional<ClientArrived> ClientPort::next() {
 
 bool ClientPort::reply(const Connection& to, const ClientReply& reply) {
     const bool sent = send_to_peer(socket_, to, Blob::of(encode(reply)));
-    ++(sent ? counters_.answered : counters_.dropped);
+    if (!sent) ++counters_.dropped;
     return sent;
 }
 

@@ -14,8 +14,6 @@
 namespace anel {
 
 struct ClientCounters {
-    std::uint64_t received = 0;
-    std::uint64_t answered = 0;
     std::uint64_t dropped = 0;  ///< answers to clients that do not read or are gone
     /// Messages that are no request: more than one frame after the envelope, or an envelope without an end.
     std::uint64_t malformed = 0;

@@ -29,7 +29,7 @@ void Peers::send(NodeId to, const Control& message) {
     if (!peer.socket) connect(peer);
     auto frame =
         to_message(BytesView{encode_control(ControlEnvelope{self_, incarnation_, peer.at.incarnation, message})});
-    if (!peer.socket || !peer.socket->send(frame)) ++refused_;
+    if (peer.socket) static_cast<void>(peer.socket->send(frame));
 }
 
 void Peers::finish(std::chrono::milliseconds linger) {

@@ -22,8 +22,6 @@ public:
 
     /// After the sockets are closed, messages that are on their way are still sent for this long.
     void finish(std::chrono::milliseconds linger);
-    /// Messages that found no room.
-    [[nodiscard]] std::uint64_t refused() const { return refused_; }
 
 private:
     struct Peer {
@@ -38,7 +36,6 @@ private:
     KeyPair key_;
     Heartbeat heartbeat_;
     std::map<NodeId, Peer> peers_;
-    std::uint64_t refused_ = 0;
 };
 
 }  // namespace anel

@@ -80,8 +80,6 @@ ClientCounters Transport::client_counters() const {
     const auto& unknown = admission_.clients_not_let_in();
     sum.unknown_key = unknown.count;
     const auto& more = clients_with_keys_->counters();
-    sum.received += more.received;
-    sum.answered += more.answered;
     sum.dropped += more.dropped;
     sum.malformed += more.malformed;
     sum.wrong_name += more.wrong_name;
