@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "ring/transport/frames.hpp"
+#include "ring/transport/peers.hpp"
 
 namespace anel {
 
@@ -20,19 +21,10 @@ FiguresAsker::~FiguresAsker() = default;
 void FiguresAsker::put_question(Peer& peer, const Registration& at) {
     if (peer.owes || peer.at != at) peer.socket.reset();
     peer.at = at;
-    try {
-        if (!peer.socket) {
-            peer.socket.emplace(
-                open_socket(context_, SocketKind::control_peer, limits::control_bytes_max, {}, {key_, at.key}));
-            peer.socket->raw().connect("tcp://" + at.nodes);
-        }
-        auto question = to_message(BytesView{encode_control(AskFigures{++nonce_})});
-        peer.owes = peer.socket->send(question);
-        peer.nonce = nonce_;
-    } catch (const zmq::error_t&) {
-        peer.socket.reset();  // not a usable address or key
-        peer.owes = false;
-    }
+    if (!peer.socket) peer.socket = connect_to_node(context_, at, key_);
+    peer.nonce = ++nonce_;
+    auto question = to_message(BytesView{encode_control(AskFigures{peer.nonce})});
+    peer.owes = peer.socket && peer.socket->send(question);
 }
 
 bool FiguresAsker::read_answer(Peer& peer, std::string& document) {

@@ -12,13 +12,15 @@ void Peers::nodes_are(const Registrations& nodes) {
     }
 }
 
-void Peers::connect(Peer& peer) {
+std::optional<Socket> connect_to_node(zmq::context_t& context, const Registration& node, const KeyPair& own,
+                                      Heartbeat heartbeat) {
     try {
-        peer.socket.emplace(open_socket(context_, SocketKind::control_peer, limits::control_bytes_max, heartbeat_,
-                                        {key_, peer.at.key}));
-        peer.socket->raw().connect("tcp://" + peer.at.nodes);
+        auto socket =
+            open_socket(context, SocketKind::control_peer, limits::control_bytes_max, heartbeat, {own, node.key});
+        socket.raw().connect("tcp://" + node.nodes);
+        return socket;
     } catch (const zmq::error_t&) {
-        peer.socket.reset();  // not a usable address or key; the node will have another one when somebody looks again
+        return std::nullopt;
     }
 }
 
@@ -26,7 +28,7 @@ void Peers::send(NodeId to, const Control& message) {
     const auto place = peers_.find(to);
     if (place == peers_.end()) return;
     auto& peer = place->second;
-    if (!peer.socket) connect(peer);
+    if (!peer.socket) peer.socket = connect_to_node(context_, peer.at, key_, heartbeat_);
     auto frame =
         to_message(BytesView{encode_control(ControlEnvelope{self_, incarnation_, peer.at.incarnation, message})});
     if (peer.socket) static_cast<void>(peer.socket->send(frame));

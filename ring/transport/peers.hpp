@@ -10,6 +10,10 @@
 
 namespace anel {
 
+/// A connection to a node's control port. None: its address or key is not usable, or the system gives no socket now.
+[[nodiscard]] std::optional<Socket> connect_to_node(zmq::context_t& context, const Registration& node,
+                                                    const KeyPair& own, Heartbeat heartbeat = {});
+
 class Peers {
 public:
     Peers(zmq::context_t& context, NodeId self, Incarnation incarnation, KeyPair key, Heartbeat heartbeat)
@@ -28,7 +32,6 @@ private:
         Registration at;
         std::optional<Socket> socket;
     };
-    void connect(Peer& peer);
 
     zmq::context_t& context_;
     NodeId self_;
