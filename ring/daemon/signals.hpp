@@ -14,7 +14,7 @@
 #include <variant>
 
 #include "common/assert.hpp"
-#include "common/result.hpp"
+#include "common/descriptor.hpp"
 #include "ring/transport/mailbox.hpp"
 
 namespace anel {
@@ -29,24 +29,21 @@ public:
         sigaddset(&wanted, SIGINT);
         pthread_sigmask(SIG_BLOCK, &wanted, nullptr);
         std::signal(SIGPIPE, SIG_IGN);
-        descriptor_ = signalfd(-1, &wanted, SFD_NONBLOCK | SFD_CLOEXEC);
-        ANEL_ASSERT(descriptor_ >= 0);
+        descriptor_ = Descriptor{signalfd(-1, &wanted, SFD_NONBLOCK | SFD_CLOEXEC)};
+        ANEL_ASSERT(descriptor_.valid());
     }
-    Signals(const Signals&) = delete;
-    Signals& operator=(const Signals&) = delete;
-    ~Signals() { close(descriptor_); }
 
-    [[nodiscard]] int descriptor() const { return descriptor_; }
+    [[nodiscard]] int descriptor() const { return descriptor_.get(); }
     /// @return whether a signal came since the last call.
     [[nodiscard]] bool take() {
         signalfd_siginfo info{};
         bool came = false;
-        while (read(descriptor_, &info, sizeof info) == sizeof info) came = true;
+        while (read(descriptor_.get(), &info, sizeof info) == sizeof info) came = true;
         return came;
     }
 
 private:
-    int descriptor_ = -1;
+    Descriptor descriptor_;
 };
 
 /// Ends this process when it is told to, as long as no loop looks at the signals. A node that has not joined a ring has

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <sys/eventfd.h>
-#include <unistd.h>
 
 #include <cstdint>
 #include <mutex>
@@ -10,17 +9,14 @@
 #include <vector>
 
 #include "common/assert.hpp"
-#include "common/result.hpp"
+#include "common/descriptor.hpp"
 
 namespace anel {
 
 template <class Value>
 class Mailbox {
 public:
-    Mailbox() : descriptor_{eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)} { ANEL_ASSERT(descriptor_ >= 0); }
-    Mailbox(const Mailbox&) = delete;
-    Mailbox& operator=(const Mailbox&) = delete;
-    ~Mailbox() { close(descriptor_); }
+    Mailbox() : descriptor_{eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)} { ANEL_ASSERT(descriptor_.valid()); }
 
     /// Adds a value. Called on any thread.
     void put(Value value) {
@@ -29,19 +25,19 @@ public:
             values_.push_back(std::move(value));
         }
         // This fails only if the counter is full, and then the reader has been told already.
-        static_cast<void>(eventfd_write(descriptor_, 1));
+        static_cast<void>(eventfd_write(descriptor_.get(), 1));
     }
     /// All values that came since the last call, in their order. Called on the reading thread.
     [[nodiscard]] std::vector<Value> take() {
         eventfd_t count = 0;
-        static_cast<void>(eventfd_read(descriptor_, &count));
+        static_cast<void>(eventfd_read(descriptor_.get(), &count));
         const std::lock_guard lock{mutex_};
         return std::exchange(values_, {});
     }
-    [[nodiscard]] int descriptor() const { return descriptor_; }
+    [[nodiscard]] int descriptor() const { return descriptor_.get(); }
 
 private:
-    int descriptor_;
+    Descriptor descriptor_;
     std::mutex mutex_;
     std::vector<Value> values_;
 };

@@ -36,10 +36,9 @@ constexpr milliseconds look_in_vain{200};
 
 std::uint64_t resident_bytes() {
     std::array<char, 128> text{};
-    const int file = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
-    if (file < 0) return 0;
-    const auto got = read(file, text.data(), text.size());
-    close(file);
+    const Descriptor file{open("/proc/self/statm", O_RDONLY | O_CLOEXEC)};
+    if (!file.valid()) return 0;
+    const auto got = read(file.get(), text.data(), text.size());
     // "size resident shared ...", in pages.
     const char* end = text.data() + std::max<ssize_t>(got, 0);
     const char* resident = std::find(static_cast<const char*>(text.data()), end, ' ');
@@ -59,9 +58,8 @@ ClientGuard::ClientGuard(zmq::context_t& context, zmq::socket_t& of, ClientBound
       thread_{[this] { serve(); }} {}
 
 ClientGuard::~ClientGuard() {
-    static_cast<void>(eventfd_write(stopper_, 1));
+    static_cast<void>(eventfd_write(stopper_.get(), 1));
     thread_.join();
-    close(stopper_);
 }
 
 void ClientGuard::count_read(int descriptor, std::uint64_t bytes, std::string_view key) {
@@ -80,7 +78,7 @@ void ClientGuard::serve() {
         bool heard = false;
         set.clear();
         set.add(monitor_.socket(), heard);
-        set.add(stopper_, stop);
+        set.add(stopper_.get(), stop);
         // Without connections nothing can grow, so there is nothing to look at.
         const auto left = std::chrono::ceil<milliseconds>(look_at - std::chrono::steady_clock::now());
         set.wait(connections_.empty() ? std::nullopt : std::optional{std::max(left, milliseconds{0})});

@@ -23,6 +23,7 @@
 #include <thread>
 #include <vector>
 
+#include "common/descriptor.hpp"
 #include "ring/transport/sockets.hpp"
 
 namespace anel {
@@ -94,7 +95,7 @@ private:
     std::atomic<std::uint64_t> refused_{0};
     std::atomic<std::uint64_t> cut_{0};
     Monitor monitor_;
-    int stopper_;
+    Descriptor stopper_;
     std::thread thread_;  ///< last, because it uses all the others
 };
 
