@@ -3,16 +3,13 @@
 namespace anel::wire {
 namespace {
 
-/// Whether every entry has bytes, and all entries together have exactly the bytes of the bid. Those are either in the
-/// message or on the volume, never both.
-bool entries_fill_frames(const Bid& bid) {
-    std::uint64_t left = bid.bytes();
-    if (bid.placed && (!bid.is_away() || left == 0)) return false;
-    for (const auto& entry : bid.entries) {
-        if (entry.bytes == 0 || entry.bytes > left) return false;
-        left -= entry.bytes;
+/// Whether every entry has bytes, and all entries together have exactly this many.
+bool entries_fill(const std::vector<BidEntry>& entries, std::uint64_t bytes) {
+    for (const auto& entry : entries) {
+        if (entry.bytes == 0 || entry.bytes > bytes) return false;
+        bytes -= entry.bytes;
     }
-    return left == 0;
+    return bytes == 0;
 }
 
 }  // namespace
@@ -55,7 +52,9 @@ void Reader::get(Bid& bid) {
         require(bytes <= std::numeric_limits<std::uint32_t>::max());
         entry.bytes = static_cast<std::uint32_t>(bytes);
     }
-    require(ok() && entries_fill_frames(bid));
+    // The bytes are either in the message or on the volume, never both.
+    if (bid.placed) require(bid.is_away() && bid.bytes() > 0);
+    require(entries_fill(bid.entries, bid.bytes()));
 }
 
 bool Reader::sound(const View& view) {
@@ -78,15 +77,7 @@ bool Reader::sound(const OpenRound& round) {
     return true;
 }
 
-/// Whether every entry has bytes, and all together fill the frames exactly.
-bool Reader::sound(const Wake& wake) {
-    std::uint64_t bytes = 0;
-    for (const auto& entry : wake.entries) {
-        if (entry.bytes == 0) return false;
-        bytes += entry.bytes;
-    }
-    return bytes == wake.frames.size();
-}
+bool Reader::sound(const Wake& wake) { return entries_fill(wake.entries, wake.frames.size()); }
 
 bool Reader::sound(const SessionChange& change) {
     return !change.client_id.empty() && change.client_id.size() <= limits::client_id_bytes_max;
