@@ -6,6 +6,14 @@ namespace anel {
 namespace {
 
 constexpr std::size_t views_kept = 12;
+constexpr std::chrono::seconds seldom_lines_apart{5};
+
+/// "0 2 3"
+std::string names_of(const std::vector<Member>& members) {
+    std::string names;
+    for (const auto& member : members) names += fmt::format("{}{}", names.empty() ? "" : " ", member.id.value);
+    return names;
+}
 
 }  // namespace
 
@@ -21,12 +29,6 @@ std::string_view name_of(SuspectReason reason) {
         case SuspectReason::start_overdue: return "the first token is overdue";
     }
     return "?";
-}
-
-std::string names_of(const std::vector<Member>& members) {
-    std::string names;
-    for (const auto& member : members) names += fmt::format("{}{}", names.empty() ? "" : " ", member.id.value);
-    return names;
 }
 
 void Observer::saw(const Input& input, Moment now) {
@@ -189,7 +191,7 @@ bool SeldomForEach::may_say(const std::string& address, Instant now) {
 }
 
 std::optional<std::uint64_t> Seldom::may_say(Instant now) {
-    if (said_ && now - *said_ < apart_) {
+    if (said_ && now - *said_ < seldom_lines_apart) {
         ++held_back_;
         return std::nullopt;
     }

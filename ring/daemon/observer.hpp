@@ -69,13 +69,11 @@ struct ViewSeen {
 /// Limits a kind of log line to one every few seconds.
 class Seldom {
 public:
-    explicit Seldom(std::chrono::seconds apart = std::chrono::seconds{5}) : apart_{apart} {}
     /// Asks whether a line may be logged now. @return the number of lines left out since the last one, or none if this
     /// one must be left out, too.
     [[nodiscard]] std::optional<std::uint64_t> may_say(Instant now);
 
 private:
-    std::chrono::seconds apart_;
     std::optional<Instant> said_;
     std::uint64_t held_back_ = 0;
 };
@@ -148,7 +146,5 @@ private:
 };
 
 [[nodiscard]] std::string_view name_of(SuspectReason reason);
-/// "0 2 3"
-[[nodiscard]] std::string names_of(const std::vector<Member>& members);
 
 }  // namespace anel
