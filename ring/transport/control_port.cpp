@@ -16,7 +16,7 @@ ControlPort::ControlPort(zmq::context_t& context, const Endpoint& at, NodeId sel
       socket_{open_socket(context, SocketKind::control_port, limits::control_bytes_max, {}, {key, {}})},
       port_{listen_at(socket_, at)} {}
 
-void ControlPort::receive(std::vector<ControlEnvelope>& envelopes) {
+void ControlPort::receive(std::vector<Input>& inputs) {
     if (!readable_) return;
     for (int count = 0; count < messages_per_turn; ++count) {
         const auto received = receive_frames(socket_, 2, 2 * limits::control_bytes_max);
@@ -33,7 +33,8 @@ void ControlPort::receive(std::vector<ControlEnvelope>& envelopes) {
         ++counters_.received;
         if (auto* envelope = std::get_if<ControlEnvelope>(&*frame)) {
             // A message to another incarnation was meant for the node that had this address before.
-            if (envelope->to == incarnation_ && envelope->from != self_) envelopes.push_back(std::move(*envelope));
+            if (envelope->to != incarnation_ || envelope->from == self_) continue;
+            inputs.push_back(ControlArrived{envelope->from, envelope->incarnation, std::move(envelope->message)});
         } else if (const auto* ask = std::get_if<AskFigures>(&*frame)) {
             figures_asked_.push_back({std::string{received->frames[0].text()}, ask->nonce});
         }

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "ring/core/io.hpp"
 #include "ring/transport/sockets.hpp"
 #include "ring/transport/wire/codec.hpp"
 
@@ -22,7 +23,7 @@ public:
 
     void watch(PollSet& set) { set.add(socket_, readable_); }
     /// Reads what other nodes have said since the last call, and no more than one turn may take.
-    void receive(std::vector<ControlEnvelope>& envelopes);
+    void receive(std::vector<Input>& inputs);
     /// Another node has asked for this node's figures and waits for them.
     [[nodiscard]] bool figures_asked() const { return !figures_asked_.empty(); }
     void tell_figures(const std::string& json);

@@ -120,11 +120,7 @@ void Transport::receive_from_ring(std::vector<Input>& inputs) {
     admission_.receive();
     links_.receive(inputs);
     own_host_.receive();
-    envelopes_.clear();
-    control_.receive(envelopes_);
-    for (auto& envelope : envelopes_) {
-        inputs.push_back(ControlArrived{envelope.from, envelope.incarnation, std::move(envelope.message)});
-    }
+    control_.receive(inputs);
 }
 
 LinkBound Transport::perform(const BindLink& action, Instant now) {

@@ -114,7 +114,6 @@ private:
     ZapHandler admission_;  ///< after the ports: a context has one, and open() may have to try several ports
     OwnHost own_host_;
     PollSet set_;
-    std::vector<ControlEnvelope> envelopes_;
 };
 
 }  // namespace anel
