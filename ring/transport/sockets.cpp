@@ -100,6 +100,13 @@ void make_port(zmq::socket_t& socket) {
     socket.set(zmq::sockopt::tcp_keepalive_intvl, keepalive_interval_s);
     socket.set(zmq::sockopt::tcp_keepalive_cnt, keepalive_probes);
 }
+/// Options of the ports for clients and readers. With a key, the port is encrypted.
+void make_public_port(zmq::socket_t& socket, const KeyPair& own, const char* whom) {
+    make_port(socket);
+    socket.set(zmq::sockopt::backlog, client_backlog);
+    if (own.secret.empty()) socket.set(zmq::sockopt::handshake_ivl, as_int(client_handshake_timeout));
+    else admit(socket, own, whom, encrypted_handshake_timeout);
+}
 
 }  // namespace
 
@@ -118,19 +125,13 @@ Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message
     socket.set(zmq::sockopt::affinity, std::uint64_t{1} << (is_link ? context.get(zmq::ctxopt::io_threads) - 1 : 0));
     switch (kind) {
         case SocketKind::client_port:
-            make_port(socket);
-            socket.set(zmq::sockopt::handshake_ivl, as_int(client_handshake_timeout));
-            socket.set(zmq::sockopt::backlog, client_backlog);
+            make_public_port(socket, keys.own, zap_clients);
             set_queues(socket, client_frames_waiting_max, client_answers_waiting_max);
-            if (!keys.own.secret.empty()) admit(socket, keys.own, zap_clients, encrypted_handshake_timeout);
             break;
         case SocketKind::feed_port:
-            make_port(socket);
-            socket.set(zmq::sockopt::handshake_ivl, as_int(client_handshake_timeout));
-            socket.set(zmq::sockopt::backlog, client_backlog);
+            make_public_port(socket, keys.own, zap_readers);
             socket.set(zmq::sockopt::tcp_maxrt, as_int(unread_output_max));
             set_queues(socket, feed_requests_waiting_max, feed_answers_waiting_max);
-            if (!keys.own.secret.empty()) admit(socket, keys.own, zap_readers, encrypted_handshake_timeout);
             break;
         case SocketKind::control_port:
             make_port(socket);
