@@ -161,16 +161,13 @@ bool set_ledger(Settings& settings, string_view text) {
 }
 
 bool set_peers(Settings& settings, string_view text) {
+    if (text.ends_with(',')) return false;
     std::map<NodeId, Endpoint> peers;
     while (!text.empty()) {
-        const auto comma = text.find(',');
-        const auto entry = text.substr(0, comma);
-        text = comma == string_view::npos ? string_view{} : text.substr(comma + 1);
-        if (comma != string_view::npos && text.empty()) return false;
-        const auto equals = entry.find('=');
+        auto entry = take_until(',', text);
         NodeId id;
-        if (equals == string_view::npos || !set_number(entry.substr(0, equals), id.value)) return false;
-        const auto endpoint = parse_endpoint(entry.substr(equals + 1));
+        if (!set_number(take_until('=', entry), id.value)) return false;
+        const auto endpoint = parse_endpoint(entry);
         if (!endpoint || id.value >= limits::nodes_max || !peers.emplace(id, *endpoint).second) return false;
         for (const auto& [other, where] : peers) {
             if (other != id && where == *endpoint) return false;
@@ -190,13 +187,12 @@ std::string show_peers(const Settings& settings) {
 
 bool set_link_ports(Settings& settings, string_view text) {
     PortRange range;
-    const auto dash = text.find('-');
     if (text == "0") {
         settings.link_ports = range;
         return true;
     }
-    if (dash == string_view::npos || !set_number(text.substr(0, dash), range.first) ||
-        !set_number(text.substr(dash + 1), range.last) || range.first == 0 || range.first > range.last) {
+    if (!set_number(take_until('-', text), range.first) || !set_number(text, range.last) || range.first == 0 ||
+        range.first > range.last) {
         return false;
     }
     settings.link_ports = range;

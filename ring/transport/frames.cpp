@@ -2,7 +2,7 @@
 
 #include <zmq.h>
 
-#include <charconv>
+#include "common/lines.hpp"
 
 namespace anel {
 namespace {
@@ -12,9 +12,7 @@ void drop_owner(void*, void* hint) { delete static_cast<Blob*>(hint); }
 int descriptor_of(const zmq::message_t& message) {
     // This is ZMQ_SRCFD. It is read by name, because the function that gets it as a number is marked deprecated.
     const char* text = zmq_msg_gets(message.handle(), "__fd");
-    int descriptor = -1;
-    if (text != nullptr) std::from_chars(text, text + std::strlen(text), descriptor);
-    return descriptor;
+    return text == nullptr ? -1 : parse_number<int>(text).value_or(-1);
 }
 
 /// What the ZAP handler has said of the sender.
