@@ -32,33 +32,28 @@ Links::Links(zmq::context_t& context, LinkOptions options)
     : context_{context}, options_{std::move(options)}, next_port_{options_.ports.first} {}
 Links::~Links() = default;
 
-bool Links::bind_to_any_port(zmq::socket_t& socket, const std::string& own_host) {
+std::optional<std::uint16_t> Links::bind_to_any_port(Socket& socket, const std::string& own_host) {
     // The one peer connects to the address that it is told, so nothing else has to be bound.
-    const auto& at = options_.bind_host == "localhost" ? own_host : options_.bind_host;
-    const auto host = is_ipv6(at) ? "[" + at + "]" : at;
-    const bool chosen_by_system = options_.ports.first == 0;
-    const int tries = chosen_by_system ? 1 : options_.ports.last - options_.ports.first + 1;
-    for (int attempt = 0; attempt < tries; ++attempt) {
+    const auto& host = options_.bind_host == "localhost" ? own_host : options_.bind_host;
+    const auto [first, last] = options_.ports;
+    for (int attempt = first; attempt <= last; ++attempt) {
         const auto port = next_port_;
-        if (!chosen_by_system) {
-            next_port_ = port == options_.ports.last ? options_.ports.first : static_cast<std::uint16_t>(port + 1);
-        }
+        next_port_ = port == last ? first : static_cast<std::uint16_t>(port + 1);
         try {
-            socket.bind("tcp://" + host + ":" + (chosen_by_system ? std::string{"*"} : std::to_string(port)));
-            return true;
+            return listen_at(socket, {host, port});
         } catch (const zmq::error_t&) {
             // This port is in use, but the next one may be free.
         }
     }
-    return false;
+    return std::nullopt;
 }
 
 std::string Links::bind(LinkId id, const std::string& own_host) {
     auto link = std::make_unique<Link>(context_, SocketKind::link_in, options_);
-    if (!bind_to_any_port(link->socket.raw(), own_host)) return {};
-    const auto port = bound_port(link->socket.raw());
+    const auto port = bind_to_any_port(link->socket, own_host);
+    if (!port) return {};
     links_[id] = std::move(link);
-    return tcp_address(own_host, port) + " " + options_.key.shown;
+    return tcp_address(own_host, *port) + " " + options_.key.shown;
 }
 
 void Links::connect(LinkId id, const std::string& address) {

@@ -61,7 +61,8 @@ public:
 
 private:
     struct Link;
-    [[nodiscard]] bool bind_to_any_port(zmq::socket_t& socket, const std::string& own_host);
+    /// @return the port; none: no port is free.
+    [[nodiscard]] std::optional<std::uint16_t> bind_to_any_port(Socket& socket, const std::string& own_host);
     void receive_from(Link& link, LinkId id, std::vector<Input>& inputs);
     /// Reads the events of the link's socket. @return whether its one connection is gone.
     [[nodiscard]] bool is_gone(Link& link);
