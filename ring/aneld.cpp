@@ -249,7 +249,7 @@ Result<Ending> run(Settings settings) {
     const Life life{settings, new_incarnation(), moment_now(), &sync_us, &pictures, &feed_figures};
 
     const auto key = ANEL_TRY(new_key_pair());
-    zmq::context_t context{2};  // threads: one for the token, one for all else
+    zmq::context_t context{socket_threads};
     const auto options = transport_options(settings, life.incarnation, key, *own_host);
     const auto transport = ANEL_TRY(Transport::open(context, options));
 

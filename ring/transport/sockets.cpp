@@ -48,8 +48,6 @@ constexpr int link_waiting_max = 64;
 
 /// ZMQ_ZAP_ENFORCE_DOMAIN, which zmq.h names only for builds with its draft API. Every libzmq since 4.3.0 has it.
 constexpr int zap_enforce_domain = 93;
-/// What CURVE adds to a frame. libzmq counts it, too, when it compares a frame with the limit.
-constexpr std::size_t curve_bytes = 33;
 
 int as_int(milliseconds interval) { return static_cast<int>(interval.count()); }
 

@@ -17,6 +17,9 @@
 
 namespace anel {
 
+/// How many threads of libzmq a node has: one for the token, one for all else.
+inline constexpr int socket_threads = 2;
+
 enum class SocketKind {
     client_port,   ///< ROUTER for clients
     feed_port,     ///< ROUTER for readers of the output
@@ -85,6 +88,8 @@ struct Heartbeat {
 inline constexpr auto zap_nodes = "nodes";
 inline constexpr auto zap_clients = "clients";
 inline constexpr auto zap_readers = "readers";
+/// What CURVE adds to a frame. libzmq counts it, too, when it compares a frame with the limit.
+inline constexpr std::size_t curve_bytes = 33;
 /// What a socket needs to speak CURVE.
 struct NodeKeys {
     KeyPair own;

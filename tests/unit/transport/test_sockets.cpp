@@ -124,4 +124,19 @@ BOOST_AUTO_TEST_CASE(a_node_without_a_zap_handler_lets_nobody_in) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(links_have_a_thread_of_libzmq_to_themselves) {
+    zmq::context_t context{socket_threads};
+    const auto key = *new_key_pair();
+    const auto threads_of = [&](SocketKind kind) {
+        const auto threads = open_socket(context, kind, 1000, {}, {key, key.shown}).raw().get(zmq::sockopt::affinity);
+        BOOST_TEST(threads != 0U);  // which would mean all of them
+        return threads;
+    };
+    const auto of_links = threads_of(SocketKind::link_in) | threads_of(SocketKind::link_out);
+    for (const auto kind :
+         {SocketKind::client_port, SocketKind::feed_port, SocketKind::control_port, SocketKind::control_peer}) {
+        BOOST_TEST((threads_of(kind) & of_links) == 0U);
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
