@@ -51,7 +51,10 @@ void Observer::saw(const Input& input, Moment now) {
                        ++counters_.client_frames;
                        ack_timer_.arrived(arrived, now.steady, histograms_.batch_messages);
                    },
-                   [&](const LeaveAsked&) { spdlog::info("told to stop: finishing what was taken"); },
+                   [&](const LeaveAsked&) {
+                       reason_ = "this node leaves";
+                       spdlog::info("told to stop: finishing what was taken");
+                   },
                    [&](const Granted& granted) {
                        ++counters_.grants;
                        spdlog::debug("granted epoch {}", granted.grant.epoch.value);
@@ -220,6 +223,7 @@ bool Observer::may_change_view(const Input& input) const {
 
 void Observer::after(const NodeStatus& status, Moment now) {
     const auto epoch = status.view ? std::optional{status.view->epoch} : std::nullopt;
+    if (epoch_ && epoch != epoch_) spdlog::info("epoch {} ends: {}", epoch_->value, reason_);
     if (status.view && epoch != epoch_) {
         ++counters_.views;
         auto& seen = views_.emplace_back();
@@ -228,12 +232,9 @@ void Observer::after(const NodeStatus& status, Moment now) {
         if (views_.size() > views_kept) views_.pop_front();
         spdlog::info("epoch {}: nodes {}, coordinator {}; why: {}", status.view->epoch.value,
                      names_of(status.view->members), status.view->coordinator.value, reason_);
+        reason_ = "a node wants a new epoch";  // if this one ends and no other reason was seen
     }
-    if (phase_ == Phase::operational && status.phase != phase_ && epoch == epoch_) {
-        spdlog::info("epoch {} ends: {}", epoch_ ? epoch_->value : 0, reason_);
-    } else if (status.phase != phase_) {
-        spdlog::debug("{}", name_of(status.phase));
-    }
+    if (status.phase != phase_) spdlog::debug("{}", name_of(status.phase));
     const bool without_ring = status.refuses_all && !status.leaving;
     if (without_ring && !without_ring_ && status.readiness == Readiness::no_ledger) {
         spdlog::warn("the servers that keep the ledger (ANEL_LEDGER) do not answer, so clients are told to wait");

@@ -1,5 +1,9 @@
 // What the log says of clients is worth a line, and a flood of it is one line every few seconds.
+#include <spdlog/sinks/ostream_sink.h>
+#include <spdlog/spdlog.h>
+
 #include <boost/test/unit_test.hpp>
+#include <sstream>
 
 #include "ring/daemon/observer.hpp"
 
@@ -31,6 +35,33 @@ BOOST_AUTO_TEST_CASE(counts_requests_that_could_never_be_taken_and_no_others) {
     answer(Byed{"id"});
     BOOST_TEST(observer.counters().unusable == 3U);
     BOOST_TEST(observer.counters().rejects == 3U);
+}
+
+BOOST_AUTO_TEST_CASE(says_once_why_each_epoch_ends) {
+    std::ostringstream log;
+    const auto usual = spdlog::default_logger();
+    spdlog::set_default_logger(
+        std::make_shared<spdlog::logger>("test", std::make_shared<spdlog::sinks::ostream_sink_st>(log)));
+    spdlog::default_logger()->set_pattern("%v");
+    Observer observer{NodeId{0}};
+    const auto now_in = [&](Phase phase, std::optional<Epoch> epoch) {
+        NodeStatus status;
+        status.phase = phase;
+        if (epoch) status.view = View{*epoch, NodeId{0}, {}, {Member{}}};
+        observer.after(status, {});
+    };
+    now_in(Phase::operational, Epoch{1});
+    observer.saw(Input{LinkDropped{}}, Moment{});
+    now_in(Phase::seeking, std::nullopt);
+    now_in(Phase::calling, std::nullopt);
+    now_in(Phase::entering, Epoch{2});
+    now_in(Phase::seeking, std::nullopt);
+    spdlog::set_default_logger(usual);
+    BOOST_TEST(log.str() ==
+               "epoch 1: nodes 0, coordinator 0; why: start\n"
+               "epoch 1 ends: a link dropped\n"
+               "epoch 2: nodes 0, coordinator 0; why: a link dropped\n"
+               "epoch 2 ends: a node wants a new epoch\n");
 }
 
 BOOST_AUTO_TEST_SUITE_END()
