@@ -1,5 +1,6 @@
 #include "ring/daemon/ack_timer.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 
@@ -10,7 +11,7 @@ namespace {
 constexpr Duration sample_age_max = std::chrono::seconds{10};
 
 std::uint64_t hash_of(std::string_view name) {
-    return std::hash<std::string_view>{}(name) | 1U;  // never 0, which marks a free place
+    return std::max<std::uint64_t>(std::hash<std::string_view>{}(name), 1);  // 0 marks a free place
 }
 
 }  // namespace

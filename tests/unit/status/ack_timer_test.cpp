@@ -80,4 +80,10 @@ BOOST_AUTO_TEST_CASE(what_is_no_push_is_passed_over) {
     BOOST_TEST(batches.count() == 0U);
 }
 
+BOOST_AUTO_TEST_CASE(many_clients_use_the_whole_table) {
+    for (int client = 0; client < 10'000; ++client) push(std::to_string(client), 1, 1, 1000);
+    for (int client = 0; client < 10'000; ++client) ack(std::to_string(client), 1, 2000);
+    BOOST_TEST(latencies.count() > 1000U);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
