@@ -49,11 +49,15 @@ std::optional<std::uint16_t> Links::bind_to_any_port(Socket& socket, const std::
 }
 
 std::string Links::bind(LinkId id, const std::string& own_host) {
-    auto link = std::make_unique<Link>(context_, SocketKind::link_in, options_);
-    const auto port = bind_to_any_port(link->socket, own_host);
-    if (!port) return {};
-    links_[id] = std::move(link);
-    return tcp_address(own_host, *port) + " " + options_.key.shown;
+    try {
+        auto link = std::make_unique<Link>(context_, SocketKind::link_in, options_);
+        const auto port = bind_to_any_port(link->socket, own_host);
+        if (!port) return {};
+        links_[id] = std::move(link);
+        return tcp_address(own_host, *port) + " " + options_.key.shown;
+    } catch (const zmq::error_t&) {
+        return {};  // the system gives no socket now, and the core tries again
+    }
 }
 
 void Links::connect(LinkId id, const std::string& address) {

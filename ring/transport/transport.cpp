@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <system_error>
 
 #include "common/try.hpp"
 
@@ -62,6 +63,8 @@ Result<void> Transport::clients_are(const ClientKeys& keys) {
                                                           options_.client_bounds, keys.own);
     } catch (const zmq::error_t& error) {
         return cannot_listen("tcp://" + to_text(at), error);
+    } catch (const std::system_error& error) {  // the guard got no thread
+        return cannot_listen("tcp://" + to_text(at), zmq::error_t{error.code().value()});
     }
     clients_with_keys_->clients_are(keys);
     return {};

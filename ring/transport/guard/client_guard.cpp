@@ -54,8 +54,10 @@ ClientGuard::ClientGuard(zmq::context_t& context, zmq::socket_t& of, ClientBound
       read_(bounds.connections + own_descriptors_max),
       until_look_{look_latest},
       monitor_{context, of},
-      stopper_{eventfd(0, EFD_CLOEXEC)},
-      thread_{[this] { serve(); }} {}
+      stopper_{eventfd(0, EFD_CLOEXEC)} {
+    if (!stopper_.valid()) throw zmq::error_t{};
+    thread_ = std::thread{[this] { serve(); }};
+}
 
 ClientGuard::~ClientGuard() {
     static_cast<void>(eventfd_write(stopper_.get(), 1));

@@ -297,4 +297,14 @@ BOOST_AUTO_TEST_CASE(a_range_of_ports_is_kept_and_its_end_is_told) {
     BOOST_FAIL("no two neighbouring ports are free");
 }
 
+/// A link needs three sockets: its own, and both ends of its monitor.
+BOOST_AUTO_TEST_CASE(a_link_for_which_there_are_too_few_sockets_is_not_bound) {
+    for (const int sockets_max : {1, 2, 3}) {
+        zmq::context_t small{1, sockets_max};
+        const zmq::socket_t taken{small, zmq::socket_type::pair};
+        Links few{small, options(key_here)};
+        BOOST_TEST(few.bind(LinkId{1}, "127.0.0.1").empty());
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
