@@ -1,6 +1,7 @@
 #include "ring/transport/transport.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <system_error>
 
@@ -71,10 +72,15 @@ Result<void> Transport::clients_are(const ClientKeys& keys) {
 }
 
 std::optional<ClientArrived> Transport::next_from_client() {
-    if (clients_with_keys_ && clients_with_keys_->readable()) {
-        if (auto arrived = clients_with_keys_->next()) return arrived;
+    // The ports take turns, so that a busy one does not starve the other.
+    std::array ports{&clients_, clients_with_keys_.get()};
+    keys_first_ = !keys_first_;
+    if (keys_first_) std::swap(ports[0], ports[1]);
+    for (auto* port : ports) {
+        if (port == nullptr || !port->readable()) continue;
+        if (auto arrived = port->next()) return arrived;
     }
-    return clients_.readable() ? clients_.next() : std::nullopt;
+    return std::nullopt;
 }
 
 ClientCounters Transport::client_counters() const {

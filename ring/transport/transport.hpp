@@ -109,6 +109,7 @@ private:
     ControlPort control_;
     ClientPort clients_;
     std::unique_ptr<ClientPort> clients_with_keys_;  ///< none: no client has a key
+    bool keys_first_ = false;                        ///< which of the two ports was asked first last time
     Peers peers_;
     Links links_;
     ZapHandler admission_;  ///< after the ports: a context has one, and open() may have to try several ports

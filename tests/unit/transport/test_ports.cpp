@@ -326,4 +326,32 @@ BOOST_AUTO_TEST_CASE(a_client_that_does_not_read_or_is_gone_costs_dropped_answer
     BOOST_TEST(zero.transport->client_counters().dropped == dropped + 2);
 }
 
+BOOST_AUTO_TEST_CASE(both_client_ports_are_heard_in_turn) {
+    const auto own = *new_key_pair();
+    const auto key = *new_key_pair();
+    const ClientKeys keys{.needed = false, .clients = {{key.shown, {"alice", {.ids = {"*"}}}}}, .own = own};
+    std::optional<Shell> zero{make(0, 10)};
+    while (!zero->transport->clients_are(keys)) zero.emplace(make(0, 10));  // its second port was in use
+    auto plain = client(context, zmq::socket_type::dealer, zero->client_port);
+    auto keyed = open_socket(context, SocketKind::control_peer, 1000, {0ms, 0ms}, {key, own.shown});
+    keyed.raw().connect("tcp://" + to_text(*encrypted({"127.0.0.1", zero->client_port})));
+    const auto ask = [](zmq::socket_t& socket) {
+        socket.send(zmq::str_buffer("\x92\x01\xa6status"), zmq::send_flags::none);
+    };
+    // A port that always comes first is never heard after the other one in the same turn. One turn that shows each
+    // order is enough, so this tries until requests have waited at both ports at once.
+    std::set<bool> came_first;
+    const auto both_came_first = [&] {
+        for (std::size_t index = 1; index < zero->clients.size(); ++index) {
+            const bool before = zero->clients[index - 1].connection.has_key;
+            if (before != zero->clients[index].connection.has_key) came_first.insert(before);
+        }
+        zero->clients.clear();
+        for (auto* socket : {&plain, &plain, &keyed.raw(), &keyed.raw()}) ask(*socket);
+        std::this_thread::sleep_for(200ms);
+        return came_first.size() == 2;
+    };
+    BOOST_TEST(until({&*zero}, both_came_first, 20s));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
