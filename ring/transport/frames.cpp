@@ -50,7 +50,8 @@ std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, s
     for (bool first = true; more; first = false) {
         zmq::message_t message;
         if (!socket.receive(message)) return std::nullopt;
-        if (!first) received.wire_bytes += message.size() + (message.size() > 255 ? 9 : 2);
+        const auto body = message.size() + (with_key ? curve_bytes : 0);
+        if (!first) received.wire_bytes += body + (body > 255 ? 9 : 2);
         more = message.more();
         // The last frame always comes from the peer. The first one of a ROUTER is its name, and if the socket was asked for
         // its events just before, libzmq 4.3.4 says of that one neither its connection nor its key.

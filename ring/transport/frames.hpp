@@ -29,7 +29,7 @@ struct Received {
     bool overlong = false;  ///< it had more frames or bytes than are allowed, and was read to its end and dropped
     int descriptor = -1;    ///< of the TCP connection that it came over; -1: not known
     std::string key;        ///< of the client that has sent it; empty: it came over a port without keys
-    /// Of the frames after the first one, which is a ROUTER's routing id, with their ZMTP heads.
+    /// Of the frames after the first one, which is a ROUTER's routing id, with their ZMTP heads and what CURVE adds.
     std::size_t wire_bytes = 0;
 };
 /// Receives without waiting. @return none if no message waits.

@@ -14,6 +14,7 @@
 #include <array>
 #include <charconv>
 #include <cstring>
+#include <tuple>
 
 #include "common/result.hpp"
 
@@ -31,6 +32,8 @@ constexpr milliseconds look_soonest{20};
 constexpr milliseconds look_latest{1000};
 /// The next look, if memory is above its limit and none of it belongs to clients.
 constexpr milliseconds look_in_vain{200};
+/// More than a handshake has. libzmq reads that itself, so it seems to wait for ever.
+constexpr std::uint64_t handshake_bytes_max = 1024;
 
 }  // namespace
 
@@ -51,6 +54,7 @@ ClientGuard::ClientGuard(zmq::context_t& context, zmq::socket_t& of, ClientBound
     : bounds_{bounds},
       connections_max_{bounds.connections},
       port_{bound_port(of)},
+      has_keys_{of.get(zmq::sockopt::mechanism) == ZMQ_CURVE},
       read_(bounds.connections + own_descriptors_max),
       until_look_{look_latest},
       monitor_{context, of},
@@ -76,6 +80,7 @@ GuardCounters ClientGuard::counters() const { return {connected_, refused_, cut_
 void ClientGuard::serve() {
     PollSet set;
     auto look_at = std::chrono::steady_clock::now() + until_look_;
+    auto note_heartbeats_at = look_at + HeartbeatBytes::period;
     for (bool stop = false; !stop;) {
         bool heard = false;
         set.clear();
@@ -86,7 +91,11 @@ void ClientGuard::serve() {
         set.wait(connections_.empty() ? std::nullopt : std::optional{std::max(left, milliseconds{0})});
         while (const auto event = monitor_.next()) note(*event);
         if (connections_.empty() || std::chrono::steady_clock::now() < look_at) continue;
-        note_keys();
+        if (has_keys_) note_keys();
+        if (look_at >= note_heartbeats_at) {
+            for (auto& [descriptor, known] : connections_) known.heartbeats.note(waiting(descriptor, known));
+            note_heartbeats_at = look_at + HeartbeatBytes::period;
+        }
         look();
         look_at = std::chrono::steady_clock::now() + until_look_;
     }
@@ -166,14 +175,14 @@ void ClientGuard::look() {
 
 /// Cuts the connections with the most data waiting, until that was `bytes` in all. @return whether any was cut.
 bool ClientGuard::cut_down(std::uint64_t bytes) {
-    std::vector<std::pair<std::uint64_t, int>> heaviest;
+    std::vector<std::tuple<std::uint64_t, std::uint64_t, int>> heaviest;
     for (const auto& [descriptor, known] : connections_) {
         const auto size = known.cut ? 0 : waiting(descriptor, known);
-        if (size > 0) heaviest.emplace_back(size, descriptor);
+        if (size > handshake_bytes_max) heaviest.emplace_back(known.heartbeats.rest_of(size), size, descriptor);
     }
     std::sort(heaviest.rbegin(), heaviest.rend());
     std::uint64_t freed = 0;
-    for (const auto& [size, descriptor] : heaviest) {
+    for (const auto& [weight, size, descriptor] : heaviest) {
         if (freed >= bytes) break;
         freed += size;
         ++cut_;

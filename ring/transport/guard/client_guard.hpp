@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "common/descriptor.hpp"
+#include "ring/transport/guard/heartbeat_bytes.hpp"
 #include "ring/transport/sockets.hpp"
 
 namespace anel {
@@ -63,6 +64,7 @@ private:
         std::size_t host = 0;
         std::size_t key = 0;
         bool cut = false;
+        HeartbeatBytes heartbeats{};
     };
     /// How many connections that were not cut each address has, or each key. Both are known by a hash; 0: nobody.
     struct Tally {
@@ -86,6 +88,7 @@ private:
     ClientBounds bounds_;
     std::atomic<std::size_t> connections_max_;
     std::uint16_t port_;
+    bool has_keys_;
     std::vector<Read> read_;  ///< by descriptor
     std::map<int, Known> connections_;
     Tally keys_{&Known::key};

@@ -1,0 +1,73 @@
+// What the guard takes for data that waits.
+#include <linux/tcp.h>
+#include <netinet/in.h>
+
+#include <boost/test/unit_test.hpp>
+#include <thread>
+
+#include "ring/transport/client_port.hpp"
+#include "ring/transport/frames.hpp"
+
+using namespace anel;
+using namespace std::chrono_literals;
+
+BOOST_AUTO_TEST_SUITE(guard)
+
+BOOST_AUTO_TEST_CASE(an_encrypted_message_counts_as_many_bytes_as_the_kernel_received) {
+    zmq::context_t context;
+    const auto key = *new_key_pair();
+    auto port = open_socket(context, SocketKind::client_port, 1000);
+    port.raw().set(zmq::sockopt::curve_server, true);
+    port.raw().set(zmq::sockopt::curve_secretkey, key.secret);
+    auto sender = open_socket(context, SocketKind::control_peer, 1000, {0ms, 0ms}, {key, key.shown});
+    sender.raw().set(zmq::sockopt::handshake_ivl, 0);
+    sender.raw().connect(tcp_address("127.0.0.1", listen_at(port, {"127.0.0.1", 0})));
+    std::uint64_t before = 0;
+    for (const std::size_t bytes : {1U, 0U, 222U, 223U, 900U}) {
+        sender.raw().send(zmq::buffer(std::string(bytes, 'x')), zmq::send_flags::none);
+        std::optional<Received> received;
+        while (!(received = receive_from_peer(port, 1000, true))) std::this_thread::sleep_for(1ms);
+        tcp_info info{};
+        socklen_t length = sizeof info;
+        BOOST_REQUIRE(getsockopt(received->descriptor, IPPROTO_TCP, TCP_INFO, &info, &length) == 0);
+        // The first message comes with the handshake.
+        if (before != 0) BOOST_TEST(received->wire_bytes == info.tcpi_bytes_received - before);
+        before = info.tcpi_bytes_received;
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_client_of_which_nothing_waits_is_not_cut) {
+    zmq::context_t context;
+    ClientPort port{context, {"127.0.0.1", 0}, 100'000, {.memory_bytes = 1}};
+    const auto sender_of = [&](std::size_t bytes) {
+        zmq::socket_t socket{context, zmq::socket_type::dealer};
+        socket.set(zmq::sockopt::linger, 0);
+        socket.set(zmq::sockopt::reconnect_ivl, -1);
+        socket.connect(tcp_address("127.0.0.1", port.port()));
+        socket.send(zmq::buffer(std::string(bytes, 'x')), zmq::send_flags::none);
+        return socket;
+    };
+    const auto idle = sender_of(1);
+    while (!port.next()) std::this_thread::sleep_for(1ms);
+    const auto unread = sender_of(10'000);
+    while (port.guard_counters().cut == 0) std::this_thread::sleep_for(1ms);
+    // The guard sees a connection end only after it has cut all that it wanted to.
+    while (port.guard_counters().connections == 2) std::this_thread::sleep_for(1ms);
+    BOOST_TEST(port.guard_counters().cut == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_week_of_heartbeats_weighs_nothing_and_a_week_of_silence_excuses_nothing) {
+    HeartbeatBytes beating;
+    HeartbeatBytes silent;
+    std::uint64_t sent = 0;
+    for (auto age = 0min; age < 7 * 24h; age += HeartbeatBytes::period) {
+        sent += 20'000;
+        beating.note(sent);
+        silent.note(0);
+    }
+    BOOST_TEST(beating.rest_of(sent) == 0U);
+    silent.note(10'000'000);
+    BOOST_TEST(silent.rest_of(10'000'000) > 9'000'000U);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
