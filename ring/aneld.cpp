@@ -54,12 +54,13 @@ std::string own_name_of(const Settings& settings) {
 
 /// The numeric address at which others reach this node. In a container its name may become known only a moment after
 /// the start, so this tries again for ten seconds.
-Result<std::string> find_own_host(const Settings& settings, Signals& signals) {
+Result<std::string> find_own_host(const Settings& settings, const Signals& signals) {
     const auto name = own_name_of(settings);
     if (name.empty()) return is_any_host(settings.bind) ? address_in_network() : "127.0.0.1";
+    const EndWhenTold meanwhile{signals};
     for (const auto until = steady_now() + own_name_patience;;) {
         auto host = resolve_host(name);
-        if (host || steady_now() > until || signals.take()) return host;
+        if (host || steady_now() > until) return host;
         std::this_thread::sleep_for(std::chrono::milliseconds{200});
     }
 }

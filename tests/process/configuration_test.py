@@ -1,6 +1,7 @@
 """What a node refuses to start with: the exit code, and one line that says what, and what is allowed."""
 
 import os
+import signal
 import socket
 import subprocess
 import tempfile
@@ -49,6 +50,14 @@ class Configuration(unittest.TestCase):
             with open(path, "w", encoding="ascii") as file:
                 file.write(f'{key} = "~wrong~"\n')
             self.assert_refused(self.run_aneld("--config", path), 2, key, "~wrong~", path, "allowed")
+
+    def test_a_node_that_is_told_to_stop_while_it_waits_for_its_name_ends_well(self):
+        def told_to_stop():
+            signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+            os.kill(os.getpid(), signal.SIGTERM)  # it stays pending until the node looks
+        result = subprocess.run([ANELD, "--data", self.folder.name, "--id", "0", "--peers", "0=nobody.invalid:7000"],
+                                preexec_fn=told_to_stop, capture_output=True, text=True, timeout=60, check=False)
+        self.assertEqual(result.returncode, 0, result.stderr)
 
     def test_flags_before_environment_before_file(self):
         path = os.path.join(self.folder.name, "aneld.toml")
