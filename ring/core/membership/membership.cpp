@@ -273,7 +273,7 @@ bool Membership::accuse_successor() {
     if (!inbound_works_ || outbound_works_) return false;
     const auto successor = neighbour(true).id;
     const auto cause = excluded_.cause_of_dead_link(successor);
-    if (late_link_) context_.act(CloseLink{late_link_->link});
+    if (late_link_) context_.act(CloseLink{std::exchange(late_link_, std::nullopt)->link});
     if (!outbound_failed_) late_link_ = LateLink{*std::exchange(outbound_, std::nullopt), successor};
     suspect({SuspectReason::link_failed, cause});
     if (cause == context_.config.self) leave_out(cause);
