@@ -142,14 +142,15 @@ private:
         if (auto compared = compare_checkpoint(sessions); !compared || !*compared) return compared;
         for (std::uint64_t slot = 1; slot <= slots; ++slot) {
             auto record = ANEL_TRY(segment.next(ahead_));
-            if (auto done = check_round(record, sessions, newest && slot == slots); !done || !*done) return done;
+            if (auto done = check_round(segment, record, sessions, newest && slot == slots); !done || !*done)
+                return done;
             at_ = position_after(record.header, at_);
             if (auto compared = compare_checkpoint(sessions); !compared || !*compared) return compared;
         }
         return true;
     }
 
-    Result<bool> check_round(const Record& record, SessionAudit& sessions, bool last) {
+    Result<bool> check_round(const Segment& segment, const Record& record, SessionAudit& sessions, bool last) {
         const auto& header = record.header;
         ++report_.rounds;
         report_.messages += header.count;
@@ -160,20 +161,21 @@ private:
             return differs(fmt::format("round {}: {}", header.round, *fault));
         }
         if (header.output_offset < kept_from_) return true;
+        auto found = ANEL_TRY(output_.difference(record.text, header.output_offset));
         // The last round may have been decided just now. Its text gets 200 ms to appear.
-        for (int attempt = 0;; ++attempt) {
-            auto found = ANEL_TRY(output_.difference(record.text, header.output_offset));
-            if (!found) return true;
-            if (!last) {
-                return output_differs(
-                    fmt::format("output.txt byte {} is not what round {} wrote there", found->begin, header.round));
-            }
-            if (attempt == 20) {
-                report_.last_round_pending = true;
-                return true;
-            }
+        for (int attempt = 0; found && last && attempt < 20; ++attempt) {
             ::usleep(10'000);
+            found = ANEL_TRY(output_.difference(record.text, header.output_offset));
         }
+        if (!found) return true;
+        // A holder that is paused or dead leaves a part of the text. Only a power cut may leave other bytes.
+        if (last &&
+            (segment.from_earlier_boot() || !ANEL_TRY(output_.contradicts(record.text, header.output_offset)))) {
+            report_.last_round_pending = true;
+            return true;
+        }
+        return output_differs(
+            fmt::format("output.txt byte {} is not what round {} wrote there", found->begin, header.round));
     }
 
     Result<bool> check_filler(const SegmentHeader& header, bool perhaps_unwritten) {

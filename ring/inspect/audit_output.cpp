@@ -27,6 +27,13 @@ Result<std::optional<ByteRange>> OutputAudit::difference(std::string_view text, 
                                    offset + static_cast<std::uint64_t>(last - text.begin())}};
 }
 
+Result<bool> OutputAudit::contradicts(std::string_view text, std::uint64_t offset) const {
+    Bytes there(text.size());
+    there.resize(ANEL_TRY(output_.read(there, offset)));
+    const auto fits = [](std::byte found, std::byte wanted) { return found == wanted || found == std::byte{0}; };
+    return !std::equal(there.begin(), there.end(), as_bytes(text).begin(), fits);
+}
+
 Result<SeriesAudit> OutputAudit::check_series() const {
     SeriesAudit found;
     for (const auto& file : output_.series()) {

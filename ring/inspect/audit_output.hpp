@@ -36,6 +36,9 @@ public:
     /// Compares the output at `offset` with `text`: the range from the first byte that differs to the last; none: all
     /// agree.
     [[nodiscard]] Result<std::optional<ByteRange>> difference(std::string_view text, std::uint64_t offset);
+    /// Whether the output has other bytes where `text` belongs. Missing bytes and zeros do not count: a write that is
+    /// not finished, or a power cut, leaves those.
+    [[nodiscard]] Result<bool> contradicts(std::string_view text, std::uint64_t offset) const;
 
     [[nodiscard]] Result<SeriesAudit> check_series() const;
     /// Compares each MiB below `end` with its checksum, but for what was in finished files that were removed.

@@ -124,12 +124,7 @@ Result<bool> Repairer::counts(Segment& segment, std::uint64_t slot, const Record
 Result<void> Repairer::recognise(std::string_view text, std::uint64_t offset) {
     if (writing_ || recognised_ || !output_ || text.empty() || offset < kept_from_ || offset + text.size() > size_)
         return {};
-    Bytes there(text.size());
-    ANEL_TRY(output_->read(there, offset));
-    // After a power cut there may be zeros in the place of text.
-    recognised_ = std::equal(there.begin(), there.end(), as_bytes(text).begin(), [](std::byte found, std::byte wanted) {
-        return found == wanted || found == std::byte{0};
-    });
+    recognised_ = !ANEL_TRY(audit_->contradicts(text, offset));
     unrecognised_rounds_ += recognised_ ? 0 : 1;
     return {};
 }

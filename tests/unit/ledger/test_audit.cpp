@@ -81,6 +81,36 @@ BOOST_AUTO_TEST_CASE(one_changed_byte_of_output_is_found) {
                                        "run anel repair /"));
 }
 
+BOOST_AUTO_TEST_CASE(the_last_round_may_lack_bytes_but_may_not_have_other_ones) {
+    const Folder folder;
+    const auto output = folder.path() / "output.txt";
+    auto ledger = must_open(options_for(folder));
+    must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
+    for (const auto bytes : {text_of(1).size(), text_of(1).size() / 2}) {
+        std::filesystem::resize_file(output, bytes);
+        put(output, 3, '\0');
+        const auto unfinished = must_audit(folder);
+        BOOST_TEST(!unfinished.difference);
+        BOOST_TEST(unfinished.last_round_pending);
+        put(output, 3, '!');
+        const auto edited = must_audit(folder);
+        BOOST_TEST(edited.difference.value_or("").starts_with("output.txt byte 3 is not what round 1 wrote there"));
+        BOOST_TEST(!edited.last_round_pending);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_power_cut_may_leave_any_bytes_in_the_last_round) {
+    const Folder folder;
+    auto options = options_for(folder);
+    options.boot = boot('A');
+    auto ledger = must_open(options);
+    must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
+    put(folder.path() / "output.txt", 3, '!');
+    const auto report = must_audit(folder);
+    BOOST_TEST(!report.difference);
+    BOOST_TEST(report.last_round_pending);
+}
+
 BOOST_AUTO_TEST_CASE(below_the_journal_the_mib_is_named) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
@@ -102,7 +132,7 @@ BOOST_AUTO_TEST_CASE(an_audit_of_the_journal_alone_minds_what_the_journal_has_an
     auto ledger = must_open(options_for(folder));
     const auto segment = fill_below_the_journal(*ledger);
     must_append(*ledger, segment, make_round(5));
-    must_append(*ledger, segment, make_round(6));  // the last one may always be on its way
+    must_append(*ledger, segment, make_round(6));
     put(folder.path() / "output.txt", 1'200'000, '!');
     auto report = audit(folder.path(), AuditScope::journal);
     BOOST_REQUIRE(report.has_value());
