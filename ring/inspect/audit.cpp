@@ -28,6 +28,8 @@ public:
         const auto kept = ANEL_TRY(find_kept_journal(view_));
         checkpoint_ = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
         if (checkpoint_ ? !kept.mark || checkpoint_->mark != *kept.mark : kept.mark.has_value()) {
+            const auto now = ANEL_TRY(newest_mark(view_.files, view_.folders, view_.id()));
+            if (now == kept.mark) return checkpoint_is_damaged(view_.folders);
             return failure(ErrorCode::fenced, "another checkpoint was made meanwhile");
         }
         if (checkpoint_) {
@@ -242,8 +244,7 @@ Result<AuditReport> audit(FileSystem& files, OpenedLedger& opened, AuditScope sc
         }
         return std::move(auditor.report());
     }
-    return failure(ErrorCode::io_failed,
-                   "the journal changes faster than it can be read, or the newest checkpoint is damaged; try again");
+    return failure(ErrorCode::io_failed, "the journal changes faster than it can be read; try again");
 }
 
 }  // namespace anel

@@ -167,6 +167,15 @@ BOOST_AUTO_TEST_CASE(a_damaged_record_is_a_difference) {
     BOOST_TEST(must_audit(folder).difference.has_value());
 }
 
+BOOST_AUTO_TEST_CASE(a_checkpoint_with_damaged_sessions_is_a_difference) {
+    const Folder folder;
+    auto ledger = must_open(options_for(folder));
+    (void)fill_below_the_journal(*ledger);
+    const auto checkpoint = folder.path() / ".anel/checkpoint/4";
+    put(checkpoint, std::filesystem::file_size(checkpoint) - 1, '!');
+    BOOST_TEST(must_audit(folder).difference.value_or("").starts_with("the newest checkpoint in "));
+}
+
 BOOST_AUTO_TEST_CASE(where_no_ledger_is_nothing_can_be_audited) {
     const Folder folder;
     BOOST_TEST((audit(folder.path()).error().code == ErrorCode::folder_unusable));
