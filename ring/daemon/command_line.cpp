@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "common/try.hpp"
+#include "ring/replicated/engine_address.hpp"
 
 namespace anel {
 namespace {
@@ -60,8 +61,9 @@ Result<Asked> read_command_line(std::vector<std::string> arguments) {
     } catch (const CLI::CallForVersion&) {
         return only_print(app.version() + "\n");
     } catch (const CLI::ParseError& error) {
-        return failure(ErrorCode::bad_configuration,
-                       fmt::format("{}; allowed is what aneld --help lists", error.what()));
+        std::string what = error.what();  // it repeats the value of a mistyped flag
+        if (what.find("nats://") != what.npos) what = hide_passwords(what);
+        return failure(ErrorCode::bad_configuration, fmt::format("{}; allowed is what aneld --help lists", what));
     }
 
     std::vector<Source> sources{{"flag", std::move(flags)}, {"environment", values_of_environment()}};

@@ -255,7 +255,7 @@ const std::vector<Key>& setting_keys() {
          show_peers},
         {"data", "ANEL_DATA", "a folder", "data folder, with output.txt and its journal", set_data, show_data},
         {"ledger", "ANEL_LEDGER", "nats://host:port,host:port,.../name", ledger_help, set_ledger,
-         [](const Settings& settings) { return settings.ledger; }},
+         [](const Settings& settings) { return hide_passwords(settings.ledger); }},
         word<OutputFormat>({"format", "ANEL_FORMAT"},
                            {{"classic", OutputFormat::classic}, {"jsonl", OutputFormat::jsonl}},
                            at(node, &NodeConfig::format), "format of output.txt; it cannot be changed later"),

@@ -12,6 +12,7 @@
 
 #include "common/lines.hpp"
 #include "common/try.hpp"
+#include "ring/replicated/engine_address.hpp"
 
 namespace anel {
 namespace {
@@ -134,6 +135,11 @@ std::optional<std::string> value_of(std::string_view text) {
     return value;
 }
 
+/// A wrong value, as an error may repeat it.
+std::string to_show(const Key& key, std::string_view value) {
+    return key.name == "ledger" ? hide_passwords(value) : std::string{value};
+}
+
 /// Adds the setting of one line, if it has one.
 Result<void> read_line(std::string_view line, Values& values) {
     if (line.empty() || line.front() == '#') return {};
@@ -150,7 +156,8 @@ Result<void> read_line(std::string_view line, Values& values) {
         for (const auto& one : keys) names += (names.empty() ? "" : ", ") + one.name;
         return wrong(fmt::format("{} is no key; allowed are {}", key, names));
     }
-    if (!value && known != keys.end()) return wrong(fmt::format("{} = {}: allowed is {}", key, text, known->allowed));
+    if (!value && known != keys.end())
+        return wrong(fmt::format("{} = {}: allowed is {}", key, to_show(*known, text), known->allowed));
     if (!values.emplace(key, value.value_or("")).second) return wrong(fmt::format("{} stands here again", key));
     return {};
 }
@@ -172,8 +179,8 @@ Result<Settings> settle(const std::vector<Source>& sources) {
             const auto value = source.values.find(key.name);
             if (value == source.values.end()) continue;
             if (!key.set(settings, value->second)) {
-                return wrong(fmt::format("{} = \"{}\" (from {}): allowed is {}", key.name, value->second, source.name,
-                                         key.allowed));
+                return wrong(fmt::format("{} = \"{}\" (from {}): allowed is {}", key.name, to_show(key, value->second),
+                                         source.name, key.allowed));
             }
             break;
         }

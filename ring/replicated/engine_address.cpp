@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/lines.hpp"
+
 namespace anel {
 
 std::optional<EngineAddress> parse_engine_address(std::string_view text) {
@@ -29,6 +31,21 @@ std::optional<EngineAddress> parse_engine_address(std::string_view text) {
         rest = comma == std::string_view::npos ? std::string_view{} : rest.substr(comma + 1);
     }
     return address.servers.empty() ? std::nullopt : std::optional{address};
+}
+
+std::string hide_passwords(std::string_view text) {
+    constexpr std::string_view scheme_end = "://";
+    const auto scheme = text.substr(0, text.find('@')).find(scheme_end);
+    std::string shown{text.substr(0, scheme == text.npos ? 0 : scheme + scheme_end.size())};
+    text.remove_prefix(shown.size());
+    // A piece without an @ is hidden as a whole if an @ follows, because a password may have a comma by mistake.
+    while (text.find('@') != text.npos) {
+        const auto server = take_until(',', text);
+        shown += "***";
+        if (const auto at = server.rfind('@'); at != server.npos) shown += server.substr(at);
+        if (!text.empty()) shown += ',';
+    }
+    return shown.append(text);
 }
 
 }  // namespace anel

@@ -17,4 +17,8 @@ struct EngineAddress {
 };
 [[nodiscard]] std::optional<EngineAddress> parse_engine_address(std::string_view text);
 
+/// An address as people may see it: "nats://me:secret@a:4222/orders" becomes "nats://***@a:4222/orders". A token before
+/// the @ is hidden, too. The text need not be a valid address.
+[[nodiscard]] std::string hide_passwords(std::string_view text);
+
 }  // namespace anel

@@ -76,6 +76,23 @@ class Configuration(unittest.TestCase):
         self.assert_refused(self.run_aneld("--config", "/nowhere"), 2, "/nowhere", "allowed")
         self.assert_refused(self.run_aneld("--config", "/"), 2, "allowed")
 
+    def test_passwords_of_the_ledger_are_not_shown(self):
+        for servers, shown in (("a:1,b:2", "a:1,b:2"), ("me:secret@a:1,secret@b:2,c:3", "***@a:1,***@b:2,c:3"),
+                               ("me:secret@secret/secret@a:1", "***@a:1"), ("me:secret,secret@a:1", "***,***@a:1")):
+            result = self.run_aneld("--print-config", ANEL_LEDGER=f"nats://{servers}/orders")
+            self.assertIn(f'ledger = "nats://{shown}/orders"', result.stdout)
+
+    def test_passwords_of_a_mistyped_ledger_are_not_shown(self):
+        path = os.path.join(self.folder.name, "aneld.toml")
+        with open(path, "w", encoding="ascii") as file:
+            file.write("ledger = nats://me:secret@a:1/orders\n")
+        for arguments in (("--config", path), ("--ledger", "nats://me:secret@a:1"), ("--ledger", "secret@a:1/orders"),
+                          ("--leger", "nats://me:secret@a:1/orders")):
+            with self.subTest(arguments):
+                result = self.run_aneld(*arguments)
+                self.assertNotIn("secret", result.stderr)
+                self.assert_refused(result, 2, "***@a:1")
+
     def test_an_id_that_the_peers_do_not_name(self):
         self.assert_refused(self.run_aneld(ID="3", ANEL_PEERS="0=a:1,1=b:1"), 2, "id = 3", "0, 1")
 

@@ -35,6 +35,12 @@ class Doctor(unittest.TestCase):
         for word in words:
             self.assertIn(word, finding["text"] + finding["where"])
 
+    def test_passwords_of_the_ledger_are_not_shown(self):
+        for server in ("127.0.0.1:1", "no host:no port"):
+            told = json.dumps(self.ask(ANEL_LEDGER=f"nats://me:secret@{server}/orders")[2])
+            self.assertNotIn("secret", told)
+            self.assertIn(f"nats://***@{server}/orders", told)
+
     def test_before_the_first_start(self):
         code, found, told = self.ask()
         for what in ("space", "file system", "ledger", "client port", "cluster port"):

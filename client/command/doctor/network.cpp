@@ -214,8 +214,8 @@ Findings check_network(const Settings& settings, const NetworkOptions& options) 
 
 Finding check_ledger(const std::string& address) {
     const auto fit = check_nats_servers(parse_engine_address(address)->servers);
-    if (!fit) return {Level::fail, "ledger", address, fit.error().text};
-    return {Level::ok, "ledger", address, "the servers are new enough, and sync what they ack"};
+    if (!fit) return {Level::fail, "ledger", hide_passwords(address), fit.error().text};
+    return {Level::ok, "ledger", hide_passwords(address), "the servers are new enough, and sync what they ack"};
 }
 
 }  // namespace anel::command::doctor

@@ -1,12 +1,14 @@
 #include "ring/replicated/nats/nats_check.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <httplib.h>
 
 #include <cstdio>
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include "ring/replicated/engine_address.hpp"
 #include "ring/transport/address.hpp"
 
 namespace anel {
@@ -48,7 +50,10 @@ Result<void> check_nats_servers(const std::vector<std::string>& servers) {
     bool told = false;
     for (const auto& server : servers) {
         const auto endpoint = endpoint_of(server);
-        if (!endpoint) return wrong(fmt::format("{}: allowed is nats://host:port", server));
+        if (!endpoint) {
+            const auto all = hide_passwords(fmt::format("{}", fmt::join(servers, ",")));
+            return wrong(fmt::format("{}: allowed is host:port for each server", all));
+        }
         httplib::Client client{endpoint->host, endpoint->port + monitoring_port_above};
         client.set_connection_timeout(1);
         client.set_read_timeout(2);
@@ -59,15 +64,15 @@ Result<void> check_nats_servers(const std::vector<std::string>& servers) {
         std::pair<int, int> number{};
         std::sscanf(version.c_str(), "%d.%d", &number.first, &number.second);
         if (number < version_least) {
-            return wrong(fmt::format("{} runs nats-server {}: allowed is {}.{} or newer, {}", server, version,
-                                     version_least.first, version_least.second, unless));
+            return wrong(fmt::format("{} runs nats-server {}: allowed is {}.{} or newer, {}", hide_passwords(server),
+                                     version, version_least.first, version_least.second, unless));
         }
         const auto always = nlohmann::json::json_pointer{"/jetstream/config/sync_always"};
         if (!about.value(always, false)) {
             return wrong(
                 fmt::format("{} does not sync each write, so a power cut may take acked messages: set "
                             "sync_interval: always in its jetstream block, {}",
-                            server, unless));
+                            hide_passwords(server), unless));
         }
     }
     if (told) return {};

@@ -105,9 +105,10 @@ void make_stream(jsCtx* jetstream, const std::string& stream, const std::string&
 }  // namespace
 
 Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& own, OutputFormat format) {
+    const auto servers = hide_passwords(fmt::format("{}", fmt::join(address.servers, ", ")));
     const auto unreachable = [&](std::string_view what) {
-        return failure(ErrorCode::unreachable, fmt::format("ledger (ANEL_LEDGER): {} at {} within a minute", what,
-                                                           fmt::join(address.servers, ", ")));
+        return failure(ErrorCode::unreachable,
+                       fmt::format("ledger (ANEL_LEDGER): {} at {} within a minute", what, servers));
     };
     auto connection = keep_trying([&] { return connect(address.servers); });
     if (!connection) return unreachable("no server answers");
