@@ -63,7 +63,8 @@ Result<void> LocalCopy::start() {
     if (!ledger) return forward_error(ledger);
     ledger_ = std::move(*ledger);
     lock_ = ANEL_TRY(RegisterFiles::open(options_.folder));
-    if (const auto taken = lock_->take_id(NodeId{0}); !taken) {
+    if (auto taken = lock_->take_id(NodeId{0}); !taken) {
+        if (taken.error().code != ErrorCode::id_taken) return forward_error(taken);
         return unusable(
             fmt::format("another living node writes {}: each node of a replicated ledger needs a folder of its "
                         "own",

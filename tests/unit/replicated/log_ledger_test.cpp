@@ -214,6 +214,15 @@ BOOST_AUTO_TEST_CASE(a_file_that_was_begun_before_a_crash_is_not_begun_twice) {
     BOOST_TEST(files(two) == files(one));
 }
 
+BOOST_FIXTURE_TEST_CASE(another_node_is_blamed_only_if_it_has_the_folder, TwoMachines) {
+    BOOST_TEST(why(one.start()).find("another living node writes") != std::string::npos);
+    one.stop();
+    const auto lock = one.folder.path() / ".anel/nodes/0";
+    std::filesystem::remove(lock);
+    std::filesystem::create_directory(lock);
+    BOOST_TEST(why(one.start()).find(".anel/nodes/0: Is a directory") != std::string::npos);
+}
+
 BOOST_AUTO_TEST_CASE(a_copy_with_more_rounds_than_the_log_is_refused) {
     MemoryEngine engine{1};
     Machine one{engine};
