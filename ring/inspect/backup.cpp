@@ -155,9 +155,9 @@ Result<void> copy_output(FileSystem& files, Copier& copier, const Moment& moment
 
 Result<void> copy_rest(FileSystem& files, Copier& copier, const Moment& moment, const LedgerView& view, Output& output,
                        const Folders& to) {
-    auto blocks = open_existing(files, view.folders.anel.get(), "blocks", O_RDONLY);
-    if (blocks && blocks->valid()) {
-        ANEL_TRY(copier.copy_whole(blocks->get(), to.anel.get(), "blocks"));
+    const auto blocks = ANEL_TRY(open_existing(files, view.folders.anel.get(), "blocks", O_RDONLY));
+    if (blocks.valid()) {
+        ANEL_TRY(copier.copy_whole(blocks.get(), to.anel.get(), "blocks"));
     }
     ANEL_TRY(copy_output(files, copier, moment, output, to));
     ANEL_TRY(copy_keys(files, view.folders, to));

@@ -280,6 +280,16 @@ BOOST_AUTO_TEST_CASE(a_new_file_system_is_an_empty_place_for_a_backup) {
     has(again.error().text, "allowed is an empty folder");
 }
 
+BOOST_AUTO_TEST_CASE(a_backup_fails_if_it_cannot_open_the_checksums) {
+    const Folder folder;
+    static_cast<void>(must_open(options_for(folder)));
+    std::filesystem::create_symlink("blocks", folder.path() / ".anel/blocks");  // not even root can open a loop
+    const Folder target;
+    const auto copied = backup(folder.path(), target.path());
+    BOOST_REQUIRE(!copied);
+    has(copied.error().text, "cannot open blocks");
+}
+
 BOOST_AUTO_TEST_CASE(a_disk_that_fills_up_never_half_decides) {
     const Folder folder;
     const Mount mount{folder.path(), "size=4m"};
