@@ -89,7 +89,7 @@ private:
 
 Result<Folders> make_target(FileSystem& files, const std::filesystem::path& target) {
     std::error_code problem;
-    std::filesystem::create_directory(target, problem);
+    const bool made = std::filesystem::create_directory(target, problem);
     // A new ext4 file system has this folder.
     const bool empty = std::all_of(std::filesystem::directory_iterator{target, problem}, {},
                                    [](const auto& there) { return there.path().filename() == "lost+found"; });
@@ -97,6 +97,10 @@ Result<Folders> make_target(FileSystem& files, const std::filesystem::path& targ
         return failure(ErrorCode::bad_configuration,
                        fmt::format("{} is no place for a backup: allowed is an empty folder, or a name of a new one{}",
                                    target.string(), problem ? " (" + problem.message() + ")" : ""));
+    }
+    if (made) {
+        const auto parent = ANEL_TRY(open_folder_to_read(target / ".."));
+        ANEL_TRY(fsync_folder(files, parent.data.get(), "the name of the copy"));
     }
     auto folders = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(make_inner_folders(files, folders));

@@ -290,6 +290,17 @@ BOOST_AUTO_TEST_CASE(a_backup_fails_if_it_cannot_open_the_checksums) {
     has(copied.error().text, "cannot open blocks");
 }
 
+BOOST_AUTO_TEST_CASE(a_backup_fails_if_the_name_of_its_new_folder_is_not_durable) {
+    const Folder folder;
+    static_cast<void>(must_open(options_for(folder)));
+    const Folder parent;
+    BOOST_TEST(backup(folder.path(), parent.path() / "first/").has_value());
+    const Armed armed{"sync the name of the copy=error:EIO"};
+    const auto copied = backup(folder.path(), parent.path() / "second");
+    BOOST_REQUIRE(!copied);
+    BOOST_TEST((copied.error().code == ErrorCode::sync_failed));
+}
+
 BOOST_AUTO_TEST_CASE(a_disk_that_fills_up_never_half_decides) {
     const Folder folder;
     const Mount mount{folder.path(), "size=4m"};
