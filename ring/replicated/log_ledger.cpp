@@ -234,15 +234,15 @@ LogEntry LogLedger::entry(LogEntry::Kind kind) const {
     return entry;
 }
 
-Result<bool> LogLedger::try_append(Lock& lock, std::span<const Blob> entries) {
+Result<bool> LogLedger::try_append(Lock& lock, const Blob& entry) {
     const auto before = position_;
     lock.unlock();
-    const bool there = log_->append(entries, before);
+    const bool there = log_->append(entry, before);
     lock.lock();
     ANEL_TRY(check());
     if (!there) return false;
-    for (std::size_t index = position_ - before; index < entries.size(); ++index) {
-        if (auto taken = take({before + 1 + index, entries[index]}); !taken) {
+    if (position_ == before) {  // else the thread that follows the log has taken it meanwhile
+        if (auto taken = take({before + 1, entry}); !taken) {
             fail(std::move(taken.error()));
             return tl::unexpected{*error_};
         }
@@ -259,7 +259,6 @@ void LogLedger::read_on(Lock& lock, std::uint64_t before, std::chrono::milliseco
 Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     Lock lock{mutex_};
     auto again = again_after;
-    bool refused = false;
     std::vector<Blob> entries;
     while (true) {
         ANEL_TRY(check());
@@ -287,12 +286,8 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             }
         }
         const auto before = position_;
-        // Parts that are there stay there, also if a mark came in between. After a refusal they go one by one: if the
-        // second of two found a place without the first, the log would be longer again than this node knows.
-        auto next = std::span{entries}.subspan(next_part_);
-        if (refused) next = next.first(1);
-        if (ANEL_TRY(try_append(lock, next))) continue;
-        refused = true;
+        // Parts that are there stay there, also if a mark came in between.
+        if (ANEL_TRY(try_append(lock, entries[next_part_]))) continue;
         read_on(lock, before, again);
     }
 }
@@ -311,8 +306,7 @@ Result<Grant> LogLedger::grant(Epoch highest_named) {
         grant.epoch = highest_named.next();
         grant.writer = writer;
         const auto before = position_;
-        const auto encoded = encode(grant);
-        if (ANEL_TRY(try_append(lock, {&encoded, 1}))) continue;
+        if (ANEL_TRY(try_append(lock, encode(grant)))) continue;
         read_on(lock, before, again);
     }
 }
@@ -330,8 +324,7 @@ Result<void> LogLedger::catch_up(Lock& lock) {
     // In a quiet ring it stands right after what was read here, and nothing is left to read.
     auto exact = entry(LogEntry::Kind::mark);
     exact.exact = true;
-    const auto first = encode(exact);
-    if (ANEL_TRY(try_append(lock, {&first, 1}))) return {};
+    if (ANEL_TRY(try_append(lock, encode(exact)))) return {};
     const auto mark = encode(entry(LogEntry::Kind::mark));
     std::optional<std::uint64_t> end;
     while (!end) {

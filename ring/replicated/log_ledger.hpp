@@ -68,7 +68,7 @@ private:
     [[nodiscard]] Result<void> take_grant(const LogEntry& grant);
     /// Appends after the last position that was read here. @return true: it is there, and taken. False: read on, and
     /// try again.
-    [[nodiscard]] Result<bool> try_append(Lock& lock, std::span<const Blob> entries);
+    [[nodiscard]] Result<bool> try_append(Lock& lock, const Blob& entry);
     /// Waits until more than `before` was read, or an append is due again. @param again  this wait, and then the next
     void read_on(Lock& lock, std::uint64_t before, std::chrono::milliseconds& again);
     /// Reads everything that was in the log when this was called.

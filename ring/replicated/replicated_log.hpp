@@ -5,7 +5,6 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
-#include <span>
 
 #include "common/blob.hpp"
 #include "common/ids.hpp"
@@ -32,15 +31,13 @@ public:
     ReplicatedLog& operator=(const ReplicatedLog&) = delete;
     virtual ~ReplicatedLog() = default;
 
-    /// Appends the entries, the first right after `position`, and each after the one before. The call may take seconds.
-    /// An engine may have all of them under way at once. Then, if the entry of another node takes the place of the first
-    /// one, the second may still find its own place, and be there without the first.
+    /// Appends the entry right after `position`, if the log ends there. The call may take seconds.
     ///
     /// For example, the log ends at position 7. Node 0 appends after 7, and so does node 1, which was slower: it gets
     /// false. If no answer comes to node 0, it gets false, too. It calls again with the same bytes until it has read
     /// position 8, which says whose entry that is.
-    /// @return true: all are there. False: nobody knows. They may be there, or come later, or never.
-    [[nodiscard]] virtual bool append(std::span<const Blob> entries, std::uint64_t position) = 0;
+    /// @return true: it is there. False: nobody knows. It may be there, or come later, or never.
+    [[nodiscard]] virtual bool append(const Blob& entry, std::uint64_t position) = 0;
     /// Appends the entry wherever the log ends. @return its position; none: nobody knows, as above.
     [[nodiscard]] virtual std::optional<std::uint64_t> append(const Blob& entry) = 0;
 

@@ -84,7 +84,7 @@ int main(int argc, char** argv) {
             });
         }
         took = time_appends(until, [&] {
-            if (logs.front()->append({&entry, 1}, position)) ++position;
+            if (logs.front()->append(entry, position)) ++position;
             else position = append_anywhere(*logs.front(), entry);
         });
         done = true;

@@ -68,15 +68,7 @@ std::optional<std::uint64_t> NatsLog::send(const Blob& entry, std::optional<std:
     }
 }
 
-/// One after the other. If all were under way at once and another entry took the place of the first, the second would
-/// still find its position and be there without it.
-bool NatsLog::append(std::span<const Blob> entries, std::uint64_t position) {
-    for (const auto& entry : entries) {
-        if (send(entry, position) != position + 1) return false;
-        ++position;
-    }
-    return true;
-}
+bool NatsLog::append(const Blob& entry, std::uint64_t position) { return send(entry, position) == position + 1; }
 
 std::optional<std::uint64_t> NatsLog::append(const Blob& entry) { return send(entry, std::nullopt); }
 

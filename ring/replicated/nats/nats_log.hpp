@@ -14,7 +14,7 @@ class NatsLog final : public ReplicatedLog {
 public:
     NatsLog(NatsConnection connection, JetStream stream, std::string name, std::string subject);
 
-    [[nodiscard]] bool append(std::span<const Blob> entries, std::uint64_t position) override;
+    [[nodiscard]] bool append(const Blob& entry, std::uint64_t position) override;
     [[nodiscard]] std::optional<std::uint64_t> append(const Blob& entry) override;
     [[nodiscard]] std::optional<Range> range() override;
     [[nodiscard]] std::optional<Entry> read(std::uint64_t position) override;

@@ -262,22 +262,27 @@ BOOST_FIXTURE_TEST_CASE(an_entry_that_is_missing_ends_the_node, TwoMachines) {
     BOOST_TEST(two.failed.find("of the replicated log is missing") != std::string::npos);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_part_without_the_one_before_counts_for_nobody, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(a_mark_may_stand_between_the_parts_of_a_round, TwoMachines) {
     constexpr std::size_t two_parts = 1'500'000;
     one.lead();
     const auto before = engine.entries.size();
-    engine.mark_first = true;
-    engine.appends.clear();
+    engine.mark_at = before + 2;
     one.must_write(two_parts);
-    BOOST_TEST(engine.entries.size() == before + 4);  // the mark, the second part, and both parts again
-    // Both at once could go on like this for ever, if the node always reads the second part too late.
-    BOOST_TEST(engine.appends.front() == 2U);
-    BOOST_TEST(std::all_of(engine.appends.begin() + 1, engine.appends.end(), [](auto count) { return count == 1; }));
+    BOOST_TEST(engine.entries.size() == before + 3);  // no part is there twice
     BOOST_TEST(two.tip().round.value == 1U);
     BOOST_TEST((two.folder.output() == texts(1, two_parts)));
 }
 
-/// Three machines, and an engine that loses appends, answers and parts, and delivers some a second time, late. Whoever is
+BOOST_FIXTURE_TEST_CASE(a_part_without_the_one_before_counts_for_nobody, TwoMachines) {
+    one.lead();
+    const LogEntry second{.kind = LogEntry::Kind::part, .epoch = one.tip().epoch, .round = {1}, .part = 1, .parts = 2};
+    BOOST_REQUIRE(engine.append(encode(second)).has_value());
+    one.must_write();
+    BOOST_TEST(two.tip().round.value == 1U);
+    BOOST_TEST(two.folder.output() == texts(1));
+}
+
+/// Three machines, and an engine that loses appends and answers, and delivers some a second time, late. Whoever is
 /// next leads, writes a few rounds and is stopped or not. Whatever was acked is in each output, once.
 BOOST_AUTO_TEST_CASE(an_engine_that_answers_late_twice_or_never_loses_nothing) {
     for (std::uint64_t seed = 1; seed <= 6; ++seed) {

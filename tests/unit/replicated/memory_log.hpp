@@ -1,5 +1,5 @@
 // A replicated log in memory, as several nodes share it, with all that may become of an append: it is lost, its answer is
-// lost, a part of it is lost, or it comes a second time, late.
+// lost, or it comes a second time, late.
 #pragma once
 
 #include <mutex>
@@ -19,25 +19,18 @@ public:
     std::vector<Blob> entries;
     std::uint64_t first = 1;           ///< entries below were trimmed
     double faults = 0;                 ///< how likely something becomes of an append
-    bool mark_first = false;           ///< another node's entry takes the place of the next one
-    std::vector<std::size_t> appends;  ///< how many entries each call had that named a position
+    std::uint64_t mark_at = 0;         ///< another node's entry is first at this position
     std::mutex mutex;
 
-    [[nodiscard]] bool append(std::span<const Blob> added, std::uint64_t position) {
+    [[nodiscard]] bool append(const Blob& entry, std::uint64_t position) {
         const std::lock_guard lock{mutex};
-        appends.push_back(added.size());
-        deliver_late();
-        std::size_t arrives = added.size();
+        // A late append is refused like any other if the log has gone on.
+        if (const auto late = std::exchange(late_, std::nullopt)) take(late->entry, late->position);
+        if (strikes()) late_ = Late{entry, position};
+        if (strikes()) return false;
+        if (entries.size() + 1 == mark_at || strikes()) entries.push_back(mark());
         const bool answered = !strikes();
-        if (strikes()) arrives = random_() % (added.size() + 1);
-        if (strikes()) late_.push_back({{added.begin(), added.end()}, position});
-        bool all = arrives == added.size();
-        for (std::size_t index = 0; index < arrives; ++index) {
-            // The entries after this one may still find their places.
-            if (std::exchange(mark_first, false) || strikes()) entries.push_back(mark());
-            all = take(added[index], position + index) && all;
-        }
-        return answered && all;
+        return take(entry, position) && answered;
     }
     [[nodiscard]] std::optional<std::uint64_t> append(const Blob& entry) {
         const std::lock_guard lock{mutex};
@@ -48,7 +41,7 @@ public:
 
 private:
     struct Late {
-        std::vector<Blob> entries;
+        Blob entry;
         std::uint64_t position;
     };
     /// Another node's entry.
@@ -59,24 +52,16 @@ private:
         entries.push_back(entry);
         return true;
     }
-    /// Any of the entries of an append may come again, each by itself, and is refused if the log has gone on.
-    void deliver_late() {
-        for (const auto& [added, position] : std::exchange(late_, {})) {
-            for (std::size_t index = random_() % added.size(); index < added.size(); ++index) {
-                (void)take(added[index], position + index);
-            }
-        }
-    }
     std::mt19937_64 random_;
-    std::vector<Late> late_;
+    std::optional<Late> late_;
 };
 
 /// The engine as one node sees it.
 class MemoryLog final : public ReplicatedLog {
 public:
     explicit MemoryLog(MemoryEngine& engine) : engine_{engine} {}
-    [[nodiscard]] bool append(std::span<const Blob> entries, std::uint64_t position) override {
-        return engine_.append(entries, position);
+    [[nodiscard]] bool append(const Blob& entry, std::uint64_t position) override {
+        return engine_.append(entry, position);
     }
     [[nodiscard]] std::optional<std::uint64_t> append(const Blob& entry) override { return engine_.append(entry); }
     [[nodiscard]] std::optional<Range> range() override {
