@@ -13,18 +13,16 @@
 namespace anel {
 namespace {
 
-/// One look at the ledger. Each step returns false if it found a difference.
+/// One look at the ledger. It ends at the first difference.
 class Auditor {
 public:
     Auditor(const LedgerView& view, Output& output, AuditScope scope) : scope_{scope}, view_{view}, output_{output} {}
 
-    /// An error means that something could not be read. `fenced`: the journal was trimmed meanwhile, so look again.
-    Result<bool> look() {
+    /// `fenced`: the ring went on meanwhile, so look again. Any other error is a difference.
+    Result<void> look() {
         const auto& identity = view_.file.identity();
         report_.adopted_bytes = identity.adopted_bytes;
-        if (auto same = check_files(view_.folders, view_.file, output_.file()); !same) {
-            return differs(std::move(same.error().text));
-        }
+        ANEL_TRY(check_files(view_.folders, view_.file, output_.file()));
         const auto kept = ANEL_TRY(find_kept_journal(view_));
         checkpoint_ = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
         if (checkpoint_ ? !kept.mark || checkpoint_->mark != *kept.mark : kept.mark.has_value()) {
@@ -38,19 +36,16 @@ public:
         ANEL_TRY(follow_output(kept.newest));
         if (kept.newest.value == 0) {
             report_.output_bytes = identity.base_offset;
-            return true;
+            return {};
         }
-        auto walked = scope_ == AuditScope::all ? check_series() : Result<bool>{true};
-        return walked && *walked ? walk(kept) : walked;
+        if (scope_ == AuditScope::all) ANEL_TRY(check_series());
+        return walk(kept);
     }
     [[nodiscard]] AuditReport& report() { return report_; }
 
 private:
-    bool differs(std::string what) {
-        report_.difference = std::move(what);
-        return false;
-    }
-    bool output_differs(std::string what) {
+    static Result<void> differs(std::string what) { return failure(ErrorCode::modified_externally, std::move(what)); }
+    Result<void> output_differs(std::string_view what) const {
         return differs(fmt::format("{}: {}", what, remedy::repair(view_.folders.path)));
     }
 
@@ -63,26 +58,22 @@ private:
         return output_.file().follow(segment->header().output);
     }
 
-    Result<bool> check_series() {
+    Result<void> check_series() {
         auto series = ANEL_TRY(output_.check_series());
         report_.files = series.files;
         report_.removed_files = series.removed_files;
         report_.removed_bytes = series.removed_bytes;
         const auto& fault = series.missing ? series.missing : series.longer;
-        return fault ? differs(*fault) : Result<bool>{true};
+        return fault ? differs(*fault) : Result<void>{};
     }
 
-    Result<bool> walk(const KeptJournal& kept) {
+    Result<void> walk(const KeptJournal& kept) {
         kept_from_ = ANEL_TRY(output_.file().begin());
         SessionAudit sessions{kept.lowest.value == 1};
         JournalWalk segments{view_, kept.lowest};
-        for (bool first = true;; first = false) {
-            auto segment = ANEL_TRY(segments.next());
-            if (segment == nullptr) break;
-            if (first) {
-                if (auto begun = begin(*segment); !begun || !*begun) return begun;
-            }
-            if (auto done = check_segment(*segment, segments.at_newest(), sessions); !done || !*done) return done;
+        while (Segment* segment = ANEL_TRY(segments.next())) {
+            if (segment->number() == kept.lowest) ANEL_TRY(begin(*segment));
+            ANEL_TRY(check_segment(*segment, segments.at_newest(), sessions));
         }
         report_.last_round = at_.round;
         report_.last_sequence = at_.sequence;
@@ -91,11 +82,11 @@ private:
         report_.counted_rounds = sessions.counted_rounds();
         auto size = ANEL_TRY(output_.file().size());
         report_.trailing_bytes = size > at_.output_end ? size - at_.output_end : 0;
-        return true;
+        return {};
     }
 
     /// Checks the text that is older than the journal.
-    Result<bool> begin(Segment& segment) {
+    Result<void> begin(Segment& segment) {
         at_ = {.slots = 0,
                .file_offset = 0,
                .round = segment.base_round(),
@@ -120,7 +111,7 @@ private:
             return output_differs(fmt::format("output.txt differs somewhere in bytes {} to {} (checksum of the MiB)",
                                               report_.faults[0].begin, report_.faults[0].end));
         }
-        return true;
+        return {};
     }
 
     [[nodiscard]] bool continues(const SegmentHeader& header) const {
@@ -129,30 +120,28 @@ private:
                header.base_offset >= header.gap_begin;
     }
 
-    Result<bool> check_segment(Segment& segment, bool newest, SessionAudit& sessions) {
+    Result<void> check_segment(Segment& segment, bool newest, SessionAudit& sessions) {
         ++report_.segments;
         const auto& header = segment.header();
         const std::string name = fmt::format(".anel/journal/{}", header.number);
         if (!continues(header)) return differs(fmt::format("{} does not continue the segment before it", name));
         auto slots = ANEL_TRY(segment.slots());
         // The text of these rounds may be in a new file that got its name only after the first look.
-        ANEL_TRY(slots > 0 ? output_.file().follow(header.output) : Result<void>{});
-        if (auto filled = check_filler(header, newest && slots == 0); !filled || !*filled) return filled;
-        auto begin = ANEL_TRY(segment.position_at(0));
-        at_ = begin;
+        if (slots > 0) ANEL_TRY(output_.file().follow(header.output));
+        ANEL_TRY(check_filler(header, newest && slots == 0));
+        at_ = ANEL_TRY(segment.position_at(0));
         ahead_.forget();
-        if (auto compared = compare_checkpoint(sessions); !compared || !*compared) return compared;
+        ANEL_TRY(compare_checkpoint(sessions));
         for (std::uint64_t slot = 1; slot <= slots; ++slot) {
             auto record = ANEL_TRY(segment.next(ahead_));
-            if (auto done = check_round(segment, record, sessions, newest && slot == slots); !done || !*done)
-                return done;
+            ANEL_TRY(check_round(segment, record, sessions, newest && slot == slots));
             at_ = position_after(record.header, at_);
-            if (auto compared = compare_checkpoint(sessions); !compared || !*compared) return compared;
+            ANEL_TRY(compare_checkpoint(sessions));
         }
-        return true;
+        return {};
     }
 
-    Result<bool> check_round(const Segment& segment, const Record& record, SessionAudit& sessions, bool last) {
+    Result<void> check_round(const Segment& segment, const Record& record, SessionAudit& sessions, bool last) {
         const auto& header = record.header;
         ++report_.rounds;
         report_.messages += header.count;
@@ -162,49 +151,48 @@ private:
         if (const auto fault = sessions.take({header.round}, {header.first}, header.count, record.changes)) {
             return differs(fmt::format("round {}: {}", header.round, *fault));
         }
-        if (header.output_offset < kept_from_) return true;
+        if (header.output_offset < kept_from_) return {};
         auto found = ANEL_TRY(output_.difference(record.text, header.output_offset));
         // The last round may have been decided just now. Its text gets 200 ms to appear.
         for (int attempt = 0; found && last && attempt < 20; ++attempt) {
             ::usleep(10'000);
             found = ANEL_TRY(output_.difference(record.text, header.output_offset));
         }
-        if (!found) return true;
+        if (!found) return {};
         // A holder that is paused or dead leaves a part of the text. Only a power cut may leave other bytes.
         if (last &&
             (segment.from_earlier_boot() || !ANEL_TRY(output_.contradicts(record.text, header.output_offset)))) {
             report_.last_round_pending = true;
-            return true;
+            return {};
         }
         return output_differs(
             fmt::format("output.txt byte {} is not what round {} wrote there", found->begin, header.round));
     }
 
-    Result<bool> check_filler(const SegmentHeader& header, bool perhaps_unwritten) {
-        if (header.gap_begin == header.base_offset || header.gap_begin < kept_from_) return true;
+    Result<void> check_filler(const SegmentHeader& header, bool perhaps_unwritten) {
+        if (header.gap_begin == header.base_offset || header.gap_begin < kept_from_) return {};
         ++report_.filler_lines;
         report_.filler_bytes += header.base_offset - header.gap_begin;
         const auto compare = [&](std::string_view part, std::uint64_t offset) -> Result<void> {
             const auto found = ANEL_TRY(output_.difference(part, offset));
-            if (found && !perhaps_unwritten && !report_.difference) {
-                output_differs(fmt::format("output.txt byte {} should be blank (gap before segment {})", found->begin,
-                                           header.number));
+            if (found && !perhaps_unwritten) {
+                return output_differs(fmt::format("output.txt byte {} should be blank (gap before segment {})",
+                                                  found->begin, header.number));
             }
             return {};
         };
-        ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, compare));
-        return !report_.difference;
+        return for_each_filler(header.gap_begin, header.base_offset, compare);
     }
 
-    Result<bool> compare_checkpoint(SessionAudit& sessions) {
-        if (!checkpoint_ || checkpoint_->mark.round != at_.round || compared_) return true;
+    Result<void> compare_checkpoint(SessionAudit& sessions) {
+        if (!checkpoint_ || checkpoint_->mark.round != at_.round || compared_) return {};
         compared_ = true;
         const auto& mark = checkpoint_->mark;
         if (mark.hash != at_.hash || mark.sequence != at_.sequence) {
             return differs(fmt::format("checkpoint {} does not agree with the journal", mark.round.value));
         }
         if (const auto fault = sessions.compare(checkpoint_->snapshot)) return differs(*fault);
-        return true;
+        return {};
     }
 
     AuditScope scope_;
@@ -239,7 +227,6 @@ Result<AuditReport> audit(FileSystem& files, OpenedLedger& opened, AuditScope sc
         auto looked = auditor.look();
         if (!looked && looked.error().code == ErrorCode::fenced) continue;
         if (!looked) {
-            // If something cannot be read back, that is a difference, too.
             auditor.report().difference = looked.error().text;
         }
         return std::move(auditor.report());
