@@ -26,7 +26,7 @@ public:
         const auto kept = ANEL_TRY(find_kept_journal(view_));
         checkpoint_ = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
         if (checkpoint_ ? !kept.mark || checkpoint_->mark != *kept.mark : kept.mark.has_value()) {
-            const auto now = ANEL_TRY(newest_mark(view_.files, view_.folders, view_.id()));
+            const auto now = ANEL_TRY(view_.newest_mark());
             if (now == kept.mark) return checkpoint_is_damaged(view_.folders);
             return failure(ErrorCode::fenced, "another checkpoint was made meanwhile");
         }
@@ -52,8 +52,7 @@ private:
     /// The output may have gone on in new files since it was opened.
     Result<void> follow_output(SegmentNumber newest) {
         if (newest.value == 0) return {};
-        auto segment =
-            ANEL_TRY(open_kept_segment(view_.files, view_.folders, newest, view_.id(), view_.boot, Access::read));
+        auto segment = ANEL_TRY(view_.open_segment(newest, Access::read));
         if (!segment) return failure(ErrorCode::fenced, "the newest segment was trimmed meanwhile");
         return output_.file().follow(segment->header().output);
     }

@@ -51,14 +51,13 @@ Result<void> DurableEnd::follow() {
             if (kept.newest.value == 0) return {};
             wanted = kept.newest;
         }
-        auto next =
-            ANEL_TRY(open_kept_segment(view_.files, view_.folders, wanted, view_.id(), view_.boot, Access::read));
+        auto next = ANEL_TRY(view_.open_segment(wanted, Access::read));
         if (next) {
             segment_ = std::move(next);
             written_slots_ = 0;
             continue;
         }
-        auto mark = ANEL_TRY(newest_mark(view_.files, view_.folders, view_.id()));
+        auto mark = ANEL_TRY(view_.newest_mark());
         if (segment_ && !(mark && mark->segment > segment_->number())) {
             return {};  // sealed, and nobody has gone on yet
         }
@@ -70,7 +69,7 @@ Result<void> DurableEnd::follow() {
 /// After a restart of the machine, output.txt is certain up to the last checkpoint. The rest is certain again when the
 /// next segment is made.
 Result<DurableMark> DurableEnd::look_at_checkpoint() const {
-    auto mark = ANEL_TRY(newest_mark(view_.files, view_.folders, view_.id()));
+    auto mark = ANEL_TRY(view_.newest_mark());
     return mark ? DurableMark{.begin = 0, .offset = mark->output_end, .round = mark->round, .all = true}
                 : DurableMark{};
 }

@@ -14,8 +14,7 @@ namespace anel {
 Result<void> Repairer::follow_output() {
     const auto kept = ANEL_TRY(find_kept_journal(view_));
     if (kept.newest.value == 0) return {};
-    const auto newest =
-        ANEL_TRY(open_kept_segment(view_.files, view_.folders, kept.newest, view_.id(), view_.boot, Access::read));
+    const auto newest = ANEL_TRY(view_.open_segment(kept.newest, Access::read));
     if (!newest) return missing_segment(view_.folders, kept.newest);
     const auto& file = newest->header().output;
     // After a restart of the machine the file before may be torn: the ring writes it again and names the new one.

@@ -30,7 +30,7 @@ void CheckpointThread::follow(Output output) {
 }
 
 Result<void> CheckpointThread::catch_up() {
-    auto mark = ANEL_TRY(newest_mark(view_.files, view_.folders, view_.id()));
+    auto mark = ANEL_TRY(view_.newest_mark());
     const Round written = output_.unheard();
     if (written > (mark ? mark->round : Round{})) {
         auto walk = ANEL_TRY(begin_walk(mark));
@@ -43,7 +43,7 @@ Result<void> CheckpointThread::catch_up() {
 void CheckpointThread::close_finished() {
     if (!output_.has_finished()) return;
     // If the checkpoint cannot be read, the next one reports why.
-    if (auto mark = newest_mark(view_.files, view_.folders, view_.id()); mark && *mark) {
+    if (auto mark = view_.newest_mark(); mark && *mark) {
         output_.forget_below((*mark)->output_end);
     }
     output_.forget_removed();
@@ -112,7 +112,7 @@ Result<void> CheckpointThread::write(Job& job) {
     ANEL_TRY(sync_.wait_durable(job.segment, round));
     ANEL_TRY(check_folder());
     while (true) {
-        auto previous = ANEL_TRY(newest_mark(view_.files, view_.folders, view_.id()));
+        auto previous = ANEL_TRY(view_.newest_mark());
         if (previous && previous->round >= round) return {};
         auto walk = ANEL_TRY(begin_walk(previous));
         if (!walk || !ANEL_TRY(walk_to(*walk, round))) {
@@ -276,7 +276,7 @@ Result<bool> CheckpointThread::walk_to(Walk& walk, Round round) {
 }
 
 Result<void> CheckpointThread::explain_trimmed(const std::optional<CheckpointMark>& previous) {
-    auto now = ANEL_TRY(newest_mark(view_.files, view_.folders, view_.id()));
+    auto now = ANEL_TRY(view_.newest_mark());
     if (now == previous) {
         return failure(ErrorCode::ledger_damaged,
                        fmt::format("the journal in {} after the newest checkpoint is missing: {}",

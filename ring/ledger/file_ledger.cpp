@@ -34,7 +34,7 @@ Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes
     auto status = ANEL_TRY(status_of(segment.fd(), "the journal"));
     const std::string name = fmt::format(".anel/journal/{}", segment.number().value);
     if (status.names == 0) {
-        auto mark = newest_mark(files_, folders_, id());
+        auto mark = view().newest_mark();
         if (mark && *mark && (*mark)->segment > segment.number()) {
             return failure(ErrorCode::fenced, "the segment is sealed and trimmed");  // this node was paused
         }
@@ -51,7 +51,7 @@ Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes
 
 Result<void> FileLedger::fenced_if_slept(const Segment& segment, Result<void> same) const {
     if (same || same.error().code != ErrorCode::modified_externally) return same;
-    const auto mark = ANEL_TRY(newest_mark(files_, folders_, id()));
+    const auto mark = ANEL_TRY(view().newest_mark());
     const bool next = ANEL_TRY(is_named(folders_.journal.get(), std::to_string(segment.number().next().value)));
     if (next || (mark && mark->segment > segment.number())) {
         return failure(ErrorCode::fenced, "the ring went on after this segment");

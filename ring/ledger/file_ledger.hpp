@@ -91,8 +91,6 @@ private:
     [[nodiscard]] Result<void> find_newest();
     /// Goes on to the file of the output that the segment names.
     [[nodiscard]] Result<void> enter_output(const Segment& segment);
-    /// None: there is no such segment, or it does not count (kept_journal.hpp).
-    [[nodiscard]] Result<std::unique_ptr<Segment>> open_segment(SegmentNumber number);
     [[nodiscard]] Result<void> switch_to(std::unique_ptr<Segment> segment, bool made_here);
     /// Keeps the newest ones open. Another thread closes the others, because that may take long.
     void keep_segments(std::size_t count);

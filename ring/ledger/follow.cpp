@@ -25,13 +25,13 @@ Result<void> FileLedger::follow_segments() {
     while (newest() != nullptr) {
         if (!newest()->sealed() && !newest()->from_earlier_boot()) return {};
         const SegmentNumber named = file_.named_segment();  // read before the search, so that must find it
-        auto next = ANEL_TRY(open_segment(newest()->number().next()));
+        auto next = ANEL_TRY(view().open_segment(newest()->number().next(), Access::write));
         if (next) {
             ANEL_TRY(switch_to(std::move(next), false));
             continue;
         }
         auto status = ANEL_TRY(status_of(newest()->fd(), "the journal"));
-        auto mark = ANEL_TRY(newest_mark(files_, folders_, id()));
+        auto mark = ANEL_TRY(view().newest_mark());
         const bool passed = mark && mark->segment > newest()->number();
         if (status.names > 0 && !passed) {
             return named > newest()->number() ? missing_segment(folders_, named) : Result<void>{};
@@ -48,14 +48,10 @@ Result<void> FileLedger::find_newest() {
         if (kept.newest.value == 0) {
             return newest() != nullptr ? missing_segment(folders_, newest()->number()) : Result<void>{};
         }
-        auto segment = ANEL_TRY(open_segment(kept.newest));
+        auto segment = ANEL_TRY(view().open_segment(kept.newest, Access::write));
         if (segment) return switch_to(std::move(segment), false);
     }
     return failure(ErrorCode::io_failed, "the journal changes faster than it can be listed");
-}
-
-Result<std::unique_ptr<Segment>> FileLedger::open_segment(SegmentNumber number) {
-    return open_kept_segment(files_, folders_, number, id(), boot_, Access::write);
 }
 
 Result<void> FileLedger::enter_output(const Segment& segment) {

@@ -159,12 +159,12 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, const Segm
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
     // If this node was paused for long, the number may have been used and trimmed before: then this segment does not
     // count.
-    auto mark = ANEL_TRY(newest_mark(files_, folders_, id()));
+    auto mark = ANEL_TRY(view().newest_mark());
     if (mark && mark->segment > number) {
         files_.unlink(folders_.journal.get(), name.c_str());
         return failure(ErrorCode::fenced, fmt::format("the journal up to segment {} was trimmed already", name));
     }
-    auto segment = ANEL_TRY(open_kept_segment(files_, folders_, number, id(), boot_, Access::write));
+    auto segment = ANEL_TRY(view().open_segment(number, Access::write));
     if (!segment) return failure(ErrorCode::fenced, fmt::format("segment {} was trimmed already", name));
     ANEL_TRY(switch_to(std::move(segment), true));
     file_.raise_named_segment(number);
@@ -189,7 +189,7 @@ Result<void> FileLedger::finish_output(const Segment& next) {
 }
 
 Result<void> FileLedger::rewrite_output(SegmentNumber last) {
-    auto mark = ANEL_TRY(newest_mark(files_, folders_, id()));
+    auto mark = ANEL_TRY(view().newest_mark());
     const Round after = mark ? mark->round : Round{0};
     JournalWalk walk{view(), mark ? mark->segment : SegmentNumber{1}};
     while (true) {

@@ -46,7 +46,7 @@ Result<History> FileLedger::read(Round applied) {
         }
         if (ANEL_TRY(read_rounds(from, *lowest, history))) return history;
         // A segment vanished meanwhile. If no newer checkpoint explains that, it is lost.
-        auto mark = ANEL_TRY(newest_mark(files_, folders_, id()));
+        auto mark = ANEL_TRY(view().newest_mark());
         if (!mark || mark->segment <= *lowest) return lost_after(from);
     }
     // Nobody makes so many checkpoints meanwhile. So the header of the newest one is whole, and the sessions in it are
@@ -55,7 +55,7 @@ Result<History> FileLedger::read(Round applied) {
 }
 
 Result<std::optional<SegmentNumber>> FileLedger::segment_after(Round applied) {
-    auto mark = ANEL_TRY(newest_mark(files_, folders_, id()));
+    auto mark = ANEL_TRY(view().newest_mark());
     const SegmentNumber kept = mark ? mark->segment : SegmentNumber{1};
     for (SegmentNumber number = newest()->number(); number >= kept; --number.value) {
         const auto known = segments_.find(number);
@@ -63,7 +63,7 @@ Result<std::optional<SegmentNumber>> FileLedger::segment_after(Round applied) {
             if (known->second->base_round() <= applied) return std::optional{number};
             continue;
         }
-        auto segment = ANEL_TRY(open_kept_segment(files_, folders_, number, id(), boot_, Access::read));
+        auto segment = ANEL_TRY(view().open_segment(number, Access::read));
         if (!segment) break;
         if (segment->base_round() <= applied) return std::optional{number};
     }

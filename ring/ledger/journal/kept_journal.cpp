@@ -8,13 +8,16 @@
 
 namespace anel {
 
-Result<std::unique_ptr<Segment>> open_kept_segment(FileSystem& files, const Folders& folders, SegmentNumber number,
-                                                   LedgerId ledger, const BootId& boot, Access access) {
-    auto segment = Segment::open(files, folders.journal.get(), number, ledger, boot, access);
-    if (!segment || !*segment) return segment;
+Result<std::optional<CheckpointMark>> LedgerView::newest_mark() const {
+    return anel::newest_mark(files, folders, id());
+}
+
+Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, Access access) const {
+    auto segment = ANEL_TRY(Segment::open(files, folders.journal.get(), number, id(), boot, access));
+    if (!segment) return nullptr;
     // The file first, then the checkpoint: that was made before the number was removed, and so before it could be used
     // again.
-    auto mark = ANEL_TRY(newest_mark(files, folders, ledger));
+    auto mark = ANEL_TRY(newest_mark());
     if (mark && mark->segment > number) return nullptr;
     return segment;
 }
@@ -31,7 +34,7 @@ Result<KeptJournal> find_kept_journal(const LedgerView& view) {
     for (int attempt = 0; attempt < attempts; ++attempt) {
         const SegmentNumber named =
             view.file.named_segment();  // read before the folder is listed, so the list must have it
-        const auto mark = ANEL_TRY(newest_mark(view.files, folders, view.id()));
+        const auto mark = ANEL_TRY(view.newest_mark());
         const auto numbers = ANEL_TRY(list_numbers(folders.journal.get(), ".anel/journal"));
         KeptJournal kept{.mark = mark, .lowest = {}, .newest = {}};
         const std::uint64_t needed = mark ? mark->segment.value : 1;
@@ -49,7 +52,7 @@ Result<KeptJournal> find_kept_journal(const LedgerView& view) {
         kept.lowest = {lowest};
         kept.newest = {newest};
         if (lowest <= needed) return kept;
-        auto now = ANEL_TRY(newest_mark(view.files, folders, view.id()));
+        auto now = ANEL_TRY(view.newest_mark());
         if (now == mark && !mark && numbers.front() == lowest) {
             return failure(ErrorCode::ledger_damaged,
                            fmt::format("the journal in {} begins with segment {}, and .anel/checkpoint has no valid "
@@ -61,21 +64,17 @@ Result<KeptJournal> find_kept_journal(const LedgerView& view) {
     return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be read; try again");
 }
 
-Result<std::unique_ptr<Segment>> JournalWalk::open(SegmentNumber number) const {
-    return open_kept_segment(view_.files, view_.folders, number, view_.id(), view_.boot, Access::read);
-}
-
 Result<Segment*> JournalWalk::next() {
     if (at_newest_) return nullptr;
-    segment_ = successor_ ? std::move(successor_) : ANEL_TRY(open(next_));
+    segment_ = successor_ ? std::move(successor_) : ANEL_TRY(view_.open_segment(next_, Access::read));
     next_ = next_.next();
-    successor_ = ANEL_TRY(open(next_));
+    successor_ = ANEL_TRY(view_.open_segment(next_, Access::read));
     if (segment_ && successor_) {
         segment_->set_final_slots(successor_->header().previous_slots);
         return segment_.get();
     }
     // Nothing follows it: either it is the newest, or a checkpoint has trimmed it and more since the walk began.
-    auto mark = ANEL_TRY(newest_mark(view_.files, view_.folders, view_.id()));
+    auto mark = ANEL_TRY(view_.newest_mark());
     if (!segment_ || (mark && mark->segment > segment_->number())) {
         return failure(ErrorCode::fenced, fmt::format("segment {} was trimmed meanwhile", next_.value - 1));
     }

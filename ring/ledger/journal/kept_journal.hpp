@@ -7,15 +7,6 @@
 
 namespace anel {
 
-/// Opens a segment by its number. None: there is no such file, or it does not count any more.
-///
-/// For example, node 1 wants to make segment 9 and is paused. Node 2 makes segment 9, the ring goes on, and a checkpoint
-/// that needs segment 12 and later removes 9. Now node 1 goes on and makes a segment 9, for the number is free again.
-/// The checkpoint tells every node, node 1 included, that this file does not count.
-[[nodiscard]] Result<std::unique_ptr<Segment>> open_kept_segment(FileSystem& files, const Folders& folders,
-                                                                 SegmentNumber number, LedgerId ledger,
-                                                                 const BootId& boot, Access access);
-
 /// All that is needed to read a ledger.
 struct LedgerView {
     FileSystem& files;
@@ -23,11 +14,19 @@ struct LedgerView {
     const LedgerFile& file;
     BootId boot;
     [[nodiscard]] LedgerId id() const { return file.identity().id; }
+    [[nodiscard]] Result<std::optional<CheckpointMark>> newest_mark() const;
+
+    /// Opens a segment by its number. None: there is no such file, or it does not count any more.
+    ///
+    /// For example, node 1 wants to make segment 9 and is paused. Node 2 makes segment 9, the ring goes on, and a
+    /// checkpoint that needs segment 12 and later removes 9. Now node 1 goes on and makes a segment 9, for the number
+    /// is free again. The checkpoint tells every node, node 1 included, that this file does not count.
+    [[nodiscard]] Result<std::unique_ptr<Segment>> open_segment(SegmentNumber number, Access access) const;
 };
 
 struct KeptJournal {
     std::optional<CheckpointMark> mark;
-    SegmentNumber lowest;  ///< may be lower than what the checkpoint needs
+    SegmentNumber lowest;  ///< the first one that the checkpoint needs; 1 without a checkpoint
     SegmentNumber newest;  ///< 0: no segment was ever made
 };
 
@@ -50,7 +49,6 @@ public:
     [[nodiscard]] std::unique_ptr<Segment> take() { return std::move(segment_); }
 
 private:
-    [[nodiscard]] Result<std::unique_ptr<Segment>> open(SegmentNumber number) const;
     LedgerView view_;
     SegmentNumber next_;
     std::unique_ptr<Segment> segment_;
