@@ -17,6 +17,7 @@
 #include "ring/daemon/daemon.hpp"
 #include "ring/feed/output_feed.hpp"
 #include "ring/ledger/bid_files.hpp"
+#include "ring/ledger/disk/random_number.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/key_files.hpp"
 #include "ring/ledger/register_files.hpp"
@@ -104,12 +105,6 @@ HttpAnswer answer_http(const std::string& path, Mailbox<Question>& questions, co
     auto answer = ask_loop<HttpAnswer>(
         questions, [path, &life](const Report& report) { return http_answer(path, report, life, steady_now()); });
     return answer ? std::move(*answer) : HttpAnswer{503, "text/plain; charset=utf-8", "the node does not answer\n"};
-}
-
-Incarnation new_incarnation() {
-    std::random_device device;
-    std::uniform_int_distribution<std::uint64_t> number{1};
-    return Incarnation{number(device)};
 }
 
 /// Lowers the number of connections to what the limit of open files allows.
@@ -247,7 +242,7 @@ Result<Ending> run(Settings settings) {
     }
     PictureStream pictures{status_viewers_max};
     FeedFigures feed_figures;
-    const Life life{settings, new_incarnation(), moment_now(), &sync_us, &pictures, &feed_figures};
+    const Life life{settings, Incarnation{random_number()}, moment_now(), &sync_us, &pictures, &feed_figures};
 
     const auto key = ANEL_TRY(new_key_pair());
     zmq::context_t context{socket_threads};
@@ -271,8 +266,7 @@ Result<Ending> run(Settings settings) {
 
     FileSystem files;
     BidFiles bids{files, settings.data, self};
-    std::random_device seed;
-    Node node{settings.node, life.incarnation, history, std::mt19937_64{seed()}, moment_now()};
+    Node node{settings.node, life.incarnation, history, std::mt19937_64{random_number()}, moment_now()};
     const auto at = transport->registration();
     spdlog::info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", ANEL_VERSION,
                  life.incarnation.value, at.clients, at.nodes, settings.data, history.tip.round.value);

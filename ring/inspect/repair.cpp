@@ -7,6 +7,7 @@
 #include "ring/inspect/repairer.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
+#include "ring/ledger/disk/random_number.hpp"
 
 namespace anel {
 
@@ -51,7 +52,7 @@ Result<void> Repairer::adopt() {
     ANEL_TRY(end_output());
     const auto& entries = sessions_.by_idleness();
     end_.sessions = {end_.at.round, end_.at.sequence, end_.at.wall_us, {entries.begin(), entries.end()}};
-    const auto id = options_.keep_id ? view_.file.identity().id : random_ledger_id();
+    const auto id = options_.keep_id ? view_.file.identity().id : LedgerId{random_number()};
     report_.old_ledger = ANEL_TRY(replace_ledger(view_, *output_, end_, id));
     return {};
 }

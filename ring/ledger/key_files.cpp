@@ -1,11 +1,11 @@
 #include "ring/ledger/key_files.hpp"
+#include "ring/ledger/disk/random_number.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <random>
 #include <span>
 
 namespace anel {
@@ -55,10 +55,7 @@ Result<void> write_missing_key(FileSystem& files, int folder, const std::string&
     return {};
 }
 
-std::string new_token() {
-    std::random_device random;
-    return fmt::format("{:08x}{:08x}{:08x}{:08x}", random(), random(), random(), random());
-}
+std::string new_token() { return fmt::format("{:016x}{:016x}", random_number(), random_number()); }
 
 Result<Descriptor> open_clients(const Folders& folders) {
     const int fd = ::openat(folders.anel.get(), clients_folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -7,6 +7,7 @@
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/disk/folder_trouble.hpp"
+#include "ring/ledger/disk/random_number.hpp"
 #include "ring/ledger/file_ledger.hpp"
 
 namespace anel {
@@ -61,7 +62,7 @@ Result<void> make_ledger(FileSystem& files, Folders& folders, const LedgerOption
     auto output = ANEL_TRY(Output::open(files, folders, true));
     if (!output) return failure(ErrorCode::modified_externally, "output.txt was removed while the ledger was made");
     identity.output = output->identity();
-    identity.id = options.copy_of ? *options.copy_of : random_ledger_id();
+    identity.id = options.copy_of ? *options.copy_of : LedgerId{random_number()};
     ANEL_TRY(LedgerFile::create(files, folders, identity));
     return {};
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/try.hpp"
+#include "ring/ledger/disk/random_number.hpp"
 
 namespace anel {
 namespace {
@@ -294,7 +295,7 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
 
 Result<Grant> LogLedger::grant(Epoch highest_named) {
     Lock lock{mutex_};
-    const auto writer = random_();
+    const auto writer = random_number();
     auto again = again_after;
     while (true) {
         ANEL_TRY(check());

@@ -12,7 +12,6 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <random>
 #include <thread>
 
 #include "ring/replicated/engine.hpp"
@@ -94,7 +93,6 @@ private:
     std::chrono::steady_clock::time_point synced_at_;
     std::optional<Error> error_;
     bool stopped_ = false;
-    std::mt19937_64 random_{std::random_device{}()};
     std::thread follower_;  ///< reads the log; starts when all else stands
 };
 

@@ -8,10 +8,10 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <random>
 
 #include "ring/ledger/disk/folder_trouble.hpp"
 #include "ring/ledger/disk/mapped_page.hpp"
+#include "ring/ledger/disk/random_number.hpp"
 
 namespace anel {
 namespace {
@@ -187,8 +187,7 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
         return written.error().code == ErrorCode::disk_full ? Result<void>{} : forward_error(written);
     }
     if (files.fsync(fd.get()) != 0) return lacks("make a file durable (fsync)", errno);
-    std::random_device random;
-    const std::string name = fmt::format("trial-{:08x}{:08x}", random(), random());
+    const std::string name = fmt::format("trial-{:016x}", random_number());
     if (files.link(fd.get(), folders.anel.get(), name.c_str()) != 0) {
         return lacks("name a file that had no name (linkat)", errno);
     }
@@ -197,7 +196,7 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
     auto left = MappedPage::map(fd.get(), true, "a trial file");
     auto right = MappedPage::map(again.get(), false, "a trial file");
     if (!left || !right) return lacks("map a file that others map too (MAP_SHARED)", ENODEV);
-    const std::uint64_t mark = (std::uint64_t{random()} << 32U) | random();
+    const std::uint64_t mark = random_number();
     if (auto stored = left->store(0, mark); !stored) {
         return {};  // the disk is full, as above
     }

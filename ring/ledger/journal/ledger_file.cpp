@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <array>
-#include <random>
 
 #include "ring/ledger/disk/file_header.hpp"
 #include "ring/ledger/disk/remedies.hpp"
@@ -60,13 +59,6 @@ Result<bool> LedgerFile::create(FileSystem& files, const Folders& folders, const
     Bytes pages(2 * MappedPage::bytes);
     std::memcpy(pages.data() + MappedPage::bytes, &header, sizeof header);
     return name_file(files, fd.get(), {pages}, folders.anel.get(), "ledger", "ledger", ".anel/ledger");
-}
-
-LedgerId random_ledger_id() {
-    std::random_device random;
-    LedgerId id;
-    while (id.value == 0) id.value = (std::uint64_t{random()} << 32U) | random();
-    return id;
 }
 
 Result<void> LedgerFile::check_name(const Folders& folders) const {

@@ -18,8 +18,6 @@ struct LedgerIdentity {
     std::uint64_t base_offset = 0;    ///< where the first round begins: after that text and a line feed
 };
 
-[[nodiscard]] LedgerId random_ledger_id();
-
 /// The file, open and mapped. The first word of its first page is the number of the newest segment.
 class LedgerFile {
 public:

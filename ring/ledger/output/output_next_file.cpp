@@ -8,22 +8,14 @@
 
 #include <cerrno>
 #include <cstdio>
-#include <random>
 
 #include "common/lines.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
+#include "ring/ledger/disk/random_number.hpp"
 #include "ring/ledger/disk/remedies.hpp"
 #include "ring/ledger/output/output.hpp"
 
 namespace anel {
-namespace {
-
-std::uint64_t random_tag() {
-    std::random_device random;
-    return (std::uint64_t{random()} << 32U) | random();
-}
-
-}  // namespace
 
 Result<bool> Output::waits(const OutputFile& file) const {
     return file.number == 1 ? Result<bool>{false} : is_named(data_, waiting_name(file));
@@ -112,7 +104,7 @@ Result<void> Output::check_turn() const {
 Result<OutputFile> Output::prepare_next() const {
     OutputFile next;
     next.number = newest().number + 1;
-    next.tag = random_tag();
+    next.tag = random_number();
     const auto fd = ANEL_TRY(open_unnamed(*files_, data_, "a new output.txt"));
     next.identity = ANEL_TRY(identity_of(fd.get(), "a new output.txt"));
     if (files_->fsync(fd.get()) != 0) return sync_failure("a new output.txt", errno);
@@ -181,7 +173,7 @@ Result<void> Output::show_move() {
     if (finished.valid()) {
         // It has the number of the file to come. If a crash leaves it behind, a checkpoint in that file removes it, and
         // none before.
-        const auto hidden = [&] { return waiting_name({.number = newest().number + 1, .tag = random_tag()}); };
+        const auto hidden = [&] { return waiting_name({.number = newest().number + 1, .tag = random_number()}); };
         const auto first = hidden();
         const auto second = hidden();
         // If somebody removes the file at this moment, it cannot get another name: the followers hear of the removal

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "common/try.hpp"
+#include "ring/ledger/disk/random_number.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/replicated/engine.hpp"
 #include "ring/replicated/nats/nats_check.hpp"
@@ -119,7 +120,7 @@ Result<Engine> open_engine(const EngineAddress& address, const std::optional<Log
     natsConnection_JetStream(&context, connection.get(), nullptr);
     JetStream jetstream{context};
     const auto stream = "ANEL_" + address.name;
-    const LogStart fresh{random_ledger_id(), {}, 0};
+    const LogStart fresh{LedgerId{random_number()}, {}, 0};
     const About wanted{own.value_or(fresh), format};
     const auto info = keep_trying([&] {
         jsStreamInfo* found = nullptr;

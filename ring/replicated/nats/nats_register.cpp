@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <random>
 #include <sstream>
 
 #include "common/limits.hpp"
+#include "ring/ledger/disk/random_number.hpp"
 
 namespace anel {
 namespace {
@@ -19,11 +19,6 @@ constexpr auto silent_max = 2s;
 constexpr auto listen_first = 700ms;
 /// Nodes that claim the same id at once hear of each other within this time.
 constexpr auto claim_settles = 200ms;
-
-std::uint64_t random_number() {
-    std::random_device device;
-    return std::uniform_int_distribution<std::uint64_t>{1}(device);
-}
 
 }  // namespace
 
