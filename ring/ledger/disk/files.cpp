@@ -34,16 +34,13 @@ std::optional<FileStatus> status_at(int fd, const char* name) {
 }
 
 Result<MappedTail> MappedTail::map(int fd, off_t begin, off_t end, std::string_view what) {
-    MappedTail tail{nullptr, begin, end};
-    void* at = ::mmap(nullptr, tail.bytes(), PROT_READ, MAP_SHARED, fd, begin);
+    const auto bytes = static_cast<std::size_t>(end - begin);
+    void* at = ::mmap(nullptr, bytes, PROT_READ, MAP_SHARED, fd, begin);
     if (at == MAP_FAILED) return io_failure(fmt::format("map {} to make it durable", what), errno);
-    tail.at_ = at;
-    return tail;
+    return MappedTail{at, begin, bytes};
 }
 
-MappedTail::~MappedTail() {
-    if (at_ != nullptr) ::munmap(at_, bytes());
-}
+void Unmap::operator()(void* at) const { ::munmap(at, bytes); }
 
 int FileSystem::open(int folder, const char* name, int flags, mode_t mode) {
     return ::openat(folder, name, flags, mode);
@@ -57,7 +54,7 @@ int FileSystem::reserve(int fd, off_t offset, off_t bytes) {
 }
 int FileSystem::extend(int fd, off_t offset, off_t bytes) { return ::fallocate(fd, 0, offset, bytes); }
 int FileSystem::fdatasync(int fd) { return ::fdatasync(fd); }
-int FileSystem::sync_tail(int, const MappedTail& tail) { return ::msync(tail.at_, tail.bytes(), MS_SYNC); }
+int FileSystem::sync_tail(int, const MappedTail& tail) { return ::msync(tail.at_.get(), tail.bytes(), MS_SYNC); }
 int FileSystem::fsync(int fd) { return ::fsync(fd); }
 void FileSystem::start_write_back(int fd, off_t offset, off_t bytes) {
     // Where it does not work, a sync has more to do.

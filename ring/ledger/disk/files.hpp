@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,6 +22,12 @@
 
 namespace anel {
 
+/// Lets a unique_ptr own what mmap returned.
+struct Unmap {
+    std::size_t bytes = 0;
+    void operator()(void* at) const;
+};
+
 /// A part of a file, mapped so that it can be made durable without the pages before it. Nobody reads or writes through
 /// the map, so it takes no memory, and it may reach beyond the end of the file. But it takes address space, which some
 /// systems limit.
@@ -28,25 +35,15 @@ class MappedTail {
 public:
     /// @param begin  a multiple of 4096   `io_failed`.
     [[nodiscard]] static Result<MappedTail> map(int fd, off_t begin, off_t end, std::string_view what);
-    MappedTail(MappedTail&& other) noexcept
-        : at_{std::exchange(other.at_, nullptr)}, begin_{other.begin_}, end_{other.end_} {}
-    MappedTail& operator=(MappedTail&& other) noexcept {
-        std::swap(at_, other.at_);
-        std::swap(begin_, other.begin_);
-        std::swap(end_, other.end_);
-        return *this;
-    }
-    ~MappedTail();
     [[nodiscard]] off_t begin() const { return begin_; }
-    [[nodiscard]] off_t end() const { return end_; }
+    [[nodiscard]] off_t end() const { return begin_ + static_cast<off_t>(bytes()); }
 
 private:
     friend class FileSystem;
-    MappedTail(void* at, off_t begin, off_t end) : at_{at}, begin_{begin}, end_{end} {}
-    [[nodiscard]] std::size_t bytes() const { return static_cast<std::size_t>(end_ - begin_); }
-    void* at_;
+    MappedTail(void* at, off_t begin, std::size_t bytes) : at_{at, Unmap{bytes}}, begin_{begin} {}
+    [[nodiscard]] std::size_t bytes() const { return at_.get_deleter().bytes; }
+    std::unique_ptr<void, Unmap> at_;
     off_t begin_;
-    off_t end_;
 };
 
 /// The calls that change the volume or make it durable. This class makes them; a test derives from it to record

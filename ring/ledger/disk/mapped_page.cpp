@@ -10,7 +10,6 @@
 #include <cerrno>
 
 #include "common/ending.hpp"
-#include "ring/ledger/disk/files.hpp"
 
 namespace anel {
 namespace {
@@ -53,18 +52,12 @@ bool attempt(const Store& store) {
 
 }  // namespace
 
-MappedPage::~MappedPage() {
-    if (words_ != nullptr) {
-        ::munmap(words_, bytes);
-    }
-}
-
 Result<MappedPage> MappedPage::map(int fd, bool writable, std::string_view what) {
     [[maybe_unused]] static const bool handled = handle_sigbus();
     void* at = ::mmap(nullptr, bytes, writable ? PROT_READ | PROT_WRITE : PROT_READ, MAP_SHARED, fd, 0);
     if (at == MAP_FAILED) return io_failure(fmt::format("map {} for all processes", what), errno);
     MappedPage page;
-    page.words_ = static_cast<std::uint64_t*>(at);
+    page.words_.reset(static_cast<std::uint64_t*>(at));
     return page;
 }
 

@@ -3,10 +3,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string_view>
-#include <utility>
 
-#include "common/result.hpp"
+#include "ring/ledger/disk/files.hpp"
 
 namespace anel {
 
@@ -19,13 +19,6 @@ namespace anel {
 class MappedPage {
 public:
     static constexpr std::size_t bytes = 4096;
-    MappedPage() = default;
-    MappedPage(MappedPage&& other) noexcept : words_{std::exchange(other.words_, nullptr)} {}
-    MappedPage& operator=(MappedPage&& other) noexcept {
-        std::swap(words_, other.words_);
-        return *this;
-    }
-    ~MappedPage();
     /// @param writable  false: stores would crash.   `io_failed` when it cannot be mapped.
     [[nodiscard]] static Result<MappedPage> map(int fd, bool writable, std::string_view what);
     [[nodiscard]] std::uint64_t load(std::size_t word) const;
@@ -36,7 +29,7 @@ public:
     [[nodiscard]] Result<void> raise(std::size_t word, std::uint64_t value);
 
 private:
-    std::uint64_t* words_ = nullptr;
+    std::unique_ptr<std::uint64_t[], Unmap> words_{nullptr, Unmap{bytes}};
 };
 
 }  // namespace anel
