@@ -67,6 +67,19 @@ Result<void> make_ledger(FileSystem& files, Folders& folders, const LedgerOption
     return {};
 }
 
+Result<LedgerFile> open_or_make_ledger(FileSystem& files, Folders& folders, const LedgerOptions& options) {
+    const bool inner = ANEL_TRY(open_inner_folders(files, folders));
+    auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, true)) : std::nullopt;
+    if (file) {
+        ANEL_TRY(try_file_system(files, folders));
+    } else {
+        ANEL_TRY(make_ledger(files, folders, options));
+        file = ANEL_TRY(LedgerFile::open(files, folders, true));
+    }
+    if (!file) return failure(ErrorCode::modified_externally, ".anel/ledger was removed while it was opened");
+    return std::move(*file);
+}
+
 /// Explains the error if the folder is full, read-only or belongs to another user.
 Error as_of_folder(const Folders& folders, Error error) {
     for (const int known : {EACCES, EDQUOT}) {
@@ -82,37 +95,23 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     FileSystem& files = options.files != nullptr ? *options.files : real;
     auto folders = ANEL_TRY(open_data_folder(options.folder, options.file_system));
     ANEL_TRY(share_folder_lock(folders.data.get(), folders));
-    const auto fail = [&](Error& error) { return tl::unexpected<Error>{as_of_folder(folders, std::move(error))}; };
-    auto inner = open_inner_folders(files, folders);
-    if (!inner) return fail(inner.error());
-    Result<std::optional<LedgerFile>> file = std::optional<LedgerFile>{};
-    if (*inner) {
-        file = LedgerFile::open(files, folders, true);
-    }
-    if (file && !*file) {
-        if (auto made = make_ledger(files, folders, options); !made) return fail(made.error());
-        file = LedgerFile::open(files, folders, true);
-    } else if (file) {
-        if (auto fit = try_file_system(files, folders); !fit) return fail(fit.error());
-    }
-    if (!file) return fail(file.error());
-    if (!*file) return failure(ErrorCode::modified_externally, ".anel/ledger was removed while it was opened");
-    ANEL_TRY(share_folder_lock((*file)->fd(), folders));
-    ANEL_TRY(check_format(options.folder, (*file)->identity(), options.format));
+    const auto explained = [&](Error error) { return as_of_folder(folders, std::move(error)); };
+    auto file = ANEL_TRY(open_or_make_ledger(files, folders, options).map_error(explained));
+    ANEL_TRY(share_folder_lock(file.fd(), folders));
+    ANEL_TRY(check_format(options.folder, file.identity(), options.format));
     ANEL_TRY(check_inner_folders(files, folders));
     ANEL_TRY(void_unfinished_ledger(files, folders));
     // The node that made these entries may have died before its own fsync of the folders.
     for (const int folder : {folders.data.get(), folders.anel.get()}) {
         ANEL_TRY(fsync_folder(files, folder, "the data folder"));
     }
-    auto mark = newest_mark(files, folders, (*file)->identity().id);
-    auto output = mark ? Output::open(files, folders, true) : forward_error(mark);
-    if (!output) return fail(output.error());
-    if (!*output) return output_is_missing(folders);
-    ANEL_TRY(check_start(files, folders, **file, *mark, **output));
+    const auto mark = ANEL_TRY(newest_mark(files, folders, file.identity().id).map_error(explained));
+    auto output = ANEL_TRY(Output::open(files, folders, true).map_error(explained));
+    if (!output) return output_is_missing(folders);
+    ANEL_TRY(check_start(files, folders, file, mark, *output));
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
     std::unique_ptr<FileLedger> ledger{
-        new FileLedger{files, std::move(folders), std::move(**file), std::move(**output), boot, options.rotation}};
+        new FileLedger{files, std::move(folders), std::move(file), std::move(*output), boot, options.rotation}};
     ANEL_TRY(ledger->start(options));
     return ledger;
 }
