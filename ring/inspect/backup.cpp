@@ -48,44 +48,37 @@ Result<Moment> hold_moment(const LedgerView& view) {
     return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be opened; try again");
 }
 
-class Copier {
-public:
-    explicit Copier(FileSystem& files) : files_{files} {}
+ReadAt reader_of(int fd, const std::string& name) {
+    return [fd, name](std::span<std::byte> into, std::uint64_t at) { return read_at(fd, into, at, name); };
+}
 
-    /// Makes a new durable file with bytes [0, end) of `from`, where `first` takes the place of the first bytes.
-    Result<void> copy(int from, std::uint64_t end, BytesView first, int folder, const std::string& name) {
-        return copy([&](std::span<std::byte> into, std::uint64_t at) { return read_at(from, into, at, name); }, end,
-                    first, folder, name);
-    }
-    Result<void> copy(const ReadAt& read, std::uint64_t end, BytesView first, int folder, const std::string& name) {
-        const Descriptor to{files_.open(folder, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)};
-        if (!to.valid()) return io_failure(fmt::format("make the copy {}", name), errno);
-        for (std::uint64_t at = 0; at < end;) {
-            buffer_.resize(std::min(block_bytes, end - at));
-            auto got = ANEL_TRY(read(buffer_, at));
-            if (got == 0) {
-                break;  // the last round may not be written yet: a repair of the copy takes it from the journal
-            }
-            if (at == 0 && !first.empty()) {
-                std::copy_n(first.begin(), std::min(first.size(), got), buffer_.begin());
-            }
-            const auto part = BytesView{buffer_}.first(got);
-            ANEL_TRY(write_all(files_, to.get(), {part}, at, "backup.write", name));
-            at += got;
+/// Makes a new durable file with bytes [0, end) of `read`, where `first` takes the place of the first bytes.
+Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first, int folder,
+                        const std::string& name) {
+    const Descriptor to{files.open(folder, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)};
+    if (!to.valid()) return io_failure(fmt::format("make the copy {}", name), errno);
+    Bytes buffer;
+    for (std::uint64_t at = 0; at < end;) {
+        buffer.resize(std::min(block_bytes, end - at));
+        auto got = ANEL_TRY(read(buffer, at));
+        if (got == 0) {
+            break;  // the last round may not be written yet: a repair of the copy takes it from the journal
         }
-        if (files_.fsync(to.get()) != 0) return sync_failure(name, errno);
-        return {};
+        if (at == 0 && !first.empty()) {
+            std::copy_n(first.begin(), std::min(first.size(), got), buffer.begin());
+        }
+        const auto part = BytesView{buffer}.first(got);
+        ANEL_TRY(write_all(files, to.get(), {part}, at, "backup.write", name));
+        at += got;
     }
+    if (files.fsync(to.get()) != 0) return sync_failure(name, errno);
+    return {};
+}
 
-    Result<void> copy_whole(int from, int folder, const std::string& name) {
-        const auto status = ANEL_TRY(status_of(from, name));
-        return copy(from, status.bytes, {}, folder, name);
-    }
-
-private:
-    FileSystem& files_;
-    Bytes buffer_;
-};
+Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name) {
+    const auto status = ANEL_TRY(status_of(from, name));
+    return copy_bytes(files, reader_of(from, name), status.bytes, {}, folder, name);
+}
 
 Result<Folders> make_target(FileSystem& files, const std::filesystem::path& target) {
     std::error_code problem;
@@ -116,18 +109,18 @@ Bytes page_of(std::initializer_list<std::pair<std::size_t, std::uint64_t>> words
     return page;
 }
 
-Result<void> copy_journal(Copier& copier, Moment& moment, const Folders& to) {
+Result<void> copy_journal(FileSystem& files, Moment& moment, const Folders& to) {
     if (moment.kept.mark) {
         const auto name = std::to_string(moment.kept.mark->round.value);
-        ANEL_TRY(copier.copy_whole(moment.checkpoint.get(), to.checkpoint.get(), name));
+        ANEL_TRY(copy_whole(files, moment.checkpoint.get(), to.checkpoint.get(), name));
     }
     for (const auto& segment : moment.segments) {
         const auto slots = ANEL_TRY(segment->slots());
         const auto end = ANEL_TRY(segment->position_at(slots));
         const std::uint64_t sealed = segment->final_slots() ? Segment::sealed_bit : 0;
         const Bytes words = page_of({{0, slots | sealed}, {1, slots}});
-        ANEL_TRY(copier.copy(segment->fd(), end.file_offset, words, to.journal.get(),
-                             std::to_string(segment->number().value)));
+        const auto name = std::to_string(segment->number().value);
+        ANEL_TRY(copy_bytes(files, reader_of(segment->fd(), name), end.file_offset, words, to.journal.get(), name));
         moment.end = end;
     }
     return {};
@@ -135,7 +128,7 @@ Result<void> copy_journal(Copier& copier, Moment& moment, const Folders& to) {
 
 /// Copies all files of the output, up to the last round. If the newest one does not have output.txt's name yet, it gets
 /// that name in the copy.
-Result<void> copy_output(FileSystem& files, Copier& copier, const Moment& moment, Output& output, const Folders& to) {
+Result<void> copy_output(FileSystem& files, const Moment& moment, Output& output, const Folders& to) {
     const OutputFile newest = moment.segments.empty() ? OutputFile{} : moment.segments.back()->header().output;
     ANEL_TRY(output.follow(newest));
     auto series = output.series();
@@ -148,7 +141,8 @@ Result<void> copy_output(FileSystem& files, Copier& copier, const Moment& moment
         const auto read = [&](std::span<std::byte> into, std::uint64_t at) { return output.read(into, one.base + at); };
         const std::uint64_t bytes = (last ? moment.end.output_end : output.end_of(one.number)) - one.base;
         if (last || ANEL_TRY(output.size_of(one))) {
-            ANEL_TRY(copier.copy(read, bytes, {}, to.data.get(), last ? Output::name : finished_name(one.number)));
+            ANEL_TRY(
+                copy_bytes(files, read, bytes, {}, to.data.get(), last ? Output::name : finished_name(one.number)));
         }
         if (one.number == 1) continue;
         const auto front = ANEL_TRY(read_series_front(files, moment.anel, one.number));
@@ -157,21 +151,21 @@ Result<void> copy_output(FileSystem& files, Copier& copier, const Moment& moment
     return {};
 }
 
-Result<void> copy_rest(FileSystem& files, Copier& copier, const Moment& moment, const LedgerView& view, Output& output,
+Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView& view, Output& output,
                        const Folders& to) {
     const auto blocks = ANEL_TRY(open_existing(files, view.folders.anel.get(), "blocks", O_RDONLY));
     if (blocks.valid()) {
-        ANEL_TRY(copier.copy_whole(blocks.get(), to.anel.get(), "blocks"));
+        ANEL_TRY(copy_whole(files, blocks.get(), to.anel.get(), "blocks"));
     }
-    ANEL_TRY(copy_output(files, copier, moment, output, to));
+    ANEL_TRY(copy_output(files, moment, output, to));
     ANEL_TRY(copy_keys(files, view.folders, to));
     for (const int folder : {to.journal.get(), to.checkpoint.get(), to.data.get()}) {
         ANEL_TRY(fsync_folder(files, folder, "the copy"));
     }
     const Bytes words = page_of({{LedgerFile::named_segment_word, moment.kept.newest.value}});
-    return copier.copy(view.file.fd(), 2 * MappedPage::bytes, words, to.anel.get(), "ledger").and_then([&] {
-        return fsync_folder(files, to.anel.get(), "the copy");
-    });
+    const auto read = reader_of(view.file.fd(), "ledger");
+    ANEL_TRY(copy_bytes(files, read, 2 * MappedPage::bytes, words, to.anel.get(), "ledger"));
+    return fsync_folder(files, to.anel.get(), "the copy");
 }
 
 }  // namespace
@@ -182,10 +176,8 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
     const LedgerView view = from.view(files);
     auto moment = ANEL_TRY(hold_moment(view));
     auto to = ANEL_TRY(make_target(files, target));
-    Copier copier{files};
-    ANEL_TRY(copy_journal(copier, moment, to).and_then([&] {
-        return copy_rest(files, copier, moment, view, from.output, to);
-    }));
+    ANEL_TRY(copy_journal(files, moment, to));
+    ANEL_TRY(copy_rest(files, moment, view, from.output, to));
     auto check =
         ANEL_TRY(repair({.folder = target, .mode = RepairMode::adopt, .dry_run = true, .files = nullptr, .boot = {}}));
     BackupReport report{.checkpoint = {},
