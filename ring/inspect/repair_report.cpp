@@ -8,43 +8,37 @@
 namespace anel {
 namespace {
 
-class Lines {
-public:
-    explicit Lines(std::vector<std::string>& lines) : lines_{lines} {}
-    void say(std::string line) { lines_.push_back(std::move(line)); }
-    void say_ranges(const char* what, const std::vector<ByteRange>& ranges) {
-        for (const auto& range : ranges) {
-            say(fmt::format("{}: output.txt from byte {} to {} ({} bytes)", what, range.begin, range.end,
-                            range.end - range.begin));
-        }
-    }
+using Lines = std::vector<std::string>;
 
-private:
-    std::vector<std::string>& lines_;
-};
+void say_ranges(Lines& lines, const char* what, const std::vector<ByteRange>& ranges) {
+    for (const auto& range : ranges) {
+        lines.push_back(fmt::format("{}: output.txt from byte {} to {} ({} bytes)", what, range.begin, range.end,
+                                    range.end - range.begin));
+    }
+}
 
 void say_files(const RepairReport& report, Lines& lines) {
     if (report.ledger_copied) {
-        lines.say("restored: .anel is a copy, not the one that was made here");
+        lines.push_back("restored: .anel is a copy, not the one that was made here");
     }
     if (report.output_missing) {
-        lines.say("missing: output.txt");
+        lines.push_back("missing: output.txt");
     } else if (report.output_replaced) {
-        lines.say("restored: output.txt is another file than the ledger's");
+        lines.push_back("restored: output.txt is another file than the ledger's");
     }
     if (report.sums_lost_from) {
-        lines.say(
+        lines.push_back(
             fmt::format("missing: checksums (.anel/blocks) of output.txt from byte {} on", *report.sums_lost_from));
     }
 }
 
 void say_after(const ByteRange& after, const RepairReport& report, Lines& lines) {
     if (report.appended_at) {
-        lines.say_ranges("after the last round, and not the ring's", {after});
+        say_ranges(lines, "after the last round, and not the ring's", {after});
     } else if (report.restored()) {
-        lines.say_ranges("after the last round, kept: what of it was acked may be sent again by its clients", {after});
+        say_ranges(lines, "after the last round, kept: what of it was acked may be sent again by its clients", {after});
     } else {
-        lines.say_ranges("after the last round, nobody was acked for it: it becomes blanks", {after});
+        say_ranges(lines, "after the last round, nobody was acked for it: it becomes blanks", {after});
     }
 }
 
@@ -76,24 +70,24 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
 }  // namespace
 
 std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options) {
-    std::vector<std::string> told;
-    Lines lines{told};
+    Lines lines;
     const bool adopted = options.mode == RepairMode::adopt;
     const bool held_back =
         report.output_missing || report.output_replaced || report.ledger_copied || !report.lost.empty();
     const bool wrote = !options.dry_run && (adopted || !held_back);
     say_files(report, lines);
-    lines.say_ranges(wrote ? "rewritten from the journal" : "the journal has", report.rewritten);
-    lines.say_ranges(!adopted          ? "lost, older than the journal"
-                     : options.dry_run ? "lost, would become blanks"
-                                       : "lost, blanks from now on",
-                     report.lost);
-    lines.say_ranges(adopted ? "changed, accepted as it is" : "changed, older than the journal (checksum of the MiB)",
-                     report.changed);
-    lines.say_ranges(adopted ? "accepted unchecked" : "cannot be checked any more", report.unchecked);
+    say_ranges(lines, wrote ? "rewritten from the journal" : "the journal has", report.rewritten);
+    say_ranges(lines,
+               !adopted          ? "lost, older than the journal"
+               : options.dry_run ? "lost, would become blanks"
+                                 : "lost, blanks from now on",
+               report.lost);
+    say_ranges(lines, adopted ? "changed, accepted as it is" : "changed, older than the journal (checksum of the MiB)",
+               report.changed);
+    say_ranges(lines, adopted ? "accepted unchecked" : "cannot be checked any more", report.unchecked);
     if (report.after) say_after(*report.after, report, lines);
-    lines.say(ending(report, options));
-    return told;
+    lines.push_back(ending(report, options));
+    return lines;
 }
 
 }  // namespace anel
