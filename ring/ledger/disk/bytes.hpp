@@ -39,28 +39,24 @@ public:
     template <class Number>
     Number number() {
         Number value{};
-        if (rest_.size() < sizeof value) {
-            ok_ = false;
-            rest_ = {};
-            return value;
-        }
-        std::memcpy(&value, rest_.data(), sizeof value);
-        rest_ = rest_.subspan(sizeof value);
+        const auto bytes = take(sizeof value);
+        if (!bytes.empty()) std::memcpy(&value, bytes.data(), sizeof value);
         return value;
     }
-    std::string_view short_text() {
-        const std::size_t length = number<std::uint8_t>();
-        if (rest_.size() < length) {
+    std::string_view short_text() { return as_text(take(number<std::uint8_t>())); }
+
+private:
+    /// The next `count` bytes; empty if fewer are left.
+    BytesView take(std::size_t count) {
+        if (rest_.size() < count) {
             ok_ = false;
             rest_ = {};
             return {};
         }
-        const auto text = as_text(rest_.first(length));
-        rest_ = rest_.subspan(length);
-        return text;
+        const auto bytes = rest_.first(count);
+        rest_ = rest_.subspan(count);
+        return bytes;
     }
-
-private:
     BytesView rest_;
     bool ok_ = true;
 };
