@@ -31,8 +31,6 @@ struct CheckpointHeader {
     std::uint32_t block_crc = 0;
 };
 
-CheckpointMark mark_of(const CheckpointHeader& header) { return {header.end, header.block_crc}; }
-
 std::optional<Snapshot> decode_body(const CheckpointHeader& header, BytesView body) {
     if (body.size() != header.body_bytes || crc32c(body) != header.body_crc || header.sessions > body.size()) {
         return std::nullopt;
@@ -49,50 +47,42 @@ std::optional<Snapshot> decode_body(const CheckpointHeader& header, BytesView bo
     return snapshot;
 }
 
-struct Read {
-    CheckpointHeader header;
-    std::optional<Snapshot> snapshot;
-};
+/// With `mark`, the sessions are not read, and the snapshot stays empty.
 enum class Want { mark, sessions };
 
 /// None: the file was removed meanwhile, or is not valid.
-Result<std::optional<Read>> read_one(FileSystem& files, const Folders& folders, LedgerId ledger, std::uint64_t round,
-                                     Want want) {
+Result<std::optional<Checkpoint>> read_one(FileSystem& files, const Folders& folders, LedgerId ledger,
+                                           std::uint64_t round, Want want) {
     const std::string what = fmt::format(".anel/checkpoint/{}", round);
     auto fd = ANEL_TRY(open_existing(files, folders.checkpoint.get(), std::to_string(round), O_RDONLY));
-    if (!fd.valid()) return std::optional<Read>{};
+    if (!fd.valid()) return std::nullopt;
     const auto header = ANEL_TRY(read_header<CheckpointHeader>(fd.get(), 0, what));
     if (header.magic == checkpoint_magic && header.version > checkpoint_version) {
         return failure(ErrorCode::unsupported, fmt::format("{} was written by a newer program: use that one", what));
     }
     if (header.magic != checkpoint_magic || header.crc != crc_of_header(header) || header.end.round.value != round ||
         header.ledger != ledger.value) {
-        return std::optional<Read>{};
+        return std::nullopt;
     }
-    Read read{.header = header, .snapshot = {}};
-    if (want == Want::sessions) {
-        auto status = ANEL_TRY(status_of(fd.get(), what));
-        if (status.bytes != sizeof(CheckpointHeader) + header.body_bytes) {
-            return std::optional<Read>{};
-        }
-        Bytes body(header.body_bytes);
-        auto got = ANEL_TRY(read_at(fd.get(), body, sizeof(CheckpointHeader), what));
-        read.snapshot = decode_body(header, BytesView{body}.first(got));
-        if (!read.snapshot) return std::optional<Read>{};
-    }
-    return std::optional{std::move(read)};
+    const CheckpointMark mark{header.end, header.block_crc};
+    if (want == Want::mark) return Checkpoint{.mark = mark, .snapshot = {}};
+    const auto status = ANEL_TRY(status_of(fd.get(), what));
+    if (status.bytes != sizeof(CheckpointHeader) + header.body_bytes) return std::nullopt;
+    Bytes body(header.body_bytes);
+    const auto got = ANEL_TRY(read_at(fd.get(), body, sizeof(CheckpointHeader), what));
+    auto snapshot = decode_body(header, BytesView{body}.first(got));
+    if (!snapshot) return std::nullopt;
+    return Checkpoint{.mark = mark, .snapshot = std::move(*snapshot)};
 }
 
-Result<std::optional<Read>> newest(FileSystem& files, const Folders& folders, LedgerId ledger, Want want) {
+Result<std::optional<Checkpoint>> newest(FileSystem& files, const Folders& folders, LedgerId ledger, Want want) {
     // A checkpoint is removed only after a higher one was made. So if one vanishes here, look again.
     constexpr int attempts = 100;
     for (int attempt = 0; attempt < attempts; ++attempt) {
         auto rounds = ANEL_TRY(list_numbers(folders.checkpoint.get(), ".anel/checkpoint"));
-        std::optional<Read> found;
+        std::optional<Checkpoint> found;
         for (auto round = rounds.rbegin(); round != rounds.rend() && !found; ++round) {
-            auto read = read_one(files, folders, ledger, *round, want);
-            if (!read) return read;
-            found = std::move(*read);
+            found = ANEL_TRY(read_one(files, folders, ledger, *round, want));
         }
         // A checkpoint may have been made while the folder was listed. Two equal listings prove that none was missed.
         auto again = ANEL_TRY(list_numbers(folders.checkpoint.get(), ".anel/checkpoint"));
@@ -128,15 +118,13 @@ Result<void> write_checkpoint(FileSystem& files, const Folders& folders, LedgerI
 }
 
 Result<std::optional<Checkpoint>> newest_checkpoint(FileSystem& files, const Folders& folders, LedgerId ledger) {
-    auto read = ANEL_TRY(newest(files, folders, ledger, Want::sessions));
-    if (!read) return std::optional<Checkpoint>{};
-    return std::optional{Checkpoint{.mark = mark_of(read->header), .snapshot = std::move(*read->snapshot)}};
+    return newest(files, folders, ledger, Want::sessions);
 }
 
 Result<std::optional<CheckpointMark>> newest_mark(FileSystem& files, const Folders& folders, LedgerId ledger) {
     auto read = ANEL_TRY(newest(files, folders, ledger, Want::mark));
     if (!read) return std::optional<CheckpointMark>{};
-    return std::optional{mark_of(read->header)};
+    return std::optional{read->mark};
 }
 
 tl::unexpected<Error> checkpoint_is_damaged(const Folders& folders) {
