@@ -13,8 +13,6 @@
 namespace anel {
 namespace {
 
-tl::unexpected<Error> unusable(std::string text) { return failure(ErrorCode::folder_unusable, std::move(text)); }
-
 /// Checks that there are no finished files of an earlier ledger: this one could not give their names to its own.
 Result<void> check_no_finished_files(const Folders& folders) {
     auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));

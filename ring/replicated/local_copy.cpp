@@ -7,11 +7,6 @@
 #include "ring/ledger/journal/record.hpp"
 
 namespace anel {
-namespace {
-
-tl::unexpected<Error> unusable(std::string text) { return failure(ErrorCode::folder_unusable, std::move(text)); }
-
-}  // namespace
 
 Result<std::optional<LedgerId>> LocalCopy::id_of(const std::filesystem::path& folder) {
     FileSystem files;

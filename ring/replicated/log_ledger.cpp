@@ -100,9 +100,8 @@ Result<void> LogLedger::find_start() {
         range = log_->range();
     }
     const Round have = copy_->round();
-    const auto unusable = [&](std::string_view why) {
-        return failure(ErrorCode::folder_unusable,
-                       fmt::format("this node's folder has {} rounds, and {}: {}", have.value, why, another_machine));
+    const auto misfit = [&](std::string_view why) {
+        return unusable(fmt::format("this node's folder has {} rounds, and {}: {}", have.value, why, another_machine));
     };
     std::uint64_t low = range->first;
     std::uint64_t high = *end;
@@ -123,13 +122,13 @@ Result<void> LogLedger::find_start() {
         }
     }
     if (next && !(next->kind == LogEntry::Kind::part && next->round == have.next())) {
-        return unusable("the log does not reach back so far");
+        return misfit("the log does not reach back so far");
     }
     if (!next && before && before->round < have) {
-        return unusable(fmt::format("the replicated log ends with round {}", before->round.value));
+        return misfit(fmt::format("the replicated log ends with round {}", before->round.value));
     }
     if (!before && !next && (have != start_.round || copy_->hash() != start_.hash)) {
-        return unusable(fmt::format("the replicated log begins after round {} of another folder", start_.round.value));
+        return misfit(fmt::format("the replicated log begins after round {} of another folder", start_.round.value));
     }
     position_ = low - 1;
     for (std::uint64_t at = position_; at >= range->first && epoch_.value == 0; --at) {
@@ -188,9 +187,8 @@ Result<void> LogLedger::take_grant(const LogEntry& grant) {
     granted_ = position_;
     writer_ = grant.writer;
     if (grant.round == copy_->round() && grant.hash == copy_->hash()) return {};
-    return failure(ErrorCode::folder_unusable,
-                   fmt::format("this node's folder has {} rounds, and the replicated log goes on after {} others: {}",
-                               copy_->round().value, grant.round.value, another_machine));
+    return unusable(fmt::format("this node's folder has {} rounds, and the replicated log goes on after {} others: {}",
+                                copy_->round().value, grant.round.value, another_machine));
 }
 
 Result<void> LogLedger::take_part(const LogEntry& part) {

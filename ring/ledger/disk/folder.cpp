@@ -30,8 +30,6 @@ constexpr Unfit unfit[] = {
     {0x20030528, "orangefs"}, {0x786f4256, "vboxsf"}, {0xbacbacbc, "vmhgfs"},
 };
 
-tl::unexpected<Error> unusable(std::string text) { return failure(ErrorCode::folder_unusable, std::move(text)); }
-
 Result<Descriptor> open_folder(int parent, const char* name) {
     const int fd = ::openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0 && errno != ENOENT) return io_failure(fmt::format("open the folder {}", name), errno);
@@ -69,6 +67,8 @@ Result<void> check_parts(const Folders& folders) {
 }
 
 }  // namespace
+
+tl::unexpected<Error> unusable(std::string text) { return failure(ErrorCode::folder_unusable, std::move(text)); }
 
 bool is_mount(int folder, const std::string& name) {
     struct statx status {};

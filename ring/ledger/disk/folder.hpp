@@ -22,6 +22,9 @@ struct Folders {
     Descriptor checkpoint;
 };
 
+/// The error `folder_unusable`.
+[[nodiscard]] tl::unexpected<Error> unusable(std::string text);
+
 /// Whether a file or folder is a mount of its own, a bind mount too, whose disk is the same. Kernels before 5.8 do not
 /// tell.
 [[nodiscard]] bool is_mount(int folder, const std::string& name);
