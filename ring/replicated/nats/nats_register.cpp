@@ -27,21 +27,13 @@ NatsRegister::NatsRegister(NatsConnection connection, std::string subject)
     natsSubscription* made = nullptr;
     natsConnection_SubscribeSync(&made, connection_.get(), subject_.c_str());
     subscription_.reset(made);
-    thread_ = std::thread{[this] { run(); }};
+    thread_ = std::jthread{[this](const std::stop_token& stop) { run(stop); }};
 }
 
-NatsRegister::~NatsRegister() {
-    {
-        const std::lock_guard lock{mutex_};
-        stop_ = true;
-    }
-    thread_.join();
-}
-
-void NatsRegister::run() {
+void NatsRegister::run(const std::stop_token& stop) {
     auto told_at = Clock::time_point{};
     std::unique_lock lock{mutex_};
-    while (!stop_) {
+    while (!stop.stop_requested()) {
         const auto now = Clock::now();
         if (self_ && (has_news_ || now >= told_at + tell_every)) {
             has_news_ = false;

@@ -16,9 +16,6 @@ namespace anel {
 class NatsRegister final : public NodeRegister {
 public:
     NatsRegister(NatsConnection connection, std::string subject);
-    NatsRegister(const NatsRegister&) = delete;
-    NatsRegister& operator=(const NatsRegister&) = delete;
-    ~NatsRegister() override;
 
     /// Takes the id when this node has heard its own claim and no better one. Of two nodes that claim an id in the same
     /// moment, the one with the lower number keeps it.
@@ -41,7 +38,7 @@ private:
         Clock::time_point at;
     };
     /// Speaks and listens, so that no other thread ever waits for the connection.
-    void run();
+    void run(const std::stop_token& stop);
     void take(std::string_view text);
     void tell(std::string_view what);
     [[nodiscard]] bool is_taken(NodeId node) const;
@@ -61,9 +58,8 @@ private:
     bool claimed_ = false;    ///< this node has heard itself
     bool lost_ = false;       ///< another node with a lower number has this id
     std::uint64_t beats_ = 0;
-    bool stop_ = false;
     Registrations known_;  ///< of the loop's thread
-    std::thread thread_;   ///< last: starts when all else stands
+    std::jthread thread_;  ///< last: starts when all else stands, and ends first
 };
 
 }  // namespace anel
