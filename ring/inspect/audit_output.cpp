@@ -10,13 +10,11 @@
 namespace anel {
 
 Result<std::optional<ByteRange>> OutputAudit::difference(std::string_view text, std::uint64_t offset) {
-    auto found = ahead_.get(read_, offset, text.size());
-    if (found && as_text(*found) != text) {
+    auto stands = as_text(ANEL_TRY(ahead_.get(read_, offset, text.size())));
+    if (stands != text) {
         ahead_.forget();  // it may have been written since it was read
-        found = ahead_.get(read_, offset, text.size());
+        stands = as_text(ANEL_TRY(ahead_.get(read_, offset, text.size())));
     }
-    if (!found) return forward_error(found);
-    const std::string_view stands = as_text(*found);
     if (stands == text) return std::optional<ByteRange>{};
     const auto first = std::mismatch(stands.begin(), stands.end(), text.begin(), text.end()).second;
     auto last = text.end();

@@ -19,11 +19,11 @@ Repairer::Repairer(const RepairOptions& options, const LedgerView& view, std::op
 }
 
 Result<RepairReport> Repairer::run() {
-    return look_at_files()
-        .and_then([this] { return walk_journal(); })
-        .and_then([this] { return look_below(); })
-        .and_then([this] { return write(); })
-        .map([this] { return std::move(report_); });
+    ANEL_TRY(look_at_files());
+    ANEL_TRY(walk_journal());
+    ANEL_TRY(look_below());
+    ANEL_TRY(write());
+    return std::move(report_);
 }
 
 Result<void> Repairer::write() {
@@ -39,7 +39,8 @@ Result<void> Repairer::write() {
 Result<void> Repairer::write_journal() {
     writing_ = true;
     audit_.emplace(*output_);
-    return walk().and_then([this] { return output_->make_durable(kept_from_); });
+    ANEL_TRY(walk());
+    return output_->make_durable(kept_from_);
 }
 
 Result<void> Repairer::adopt() {

@@ -117,9 +117,8 @@ Result<LetIn> read_client(const Folders& folders, const std::string& name) {
         return failure(ErrorCode::malformed, fmt::format("{} is a pipe", file.string()));
     }
     const auto certificate = ANEL_TRY(read_certificate(file));
-    return rights_of(certificate, name).map([&](const ClientRights& rights) {
-        return LetIn{certificate.public_key, rights};
-    });
+    const auto rights = ANEL_TRY(rights_of(certificate, name));
+    return LetIn{certificate.public_key, rights};
 }
 
 Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string& name,

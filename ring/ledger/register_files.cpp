@@ -126,13 +126,12 @@ Result<void> RegisterFiles::sign_on(const Registration& own) {
     if (own_ == own) return {};
     const int fd = files_[self_->value].get();
     // A reader may see a part of what is written just then. Blanks before it make sure that this part has no end.
-    auto written = write(fd, *self_, {}).and_then([&] {
-        return write(fd, *self_,
-                     fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nend\n", own.incarnation.value,
-                                 own.nodes, own.clients, own.key));
-    });
-    if (written) own_ = own;
-    return written;
+    ANEL_TRY(write(fd, *self_, {}));
+    ANEL_TRY(write(fd, *self_,
+                   fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nend\n", own.incarnation.value,
+                               own.nodes, own.clients, own.key)));
+    own_ = own;
+    return {};
 }
 
 void RegisterFiles::sign_off() {

@@ -55,8 +55,7 @@ Result<void> LocalCopy::start() {
     if (!ledger && ledger.error().code == ErrorCode::modified_externally && take_over()) {
         ledger = FileLedger::open(options);
     }
-    if (!ledger) return forward_error(ledger);
-    ledger_ = std::move(*ledger);
+    ledger_ = ANEL_TRY(std::move(ledger));
     lock_ = ANEL_TRY(RegisterFiles::open(options_.folder));
     if (auto taken = lock_->take_id(NodeId{0}); !taken) {
         if (taken.error().code != ErrorCode::id_taken) return forward_error(taken);
@@ -73,9 +72,9 @@ Result<void> LocalCopy::start() {
     sessions_.forget_ended();
     const auto grant = ANEL_TRY(ledger_->grant(history.tip.epoch));
     segment_ = grant.segment;
-    auto looked = look_at_end();
+    ANEL_TRY(look_at_end());
     synced_ = end_.round;
-    return looked;
+    return {};
 }
 
 Result<void> LocalCopy::look_at_end() {
@@ -107,20 +106,18 @@ Result<void> LocalCopy::write(BytesView bytes, bool begins_file) {
     // The last life of this node may have begun the file and not written the round.
     begins_file = begins_file && fill_.bytes > 0;
     if (begins_file || segment_bytes_ >= 2 * options_.checkpoint_bytes) {
-        auto next = ledger_->rotate(segment_, end_.round, begins_file ? std::optional{header.wall_us} : std::nullopt);
-        if (!next) return forward_error(next);
-        segment_ = *next;
+        const auto new_output = begins_file ? std::optional{header.wall_us} : std::nullopt;
+        segment_ = ANEL_TRY(ledger_->rotate(segment_, end_.round, new_output));
         segment_bytes_ = 0;
     }
     for (const auto& change : record->changes) sessions_.change(change);
     sessions_.forget_ended();
-    auto written = ledger_->commit(segment_, {.round = {header.round},
-                                              .first = {header.first},
-                                              .count = header.count,
-                                              .wall_us = header.wall_us,
-                                              .text = std::string{record->text},
-                                              .changes = std::move(record->changes)});
-    if (!written) return written;
+    ANEL_TRY(ledger_->commit(segment_, {.round = {header.round},
+                                        .first = {header.first},
+                                        .count = header.count,
+                                        .wall_us = header.wall_us,
+                                        .text = std::string{record->text},
+                                        .changes = std::move(record->changes)}));
     segment_bytes_ += header.length;
     checkpoint_bytes_ += header.length;
     ++checkpoint_rounds_;

@@ -340,12 +340,11 @@ Result<void> LogLedger::catch_up(Lock& lock) {
 Result<History> LogLedger::read(Round applied) {
     Lock lock{mutex_};
     ANEL_TRY(catch_up(lock));
-    auto history = copy_->read(applied);
-    if (!history) return history;
+    auto history = ANEL_TRY(copy_->read(applied));
     // The core knows the segments of the log, not those of this copy.
-    for (auto& round : history->rounds) round.segment = {granted_};
-    history->tip.segment = {granted_};
-    history->tip.epoch = epoch_;
+    for (auto& round : history.rounds) round.segment = {granted_};
+    history.tip.segment = {granted_};
+    history.tip.epoch = epoch_;
     return history;
 }
 

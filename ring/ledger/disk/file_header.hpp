@@ -20,9 +20,8 @@ template <class Header>
 template <class Header>
 [[nodiscard]] Result<Header> read_header(int fd, std::uint64_t offset, std::string_view what) {
     Header header;
-    auto got = read_at(fd, std::as_writable_bytes(std::span{&header, 1}), offset, what);
-    if (!got) return forward_error(got);
-    if (*got < sizeof header) {
+    const auto got = ANEL_TRY(read_at(fd, std::as_writable_bytes(std::span{&header, 1}), offset, what));
+    if (got < sizeof header) {
         header.magic = {};
     }
     return header;

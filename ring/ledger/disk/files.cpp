@@ -205,8 +205,7 @@ Result<bool> name_file(FileSystem& files, int fd, std::initializer_list<BytesVie
     ANEL_TRY(write_all(files, fd, content, 0, fmt::format("{}.write", point), what));
     if (files.fsync(fd) != 0) return sync_failure(what, errno);
     fail_points::pass(fmt::format("{}.before_link", point));
-    auto linked = link_file(files, fd, folder, name);
-    if (!linked) return linked;
+    const bool linked = ANEL_TRY(link_file(files, fd, folder, name));
     ANEL_TRY(fsync_folder(files, folder, what));
     return linked;
 }

@@ -152,9 +152,9 @@ Result<std::vector<Descriptor>> trim_below(FileSystem& files, const Folders& fol
         }
         return {};
     };
-    return remove(folders.checkpoint.get(), mark.round.value, ".anel/checkpoint", false)
-        .and_then([&] { return remove(folders.journal.get(), mark.segment.value, ".anel/journal", true); })
-        .map([&] { return std::move(removed); });
+    ANEL_TRY(remove(folders.checkpoint.get(), mark.round.value, ".anel/checkpoint", false));
+    ANEL_TRY(remove(folders.journal.get(), mark.segment.value, ".anel/journal", true));
+    return removed;
 }
 
 }  // namespace anel

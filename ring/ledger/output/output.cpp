@@ -148,11 +148,10 @@ Result<std::size_t> Output::read(std::span<std::byte> into, std::uint64_t offset
         const auto& one = series_[index_at(at)];
         const auto wanted = std::min<std::uint64_t>(into.size() - done, end_of(one.number) - at);
         auto found = ANEL_TRY(opened(one.number));
-        auto got = found == nullptr ? Result<std::size_t>{0}
-                                    : read_at(found->fd.get(), into.subspan(done, wanted), at - one.base, name);
-        if (!got) return got;
-        done += *got;
-        if (*got < wanted) break;
+        if (found == nullptr) break;
+        const auto got = ANEL_TRY(read_at(found->fd.get(), into.subspan(done, wanted), at - one.base, name));
+        done += got;
+        if (got < wanted) break;
     }
     return done;
 }
@@ -182,9 +181,8 @@ void Output::opened_before(Round round) {
 }
 
 Result<bool> Output::hears_of(Round round, std::uint64_t offset) const {
-    return opened(series_[index_at(offset)].number).map([&](const OpenFile* one) {
-        return one == nullptr || round > one->unheard;
-    });
+    const auto* one = ANEL_TRY(opened(series_[index_at(offset)].number));
+    return one == nullptr || round > one->unheard;
 }
 
 Result<std::uint64_t> Output::tail_hash(std::uint64_t end) const {
@@ -222,15 +220,12 @@ Result<void> Output::check(std::uint64_t bytes) const {
 }
 
 Result<void> Output::check_end(std::uint64_t bytes) const {
-    return checked_size(bytes).and_then([&](std::uint64_t size) -> Result<void> {
-        const std::uint64_t written = bytes - std::min(bytes, newest().base);
-        if (size > written) {
-            return failure(ErrorCode::modified_externally,
-                           fmt::format("output.txt has {} bytes, {} were written; somebody else wrote after them: {}",
-                                       size, written, remedy::cut_off(path_, written)));
-        }
-        return {};
-    });
+    const auto size = ANEL_TRY(checked_size(bytes));
+    const std::uint64_t written = bytes - std::min(bytes, newest().base);
+    if (size <= written) return {};
+    return failure(ErrorCode::modified_externally,
+                   fmt::format("output.txt has {} bytes, {} were written; somebody else wrote after them: {}", size,
+                               written, remedy::cut_off(path_, written)));
 }
 
 }  // namespace anel

@@ -149,15 +149,14 @@ Result<void> Output::turn(const OutputFile& next) {
     }
     // The sync comes last because it takes a while: programs that follow the output get to the new file before it has
     // its first byte. It is needed also if another node renamed the file, because that one may not have synced yet.
-    auto known = follow(next).and_then([&] {
-        static_cast<void>(show_move());  // the next write tries again and reports the error
-        return fsync_folder(*files_, data_, "the data folder");
-    });
-    if (known && newest().number < next.number) {
+    ANEL_TRY(follow(next));
+    static_cast<void>(show_move());  // the next write tries again and reports the error
+    ANEL_TRY(fsync_folder(*files_, data_, "the data folder"));
+    if (newest().number < next.number) {
         return failure(ErrorCode::modified_externally,
                        fmt::format("the new output.txt was removed before it had its name: {}", remedy::adopt(path_)));
     }
-    return known;
+    return {};
 }
 
 // Some programs follow a file by inotify on the file itself. They hear when it is moved or removed, and then open
