@@ -192,10 +192,8 @@ Result<std::uint64_t> Output::tail_hash(std::uint64_t end) const {
         return failure(ErrorCode::modified_externally,
                        fmt::format("output.txt is shorter than the {} bytes that are certain", end));
     }
-    return hash_of_tail(tail);
+    return XXH3_64bits(tail.data(), tail.size());
 }
-
-std::uint64_t Output::hash_of_tail(BytesView tail) { return XXH3_64bits(tail.data(), tail.size()); }
 
 Result<std::uint64_t> Output::checked_size(std::uint64_t bytes) const {
     const auto status = status_if_same(data_, name, identity().inode);

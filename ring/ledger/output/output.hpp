@@ -72,7 +72,6 @@ public:
 
     /// XXH3 of the last 64 KiB before `end`, as far as they are in one file. `modified_externally` when it is shorter.
     [[nodiscard]] Result<std::uint64_t> tail_hash(std::uint64_t end) const;
-    [[nodiscard]] static std::uint64_t hash_of_tail(BytesView tail);
 
     /// Checks that output.txt still is this file, and that the output has at least `bytes`. Cheap.
     /// `modified_externally`.
