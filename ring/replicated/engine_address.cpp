@@ -24,11 +24,9 @@ std::optional<EngineAddress> parse_engine_address(std::string_view text) {
         return std::nullopt;
     }
     for (auto rest = text.substr(scheme.size(), slash - scheme.size()); !rest.empty();) {
-        const auto comma = rest.find(',');
-        const auto server = rest.substr(0, comma);
+        const auto server = take_until(',', rest);
         if (server.empty()) return std::nullopt;
         address.servers.push_back(std::string{scheme}.append(server));
-        rest = comma == std::string_view::npos ? std::string_view{} : rest.substr(comma + 1);
     }
     return address.servers.empty() ? std::nullopt : std::optional{address};
 }
