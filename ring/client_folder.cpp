@@ -42,7 +42,7 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
         watch_.add(anel, IN_CREATE | IN_MOVE | IN_ATTRIB) &&
         (!std::filesystem::exists(anel / clients_folder) || watch_.add(anel / clients_folder, comes_or_goes));
     FileSystem files;
-    const auto folders = open_key_folders(files, data_);
+    const auto folders = open_key_folders(data_);
     const auto names = folders ? clients_let_in(*folders) : tl::unexpected{folders.error()};
     keys.needed = !names || !names->empty();
     if (!names) {

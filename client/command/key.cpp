@@ -141,7 +141,7 @@ int run(const KeyOptions& options) {
         return fail("key", "new and remove take the NAME of a client, and list takes none", exit_usage);
     }
     if (options.action == "new") return make_key(files, options);
-    const auto folders = open_key_folders(files, options.data);
+    const auto folders = open_key_folders(options.data);
     if (!folders) return report(folders.error());
     const auto names = clients_let_in(*folders);
     if (!names) return report(names.error());

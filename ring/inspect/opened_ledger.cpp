@@ -8,13 +8,13 @@ namespace anel {
 
 Result<OpenedLedger> open_to_look(FileSystem& files, const std::filesystem::path& folder) {
     auto folders = ANEL_TRY(open_folder_to_read(folder));
-    const bool inner = ANEL_TRY(open_inner_folders(files, folders));
+    const bool inner = ANEL_TRY(open_inner_folders(folders));
     auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, false)) : std::nullopt;
     if (!file) {
         ANEL_TRY(check_no_remains(files, folders));
         return failure(ErrorCode::folder_unusable, fmt::format("there is no ledger in {}", folder.string()));
     }
-    ANEL_TRY(check_inner_folders(files, folders));
+    ANEL_TRY(check_inner_folders(folders));
     const auto boot = ANEL_TRY(this_boot());
     auto mark = ANEL_TRY(newest_mark(files, folders, file->identity().id));
     auto output = ANEL_TRY(Output::open(files, folders, false));

@@ -87,7 +87,7 @@ Result<RepairReport> repair(const RepairOptions& options) {
         ANEL_TRY(take_folder_lock_alone(folders.data.get(), folders));
         ANEL_TRY(finish_replacement(files, folders));
     }
-    const bool inner = ANEL_TRY(open_inner_folders(files, folders));
+    const bool inner = ANEL_TRY(open_inner_folders(folders));
     const auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, !options.dry_run)) : std::nullopt;
     if (!file) {
         ANEL_TRY(check_no_remains(files, folders));
@@ -96,7 +96,7 @@ Result<RepairReport> repair(const RepairOptions& options) {
     }
     if (!options.dry_run) ANEL_TRY(take_folder_lock_alone(file->fd(), folders));
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
-    ANEL_TRY(check_inner_folders(files, folders));
+    ANEL_TRY(check_inner_folders(folders));
     const bool missing = ::faccessat(folders.data.get(), Output::name, F_OK, 0) != 0;
     auto output = ANEL_TRY(open_output(files, folders, options));
     auto report = ANEL_TRY(Repairer{options, {files, folders, *file, boot}, output}.run());

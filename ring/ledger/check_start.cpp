@@ -79,9 +79,9 @@ Result<void> check_no_remains(FileSystem& files, const Folders& folders) {
     return {};
 }
 
-Result<void> check_inner_folders(FileSystem& files, Folders& folders) {
+Result<void> check_inner_folders(Folders& folders) {
     // They are made before the ledger, but maybe after we looked for them.
-    ANEL_TRY(open_inner_folders(files, folders));
+    ANEL_TRY(open_inner_folders(folders));
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid()) {
             return failure(ErrorCode::ledger_damaged, fmt::format("{}/.anel/{} is missing: {}", folders.path.string(),

@@ -12,7 +12,7 @@ namespace anel {
 [[nodiscard]] Result<void> check_no_remains(FileSystem& files, const Folders& folders);
 
 /// Checks that the folders of a ledger are there. `ledger_damaged`.
-[[nodiscard]] Result<void> check_inner_folders(FileSystem& files, Folders& folders);
+[[nodiscard]] Result<void> check_inner_folders(Folders& folders);
 
 /// Checks that `.anel/ledger` and output.txt are still the same files, and no copies. `modified_externally`.
 [[nodiscard]] Result<void> check_files(const Folders& folders, const LedgerFile& file, const Output& output);

@@ -73,9 +73,9 @@ Result<Descriptor> make_key_folder(FileSystem& files, const Folders& folders, in
     return made;
 }
 
-Result<Folders> open_key_folders(FileSystem& files, const std::filesystem::path& data) {
+Result<Folders> open_key_folders(const std::filesystem::path& data) {
     auto folders = ANEL_TRY(open_folder_to_read(data));
-    if (ANEL_TRY(open_inner_folders(files, folders))) return folders;
+    if (ANEL_TRY(open_inner_folders(folders))) return folders;
     return failure(ErrorCode::folder_unusable, fmt::format("there is no ledger in {}", data.string()));
 }
 
@@ -91,7 +91,7 @@ Result<Certificate> server_certificate(FileSystem& files, const Folders& folders
 }
 
 Result<std::string> page_token(FileSystem& files, const std::filesystem::path& data) {
-    const auto folders = ANEL_TRY(open_key_folders(files, data));
+    const auto folders = ANEL_TRY(open_key_folders(data));
     ANEL_TRY(write_missing_key(files, folders.anel.get(), page_secret, new_token() + "\n"));
     auto text = ANEL_TRY(read_key(files, folders.anel.get(), page_secret));
     text.resize(std::min(text.find('\n'), text.size()));

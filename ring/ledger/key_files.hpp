@@ -13,7 +13,7 @@ namespace anel {
 inline constexpr const char* clients_folder = "clients";
 
 /// Opens a data folder and its `.anel`. `folder_unusable`: it has none.
-[[nodiscard]] Result<Folders> open_key_folders(FileSystem& files, const std::filesystem::path& data);
+[[nodiscard]] Result<Folders> open_key_folders(const std::filesystem::path& data);
 
 /// Makes `.anel` or a folder in it, if it is not there. If root makes it, it gets the owner of the folder above, because
 /// the nodes may run as another user.

@@ -50,7 +50,7 @@ Result<void> make_ledger(FileSystem& files, Folders& folders, const LedgerOption
         [&] { return look_at_output(files, folders, options.adopt, identity); });
     if (!looked) {
         // Another node may have made the ledger, and written text, since we looked.
-        auto opened = open_inner_folders(files, folders);
+        auto opened = open_inner_folders(folders);
         auto file = opened && *opened ? LedgerFile::open(files, folders, true) : std::optional<LedgerFile>{};
         return file && *file ? Result<void>{} : looked;
     }
@@ -66,7 +66,7 @@ Result<void> make_ledger(FileSystem& files, Folders& folders, const LedgerOption
 }
 
 Result<LedgerFile> open_or_make_ledger(FileSystem& files, Folders& folders, const LedgerOptions& options) {
-    const bool inner = ANEL_TRY(open_inner_folders(files, folders));
+    const bool inner = ANEL_TRY(open_inner_folders(folders));
     auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, true)) : std::nullopt;
     if (file) {
         ANEL_TRY(try_file_system(files, folders));
@@ -97,7 +97,7 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     auto file = ANEL_TRY(open_or_make_ledger(files, folders, options).map_error(explained));
     ANEL_TRY(share_folder_lock(file.fd(), folders));
     ANEL_TRY(check_format(options.folder, file.identity(), options.format));
-    ANEL_TRY(check_inner_folders(files, folders));
+    ANEL_TRY(check_inner_folders(folders));
     ANEL_TRY(void_unfinished_ledger(files, folders));
     // The node that made these entries may have died before its own fsync of the folders.
     for (const int folder : {folders.data.get(), folders.anel.get()}) {

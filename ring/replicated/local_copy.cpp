@@ -11,7 +11,7 @@ namespace anel {
 Result<std::optional<LedgerId>> LocalCopy::id_of(const std::filesystem::path& folder) {
     FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));
-    if (!ANEL_TRY(open_inner_folders(files, folders))) return std::nullopt;
+    if (!ANEL_TRY(open_inner_folders(folders))) return std::nullopt;
     auto file = ANEL_TRY(LedgerFile::open(files, folders, false));
     return file ? std::optional{file->identity().id} : std::nullopt;
 }

@@ -141,9 +141,8 @@ std::optional<NodeId> running_of(const Settings& settings, const Registrations& 
 
 /// Whom the client port serves. None: there is no ledger yet, or its folders cannot be read, which is told elsewhere.
 std::optional<Finding> judge_keys(const std::string& data, const std::string& listens_at) {
-    FileSystem files;
     auto folders = open_folder_to_read(data);
-    if (!folders || !open_inner_folders(files, *folders).value_or(false)) return std::nullopt;
+    if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
     const auto clients = clients_let_in(*folders);
     if (!clients) return std::nullopt;
     if (!clients->empty()) {

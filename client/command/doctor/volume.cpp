@@ -132,7 +132,7 @@ Findings check_volume(const Settings& settings) {
     if (!folders) return {{Level::fail, "volume", folder, folders.error().text}};
     Findings findings{kind_of(folder, *folders), room_of(folder, files, *folders, settings),
                       trial_in(folder, files, *folders)};
-    const auto inner = open_inner_folders(files, *folders);
+    const auto inner = open_inner_folders(*folders);
     if (!inner) findings.push_back({Level::fail, "ledger", folder, inner.error().text});
     else if (!*inner) findings.push_back(without_ledger(folder, files, *folders, settings.adopt));
     else findings.push_back(ledger_in(folder, files, settings));

@@ -74,7 +74,7 @@ private:
     };
     [[nodiscard]] std::optional<Opened> open_anew() {
         auto folders = open_folder_to_read(folder_.empty() ? "." : folder_);
-        if (!folders || !open_inner_folders(files_, *folders)) return std::nullopt;
+        if (!folders || !open_inner_folders(*folders)) return std::nullopt;
         auto output = Output::open(files_, *folders, false);
         if (!output || !*output) return std::nullopt;
         return Opened{std::move(*folders), std::move(**output)};

@@ -145,7 +145,7 @@ Result<void> make_inner_folders(FileSystem& files, Folders& folders, const char*
     return {};
 }
 
-Result<bool> open_inner_folders(FileSystem&, Folders& folders) {
+Result<bool> open_inner_folders(Folders& folders) {
     auto anel = ANEL_TRY(open_folder(folders.data.get(), ledger_folder));
     if (!anel.valid()) return false;
     folders.anel = std::move(anel);

@@ -44,7 +44,7 @@ struct Folders {
 [[nodiscard]] Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int parent, const char* name);
 
 /// Opens `.anel` and those of its folders that are there. False: there is no `.anel`.
-[[nodiscard]] Result<bool> open_inner_folders(FileSystem& files, Folders& folders);
+[[nodiscard]] Result<bool> open_inner_folders(Folders& folders);
 
 /// Removes the one file without which the new ledger of an interrupted repair counts for nothing, durably. A node does
 /// this before it goes on with the old ledger: later nobody may take the new one for the newest.

@@ -40,7 +40,7 @@ namespace {
 std::size_t size_of_output(const std::filesystem::path& folder) {
     FileSystem files;
     auto folders = open_folder_to_read(folder);
-    BOOST_REQUIRE(folders && open_inner_folders(files, *folders));
+    BOOST_REQUIRE(folders && open_inner_folders(*folders));
     const auto output = Output::open(files, *folders, false);
     return output && *output ? (*output)->size().value() : 0;
 }
