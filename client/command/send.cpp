@@ -66,7 +66,7 @@ public:
             messages = messages.subspan(1);
         }
         show_progress();
-        return !has_ended();
+        return true;
     }
 
     /// While there is no room, nothing more should be read. The outbox keeps a message that was posted, but a line that
@@ -135,15 +135,17 @@ Result<bool> push_lines(int file, std::string_view name, Sender& sender) {
 }
 
 Result<void> push_all(const SendOptions& options, const Descriptor& file, Sender& sender) {
+    const auto stopped = failure(ErrorCode::io_failed, "stopped before the end of the input; the rest was not sent");
     for (std::uint64_t turn = 0; turn < options.count; ++turn) {
         for (const std::string_view message : options.messages) {
+            if (signalled()) return stopped;
             const auto going =
                 message == "-" ? push_lines(STDIN_FILENO, "standard input", sender) : sender.push({&message, 1});
-            if (!ANEL_TRY(going)) return {};
+            if (!ANEL_TRY(going)) return stopped;
         }
         if (file.valid()) {
             ::lseek(file.get(), 0, SEEK_SET);
-            if (!ANEL_TRY(push_lines(file.get(), "--file " + options.file, sender))) return {};
+            if (!ANEL_TRY(push_lines(file.get(), "--file " + options.file, sender))) return stopped;
         }
     }
     return {};
@@ -304,8 +306,8 @@ void add_send(CommandLine& app) {
     command.flag("--json", &options->json, "Print the summary as one JSON object");
     command.flag("--quiet", &options->quiet, "Print failures only");
     command.footer(
-        "Exit code: 0 all durable, 1 some refused or not read, 2 usage, 3 some unknown, or kept in the outbox "
-        "(listed).\n\n"
+        "Exit code: 0 all durable, 1 some refused, or the input was not read to its end (as after Ctrl-C),\n"
+        "2 usage, 3 some unknown, or kept in the outbox (listed).\n\n"
         "Examples:\n  anel send \"hello, ring\"\n  journalctl -f | anel send --id journal -");
     command.runs([options] { return run(*options); });
 }

@@ -1,4 +1,4 @@
-"""Client::send of the C++ library, whose caller reads the ack itself. The program is senders.cpp."""
+"""Client::send of the C++ library, whose caller reads the ack itself. The program is senders.cpp. And `anel send`."""
 
 import os
 import subprocess
@@ -45,6 +45,27 @@ class Send(unittest.TestCase):
         self.ring.nodes[0].resume()
         self.wait_for_more()
         self.finish()
+
+
+class Command(unittest.TestCase):
+    def setUp(self):
+        self.ring = self.enterContext(Ring(BINARIES, nodes=1))
+        self.ring.wait_healthy()
+
+    def start(self, *arguments):
+        command = [os.path.join(BINARIES, "anel"), "send", "--nodes", self.ring.addresses(), *arguments]
+        sender = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0))
+        self.addCleanup(sender.kill)
+        return sender
+
+    def test_a_signal_before_the_end_of_the_input_is_no_success(self):
+        for number, arguments in enumerate((["--file", "/dev/stdin"], ["-"])):
+            sender = self.start(*arguments)
+            sender.stdin.write(b"one\n")
+            wait_until(lambda: len(self.ring.output().messages) > number, 60, "the line is written")
+            sender.terminate()
+            self.assertIn(sender.wait(60), (1, 3))  # 3: the ack was still on its way
+            self.assertIn(b"stopped before the end of the input", sender.stderr.read())
 
 
 if __name__ == "__main__":
