@@ -55,6 +55,7 @@ public:
             const auto count = taken ? taken->count() : 0;
             tally_.take_back(messages.size() - count);
             messages = messages.subspan(count);
+            if (taken) last_push_ = steady_clock::now();
             if (taken) continue;
             if (taken.error().code == "would_block") {
                 if (wait_for_room()) continue;
@@ -96,7 +97,7 @@ private:
     bool given_up() {
         if (signalled()) return true;
         const auto since =
-            std::chrono::duration<double>(steady_clock::now() - std::max(tally_.last_progress(), begun_));
+            std::chrono::duration<double>(steady_clock::now() - std::max(tally_.last_progress(), last_push_));
         return since.count() >= options_.retry_for_s;
     }
     void show_progress() {
@@ -116,6 +117,7 @@ private:
     bool terminal_;
     bool shown_ = false;
     steady_clock::time_point begun_ = steady_clock::now();
+    steady_clock::time_point last_push_ = begun_;
     steady_clock::time_point last_shown_{};
 };
 
@@ -300,7 +302,7 @@ void add_send(CommandLine& app) {
         .option("--outbox", &options->outbox,
                 "Keep each message in this file until it is acked; the next run sends what is left, exactly once")
         .value("FILE");
-    command.option("--retry-for", &options->retry_for_s, "Give up after this long without an ack")
+    command.option("--retry-for", &options->retry_for_s, "Give up after waiting this long for an ack")
         .show_default()
         .value("SECONDS");
     command.flag("--json", &options->json, "Print the summary as one JSON object");

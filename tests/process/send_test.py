@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import time
 import unittest
 
 from common import BINARIES, Ring, main, wait_until
@@ -66,6 +67,14 @@ class Command(unittest.TestCase):
             sender.terminate()
             self.assertIn(sender.wait(60), (1, 3))  # 3: the ack was still on its way
             self.assertIn(b"stopped before the end of the input", sender.stderr.read())
+
+    def test_the_wait_for_input_is_no_wait_for_an_ack(self):
+        self.ring.nodes[0].kill()
+        sender = self.start("--retry-for", "1", "-")
+        time.sleep(1.5)  # the input is quiet for longer than --retry-for
+        begun = time.monotonic()
+        sender.communicate(b"late\n", timeout=60)
+        self.assertGreaterEqual(time.monotonic() - begun, 1)
 
 
 if __name__ == "__main__":
