@@ -250,6 +250,11 @@ int run(const SendOptions& options) {
     if (!options.file.empty() && !file.valid()) {
         return fail("send", fmt::format("--file {}: cannot be read", options.file), exit_usage);
     }
+    const bool read_once =
+        std::ranges::count(options.messages, "-") > 0 || (file.valid() && ::lseek(file.get(), 0, SEEK_SET) < 0);
+    if (options.count > 1 && read_once) {
+        return fail("send", "--count: standard input or a pipe is read only once; name a file with --file", exit_usage);
+    }
     auto nodes = client::parse_nodes(options.nodes);
     if (!nodes) return fail("send", "--nodes: " + nodes.error().text, exit_usage);
     client::Options wanted{.nodes = std::move(*nodes), .client_id = options.id};
@@ -291,7 +296,7 @@ void add_send(CommandLine& app) {
     auto& command = app.add("send", "Push messages and wait until they are durable");
     command.option("messages", &options->messages, "Messages; - means the lines of standard input").value("TEXT");
     command.option("--file", &options->file, "Push each line of this file").value("FILE");
-    command.option("--count", &options->count, "Push everything this many times").value("N");
+    command.option("--count", &options->count, "Push everything this many times; not with - or a pipe").value("N");
     command.option("--id", &options->id, "Client id, 1 to 64 bytes (default: a random one)").value("ID");
     command.option("--timestamp", &options->timestamp, "Timestamp of each message (default: now, in microseconds)")
         .value("T");

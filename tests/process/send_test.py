@@ -76,6 +76,13 @@ class Command(unittest.TestCase):
         sender.communicate(b"late\n", timeout=60)
         self.assertGreaterEqual(time.monotonic() - begun, 1)
 
+    def test_input_that_cannot_be_read_again_is_not_repeated(self):
+        for arguments in ["--file", "/dev/stdin"], ["-"]:
+            done = self.ring.anel("send", "--count", "3", *arguments, input="one\n")
+            self.assertEqual(done.returncode, 2)
+            self.assertRegex(done.stderr, r"^anel send: --count: .*\n$")
+        self.assertEqual(self.ring.output().messages, [])
+
 
 if __name__ == "__main__":
     main()
