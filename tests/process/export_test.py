@@ -104,6 +104,14 @@ class Export(unittest.TestCase):
         self.assertIn("No such file", self.export(code=2))
         self.assertIn("--format", self.export("--format", "xml", code=2))
 
+    def test_a_foreign_object_is_no_row(self):
+        with open(os.path.join(self.pieces, "output.000001.txt"), "w", encoding="utf-8") as file:
+            good = {"round": 1, "container": 0, "message": "one"}
+            for line in {"message": 1}, {}, *({**good, key: None} for key in good), good:
+                print(json.dumps(line), file=file)
+        self.export()
+        self.assertEqual(self.read("output.000001.jsonl"), [good])
+
 
 if __name__ == "__main__":
     main()

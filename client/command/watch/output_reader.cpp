@@ -19,8 +19,10 @@ std::optional<std::uint64_t> number_before_blank(std::string_view text) {
 std::optional<Shown> OutputReader::line(std::string_view text) {
     began_round_ = false;
     if (text.starts_with('{')) {
-        const auto json = nlohmann::json::parse(text, nullptr, false);
+        auto json = nlohmann::json::parse(text, nullptr, false);
         if (!json.is_object()) return OtherLine{};
+        if (!json["round"].is_number_unsigned() || !json["container"].is_number_unsigned()) return OtherLine{};
+        if (!json["message"].is_string()) return OtherLine{};
         const auto round = json.value("round", std::uint64_t{0});
         began_round_ = round_ != round;
         round_ = round;
