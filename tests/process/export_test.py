@@ -112,6 +112,15 @@ class Export(unittest.TestCase):
         self.export()
         self.assertEqual(self.read("output.000001.jsonl"), [good])
 
+    def test_a_signal_before_the_last_piece_is_no_success(self):
+        first = os.path.join(self.pieces, "output.000001.txt")
+        os.mkfifo(first)  # holds the export until the signal has come
+        self.piece(2, ["two"])
+        process = self.start()
+        with open(first, "wb"):
+            process.terminate()
+        self.assertEqual(process.wait(60), 1)
+
 
 if __name__ == "__main__":
     main()

@@ -30,7 +30,8 @@ struct ExportFlags {
 Result<void> export_finished(const ExportFlags& flags, const ExportFolder& target) {
     const auto pieces = ANEL_TRY(finished_pieces(flags.folder));
     for (const auto& piece : pieces.finished) {
-        if (signalled() || target.has(piece)) continue;
+        if (target.has(piece) || (signalled() && flags.follow)) continue;
+        if (signalled()) return failure(ErrorCode::io_failed, "stopped before " + piece.path.string());
         const auto rows = ANEL_TRY(target.add(piece));
         const auto name = target.name_of(piece);
         if (flags.json) print_json_line({{"file", name}, {"rows", rows}});
@@ -80,7 +81,7 @@ void add_export(CommandLine& app) {
         "Each becomes a file of its own, under its name only when it is whole and durable. What is there already "
         "stays\n"
         "as it is; what was taken away comes again while its piece is there.\n"
-        "Exit code: 0 exported, 1 a piece could not be exported, 2 usage.\n\n"
+        "Exit code: 0 exported, 1 a piece could not be exported, or stopped early without --follow, 2 usage.\n\n"
         "Example:\n  anel export shared_data /srv/rows --format csv --follow");
     command.runs([flags] { return run(*flags); });
 }
