@@ -121,6 +121,17 @@ class Export(unittest.TestCase):
             process.terminate()
         self.assertEqual(process.wait(60), 1)
 
+    def test_a_target_with_rows_of_another_output_is_refused(self):
+        self.piece(1, ["one", "two"])
+        self.export()
+        self.piece(2, ["later"])
+        for other in ["one"], ["one", "owt"], ["one", "two", "three"]:
+            self.piece(1, other)
+            self.assertRegex(self.export(code=2), r"^anel export: .*output.000001.jsonl: has other rows than .*\n$")
+            self.assertEqual(os.listdir(self.rows), ["output.000001.jsonl"])
+        self.piece(1, ["one", "two"])  # another file with the same text, as after a restore
+        self.assertEqual(self.export(), "output.000002.jsonl: 1 rows\n")
+
 
 if __name__ == "__main__":
     main()

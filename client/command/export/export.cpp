@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <sys/inotify.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 
@@ -27,12 +28,19 @@ struct ExportFlags {
 };
 
 /// Exports all pieces that are finished and were not exported yet.
-Result<void> export_finished(const ExportFlags& flags, const ExportFolder& target) {
+/// @param matched  the newest piece whose rows are known to be in the target; it is not compared again
+Result<void> export_finished(const ExportFlags& flags, const ExportFolder& target, std::uint64_t& matched) {
     const auto pieces = ANEL_TRY(finished_pieces(flags.folder));
+    const auto last = std::find_if(pieces.finished.rbegin(), pieces.finished.rend(),
+                                   [&](const Piece& piece) { return target.has(piece); });
+    if (last != pieces.finished.rend() && std::exchange(matched, last->number) != last->number) {
+        ANEL_TRY(target.compare(*last));
+    }
     for (const auto& piece : pieces.finished) {
         if (target.has(piece) || (signalled() && flags.follow)) continue;
         if (signalled()) return failure(ErrorCode::io_failed, "stopped before " + piece.path.string());
         const auto rows = ANEL_TRY(target.add(piece));
+        matched = std::max(matched, piece.number);
         const auto name = target.name_of(piece);
         if (flags.json) print_json_line({{"file", name}, {"rows", rows}});
         else fmt::print("{}: {} rows\n", name, rows);
@@ -53,8 +61,8 @@ int run(const ExportFlags& flags) {
     arrivals.add(flags.folder, IN_CREATE | IN_MOVED_TO);
     const auto target = ExportFolder::open(flags.target, flags.format == "csv" ? RowFormat::csv : RowFormat::jsonl);
     if (!target) return fail("export", target.error().text, exit_usage);
-    for (;;) {
-        const auto done = export_finished(flags, *target);
+    for (std::uint64_t matched = 0;;) {
+        const auto done = export_finished(flags, *target, matched);
         if (!done) {
             const bool usage = done.error().code == ErrorCode::bad_configuration;
             return fail("export", done.error().text, usage ? exit_usage : exit_incomplete);
@@ -81,7 +89,8 @@ void add_export(CommandLine& app) {
         "Each becomes a file of its own, under its name only when it is whole and durable. What is there already "
         "stays\n"
         "as it is; what was taken away comes again while its piece is there.\n"
-        "Exit code: 0 exported, 1 a piece could not be exported, or stopped early without --follow, 2 usage.\n\n"
+        "Exit code: 0 exported, 1 a piece could not be exported, or stopped early without --follow, 2 usage,\n"
+        "or TARGET has rows of another output.\n\n"
         "Example:\n  anel export shared_data /srv/rows --format csv --follow");
     command.runs([flags] { return run(*flags); });
 }

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <fstream>
 #include <optional>
 
 #include "common/try.hpp"
@@ -42,12 +43,11 @@ ssize_t read_chunk(const Descriptor& file, std::string& bytes) {
     return true;
 }
 
-/// Writes the rows of a piece to `part` and makes them durable. @return how many there are.
-Result<std::uint64_t> write_rows(const Piece& piece, const std::filesystem::path& part, RowFormat format) {
+/// Gives the rows of a piece to `take`, some at a time. @return how many there are.
+Result<std::uint64_t> read_rows(const Piece& piece, RowFormat format,
+                                const std::function<Result<void>(std::string_view)>& take) {
     const auto from = open_file(piece.path, O_RDONLY);
     if (!from.valid()) return no(piece.path, "cannot be read");
-    const auto to = open_file(part, O_WRONLY | O_CREAT | O_TRUNC);
-    if (!to.valid()) return no(part, "cannot be made");
     std::string rows;
     RowWriter writer{piece.number, format, [&](std::string_view text) { rows += text; }};
     std::string bytes;
@@ -57,7 +57,7 @@ Result<std::uint64_t> write_rows(const Piece& piece, const std::filesystem::path
         if (got < 0) return no(piece.path, "cannot be read");
         if (got == 0) break;
         writer.add(bytes);
-        if (!write_whole(to, rows)) return no(part, "cannot be written");
+        ANEL_TRY(take(rows));
         rows.clear();
     }
     if (!writer.whole()) {
@@ -65,8 +65,18 @@ Result<std::uint64_t> write_rows(const Piece& piece, const std::filesystem::path
                                                          "finished piece of an output",
                                                          piece.path.string()));
     }
-    if (::fsync(to.get()) != 0) return no(part, "cannot be made durable");
     return writer.rows();
+}
+
+/// Writes the rows of a piece to `part` and makes them durable. @return how many there are.
+Result<std::uint64_t> write_rows(const Piece& piece, const std::filesystem::path& part, RowFormat format) {
+    const auto to = open_file(part, O_WRONLY | O_CREAT | O_TRUNC);
+    if (!to.valid()) return no(part, "cannot be made");
+    auto rows = read_rows(piece, format, [&](std::string_view text) {
+        return write_whole(to, text) ? Result<void>{} : no(part, "cannot be written");
+    });
+    if (rows && ::fsync(to.get()) != 0) return no(part, "cannot be made durable");
+    return rows;
 }
 
 /// Of these pieces, those that the ledger knows to be durable.
@@ -128,6 +138,20 @@ std::string ExportFolder::name_of(const Piece& piece) const {
 bool ExportFolder::has(const Piece& piece) const {
     std::error_code ignored;
     return std::filesystem::exists(path_ / name_of(piece), ignored);
+}
+
+Result<void> ExportFolder::compare(const Piece& piece) const {
+    const auto name = path_ / name_of(piece);
+    std::ifstream file{name};
+    if (!file) return no(name, "cannot be read");
+    const auto differs = failure(ErrorCode::bad_configuration,
+                                 fmt::format("{}: has other rows than {}: name a new folder for this output",
+                                             name.string(), piece.path.string()));
+    ANEL_TRY(read_rows(piece, format_, [&](std::string_view rows) {
+        std::string there(rows.size(), '\0');
+        return file.read(there.data(), std::ssize(there)) && there == rows ? Result<void>{} : differs;
+    }));
+    return file.peek() == EOF ? Result<void>{} : differs;
 }
 
 Result<std::uint64_t> ExportFolder::add(const Piece& piece) const {

@@ -39,6 +39,8 @@ public:
 
     [[nodiscard]] std::string name_of(const Piece& piece) const;
     [[nodiscard]] bool has(const Piece& piece) const;
+    /// `bad_configuration`: the file that is there for this piece has other rows, as those of another output.
+    [[nodiscard]] Result<void> compare(const Piece& piece) const;
     /// Writes NAME.part, makes it durable, and then gives it its name. So a program that sees the name reads the whole
     /// file, even after a power cut. @return the number of rows.
     [[nodiscard]] Result<std::uint64_t> add(const Piece& piece) const;
