@@ -9,6 +9,7 @@ namespace anel::command {
 
 // Exit codes that all commands have (docs/OPERATIONS.md, section 8). The other ones are in the file of their command.
 inline constexpr int exit_success = 0;
+inline constexpr int exit_incomplete = 1;
 inline constexpr int exit_usage = 2;
 
 void add_send(CommandLine& app);

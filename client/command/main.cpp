@@ -1,5 +1,8 @@
 // `anel`: the command that people use for a ring.
+#include <algorithm>
 #include <csignal>
+#include <cstdio>
+#include <system_error>
 
 #include "client/command/commands.hpp"
 
@@ -20,5 +23,13 @@ int main(int argc, char** argv) {
     add_doctor(line);
     add_key(line);
     add_completion(line);
-    return line.run(argc, argv);
+    int exit_code = exit_incomplete;
+    try {
+        exit_code = line.run(argc, argv);
+    } catch (const std::system_error&) {  // fmt::print throws it if it cannot write
+        if (std::ferror(stdout) == 0 && std::ferror(stderr) == 0) throw;
+    }
+    if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return exit_code;
+    std::fputs("anel: standard output cannot be written\n", stderr);
+    return std::max(exit_code, exit_incomplete);
 }

@@ -7,6 +7,7 @@ import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 import unittest
@@ -254,6 +255,31 @@ class Feeds(unittest.TestCase):
             started = time.monotonic()
             self.assertEqual(ring.ask(0, "", end, 1000)[3:], [end, end, ring.status(0)["durable_round"], b""])
             self.assertGreater(time.monotonic() - started, 0.5)
+
+
+class Watch(unittest.TestCase):
+    """Where `anel watch` begins and ends, and what its exit code says."""
+
+    def setUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-watch-"))
+        self.path = os.path.join(self.folder, "output.txt")
+
+    def append(self, text):
+        with open(self.path, "a", encoding="utf-8") as file:
+            file.write(text)
+
+    def watch(self, *arguments, stdout=subprocess.PIPE):
+        done = subprocess.run([ANEL, "watch", *arguments], stdout=stdout, stderr=subprocess.PIPE, text=True, timeout=60,
+                              check=False)
+        return done.returncode, done.stdout, done.stderr
+
+    def test_output_that_cannot_be_written_is_no_success(self):
+        full = self.enterContext(open("/dev/full", "wb"))
+        for lines in 1, 100_000:  # less and more than a buffer
+            self.append("line\n" * lines)
+            for more in ["--until-end"], [], ["--help"]:
+                self.assertEqual(self.watch(self.path, "--from", "start", *more, stdout=full),
+                                 (1, None, "anel: standard output cannot be written\n"))
 
 
 if __name__ == "__main__":

@@ -15,7 +15,6 @@
 namespace anel::command {
 namespace {
 
-constexpr int exit_incomplete = 1;
 /// Some file systems do not report what others do, so it looks again after this time.
 constexpr std::chrono::milliseconds look_every{2000};
 

@@ -86,7 +86,7 @@ int watch(const StatusOptions& options, const std::vector<std::string>& nodes) {
             // If a frame cannot be drawn over the last one, there is an empty line between them.
             fmt::print("{}{}", screen.frame(look, surface), surface.in_place ? "" : "\n");
         }
-        std::fflush(stdout);
+        if (std::fflush(stdout) != 0) break;  // main() reports it
         if (due < steady_clock::now())
             due = steady_clock::now();  // nodes were slow; looks that were missed are left out
     }

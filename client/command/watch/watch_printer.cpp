@@ -13,7 +13,7 @@ bool Printer::print(std::string_view bytes) {
     cutter_.add(bytes, [this](std::string_view line) {
         if (!done_) show(line);
     });
-    std::fflush(stdout);
+    if (std::fflush(stdout) != 0) done_ = true;  // main() reports it
     return !done_;
 }
 
