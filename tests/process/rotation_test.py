@@ -234,6 +234,16 @@ class Rotation(unittest.TestCase):
             differs = ring.anel("verify", ring.data)
             self.assertEqual(differs.returncode, 1)
             self.assertIn("is missing between others", differs.stderr)
+            self.check_watch_fails(ring, "is missing")
+            os.remove(unreadable := finished(ring)[1])
+            os.mkdir(unreadable)
+            self.check_watch_fails(ring, "(Is a directory|cannot be read)")
+
+    def check_watch_fails(self, ring, why):
+        for start in "start", "99":
+            short = ring.anel("watch", ring.data, "--from", start, "--until-end")
+            self.assertEqual(short.returncode, 1)
+            self.assertRegex(short.stderr, rf"^anel watch: .*{why}.*\n$")
 
 
 if __name__ == "__main__":

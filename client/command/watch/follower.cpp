@@ -1,5 +1,6 @@
 #include "client/command/watch/follower.hpp"
 
+#include <fmt/format.h>
 #include <sys/inotify.h>
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "client/command/watch/last_rounds.hpp"
+#include "common/try.hpp"
 
 namespace anel::command {
 namespace {
@@ -33,22 +35,23 @@ bool Follower::open() {
     return true;
 }
 
-std::uint64_t Follower::offset_of_last_rounds(std::uint64_t rounds) const {
+std::optional<std::uint64_t> Follower::offset_of_last_rounds(std::uint64_t rounds) const {
     // Only what is still there counts.
     const auto first = file_->begin();
     const auto read_back = [&](std::uint64_t begin, std::size_t bytes) -> std::optional<std::string> {
         std::string text(bytes, '\0');
-        text.resize(file_->read(std::as_writable_bytes(std::span{text}), first + begin));
-        return text.empty() ? std::nullopt : std::optional{text};
+        const auto got = file_->read(std::as_writable_bytes(std::span{text}), first + begin);
+        return got == bytes ? std::optional{text} : std::nullopt;
     };
-    return first + command::offset_of_last_rounds(size() - first, rounds, read_back).value_or(0);
+    const auto found = command::offset_of_last_rounds(size() - first, rounds, read_back);
+    return found ? std::optional{first + *found} : std::nullopt;
 }
 
-Follower::Change Follower::read(const std::function<bool(std::string_view)>& each) {
+Result<Follower::Change> Follower::read(const std::function<bool(std::string_view)>& each) {
     if (!open()) return Change::none;
     static thread_local std::vector<char> chunk(chunk_bytes);
     while (true) {
-        const auto got = file_->read(std::as_writable_bytes(std::span{chunk}), offset_);
+        const auto got = ANEL_TRY(file_->read(std::as_writable_bytes(std::span{chunk}), offset_));
         offset_ += got;
         if (got > 0) {
             if (!each({chunk.data(), got})) return Change::none;
@@ -58,6 +61,10 @@ Follower::Change Follower::read(const std::function<bool(std::string_view)>& eac
             missed_ += first - offset_;
             offset_ = first;
             continue;
+        }
+        if (offset_ < file_->newest()) {
+            return failure(ErrorCode::modified_externally,
+                           fmt::format("the finished file with byte {} is missing or was cut", offset_));
         }
         if (file_->size() < offset_) {
             offset_ = file_->newest();

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -28,8 +29,8 @@ public:
     [[nodiscard]] std::uint64_t begin() const { return file_->begin(); }
     [[nodiscard]] std::uint64_t newest() const { return file_->newest(); }
     void seek(std::uint64_t offset) { offset_ = offset; }
-    /// The offset at which the last `rounds` rounds begin. They are told apart by the separators of the classic format.
-    [[nodiscard]] std::uint64_t offset_of_last_rounds(std::uint64_t rounds) const;
+    /// The offset at which the last `rounds` rounds begin. None: the text there cannot be read.
+    [[nodiscard]] std::optional<std::uint64_t> offset_of_last_rounds(std::uint64_t rounds) const;
 
     /// What has happened to the file, apart from growing.
     enum class Change {
@@ -38,7 +39,8 @@ public:
         shortened,  ///< by another program: read on from its start
     };
     /// Calls `each` with all that there is to read, until it returns false.
-    Change read(const std::function<bool(std::string_view)>& each);
+    /// An error: a file cannot be read, or text is missing between two files.
+    Result<Change> read(const std::function<bool(std::string_view)>& each);
     /// Waits until something may have changed; a signal ends the wait.
     void wait(std::chrono::milliseconds most);
 

@@ -24,8 +24,8 @@ public:
         return file_.valid();
     }
     void close() override { file_ = Descriptor{}; }
-    [[nodiscard]] std::size_t read(std::span<std::byte> into, std::uint64_t offset) const override {
-        return read_at(file_.get(), into, offset, "the file").value_or(0);
+    [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const override {
+        return read_at(file_.get(), into, offset, "the file");
     }
     [[nodiscard]] std::uint64_t size() const override {
         const auto status = status_of(file_.get(), "the file");
@@ -51,8 +51,8 @@ public:
         return opened_.has_value();
     }
     void close() override { opened_.reset(); }
-    [[nodiscard]] std::size_t read(std::span<std::byte> into, std::uint64_t offset) const override {
-        return opened_->output.read(into, offset).value_or(0);
+    [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const override {
+        return opened_->output.read(into, offset);
     }
     [[nodiscard]] std::uint64_t size() const override { return opened_ ? opened_->output.size().value_or(0) : 0; }
     [[nodiscard]] std::uint64_t begin() const override { return opened_->output.begin().value_or(0); }

@@ -20,10 +20,10 @@ struct WatchOptions {
 };
 
 /// @param whole  a folder was named, so "start" means the start of its oldest file
-void seek_start(const std::string& from, bool whole, Follower& follower) {
-    if (from == "end") follower.seek(follower.size());
-    else if (from == "start") follower.seek(whole ? follower.begin() : follower.newest());
-    else if (const auto rounds = parse_number(from)) follower.seek(follower.offset_of_last_rounds(*rounds));
+std::optional<std::uint64_t> start_of(const WatchFeedOptions& options, bool whole, const Follower& follower) {
+    if (options.offset) return options.offset;
+    if (options.from == "start") return whole ? follower.begin() : follower.newest();
+    return follower.offset_of_last_rounds(parse_number(options.from).value_or(0));
 }
 
 int follow_file(const std::string& where, const WatchFeedOptions& options) {
@@ -33,12 +33,18 @@ int follow_file(const std::string& where, const WatchFeedOptions& options) {
     if (whole) path /= "output.txt";
     catch_signals();
     Follower follower{path};
-    // A file that is created later is shown from its start, whatever --from says.
-    if (follower.open() && options.offset) follower.seek(*options.offset);
-    else if (follower.open()) seek_start(options.from, whole, follower);
-    else if (options.until_end)
-        return fail("watch", fmt::format("{}: there is no such file", path.string()), exit_usage);
-    else if (isatty(STDERR_FILENO) == 1) fmt::print(stderr, "anel watch: waiting for {}\n", path.string());
+    const auto refuse = [&](const std::string& why, int code) {
+        return fail("watch", path.string() + ": " + why, code);
+    };
+    if (follower.open()) {
+        const auto start = start_of(options, whole, follower);
+        if (!start) return refuse("a file with its last rounds is missing or cannot be read", exit_incomplete);
+        follower.seek(*start);
+    } else {
+        if (options.until_end) return refuse("there is no such file, or it cannot be opened", exit_usage);
+        if (isatty(STDERR_FILENO) == 1) fmt::print(stderr, "anel watch: waiting for {}\n", path.string());
+        // A file that is created later is shown from its start, whatever --from says.
+    }
     if (is_mounted_alone(path)) {
         fmt::print(stderr,
                    "anel watch: {} is a mount of its own, which stays with this file when the output goes on in a "
@@ -48,6 +54,7 @@ int follow_file(const std::string& where, const WatchFeedOptions& options) {
     Printer printer{options.print};
     while (!signalled()) {
         const auto change = follower.read([&](std::string_view bytes) { return printer.print(bytes) && !signalled(); });
+        if (!change) return refuse(change.error().text, exit_incomplete);
         if (printer.done()) break;
         if (const auto missed = follower.take_missed()) {
             fmt::print(stderr, "anel watch: {} bytes were removed before they were read\n", missed);
@@ -106,8 +113,8 @@ void add_watch(CommandLine& app) {
     command.flag("--position", &feed.position,
                  "With a feed: print the ledger's name, the number of durable bytes and their last round, and stop");
     command.footer(
-        "Exit code: 0 shown, or ended by Ctrl-C, 1 another ledger, 2 usage, 4 no feed answered (--until-end,\n"
-        "--position).\n\n"
+        "Exit code: 0 shown, or ended by Ctrl-C, 1 another ledger, or output is missing or cannot be read,\n"
+        "2 usage, 4 no feed answered (--until-end, --position).\n\n"
         "Examples: the last ten rounds and what follows, a line a message; the same from two nodes\n"
         "  anel watch shared_data --from 10 --json | jq -r .message\n"
         "  anel watch tcp://127.0.0.1:7000 tcp://127.0.0.1:7001 --from 10");

@@ -110,11 +110,11 @@ BOOST_AUTO_TEST_CASE(the_last_rounds_are_found_at_every_block_edge) {
         file.append(text);
         Follower follower{file.path};
         BOOST_REQUIRE(follower.open());
-        BOOST_TEST(follower.offset_of_last_rounds(0) == text.size());
+        BOOST_TEST(follower.offset_of_last_rounds(0).value() == text.size());
         for (std::size_t rounds = 1; rounds <= begins.size(); rounds += (rounds < 20 ? 1 : 97)) {
-            BOOST_REQUIRE_EQUAL(follower.offset_of_last_rounds(rounds), begins[begins.size() - rounds]);
+            BOOST_REQUIRE_EQUAL(follower.offset_of_last_rounds(rounds).value(), begins[begins.size() - rounds]);
         }
-        BOOST_TEST(follower.offset_of_last_rounds(begins.size() + 5) == 0U);
+        BOOST_TEST(follower.offset_of_last_rounds(begins.size() + 5).value() == 0U);
     }
 }
 
