@@ -245,6 +245,22 @@ class Rotation(unittest.TestCase):
             self.assertEqual(short.returncode, 1)
             self.assertRegex(short.stderr, rf"^anel watch: .*{why}.*\n$")
 
+    def test_watch_closes_the_files_that_it_has_read(self):
+        with RotatingRing(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
+            ring.wait_healthy()
+            while len(finished(ring)) < 2:
+                push_text(ring, 0, "x" * 1000)
+            with Program(ring, "watch", ANEL, "watch", ring.data, "--from", "start") as watch:
+                wait_until(lambda: watch.bytes == read_output(ring), 30, "all is shown")
+
+                def is_closed():
+                    try:
+                        return not any(os.path.samefile(link, finished(ring)[0])
+                                       for link in glob.glob(f"/proc/{watch.process.pid}/fd/*"))
+                    except FileNotFoundError:  # one was closed just now
+                        return False
+                wait_until(is_closed, 30, "the first file is closed")
+
 
 if __name__ == "__main__":
     main()

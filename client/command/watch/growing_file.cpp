@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <optional>
 
 #include "ring/ledger/output/output.hpp"
@@ -24,7 +25,7 @@ public:
         return file_.valid();
     }
     void close() override { file_ = Descriptor{}; }
-    [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const override {
+    [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) override {
         return read_at(file_.get(), into, offset, "the file");
     }
     [[nodiscard]] std::uint64_t size() const override {
@@ -51,7 +52,8 @@ public:
         return opened_.has_value();
     }
     void close() override { opened_.reset(); }
-    [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const override {
+    [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) override {
+        opened_->output.forget_below(std::min(offset, newest()));
         return opened_->output.read(into, offset);
     }
     [[nodiscard]] std::uint64_t size() const override { return opened_ ? opened_->output.size().value_or(0) : 0; }

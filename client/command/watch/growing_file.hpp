@@ -21,7 +21,7 @@ public:
     [[nodiscard]] virtual bool open() = 0;
     virtual void close() = 0;
     /// Reads from an offset. Returns less than was asked for at the end of the file.
-    [[nodiscard]] virtual Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const = 0;
+    [[nodiscard]] virtual Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) = 0;
     [[nodiscard]] virtual std::uint64_t size() const = 0;
     /// The first byte that is there, and the first byte of the file that has the name.
     [[nodiscard]] virtual std::uint64_t begin() const = 0;
