@@ -281,6 +281,16 @@ class Watch(unittest.TestCase):
                 self.assertEqual(self.watch(self.path, "--from", "start", *more, stdout=full),
                                  (1, None, "anel: standard output cannot be written\n"))
 
+    def test_a_signal_before_the_end_is_no_success(self):
+        self.append("line\n" * 1_000_000)  # more than a pipe holds
+        with subprocess.Popen([ANEL, "watch", self.path, "--from", "start", "--until-end"], stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE) as watch:
+            watch.stdout.readline()
+            watch.terminate()
+            said = watch.communicate(timeout=60)[1]
+            self.assertEqual(watch.returncode, 1)
+            self.assertRegex(said, b"stopped before the end|cannot be written")  # the signal may end a write
+
 
 if __name__ == "__main__":
     main()

@@ -114,11 +114,16 @@ void add_watch(CommandLine& app) {
                  "With a feed: print the ledger's name, the number of durable bytes and their last round, and stop");
     command.footer(
         "Exit code: 0 shown, or ended by Ctrl-C, 1 another ledger, or output is missing or cannot be read,\n"
-        "2 usage, 4 no feed answered (--until-end, --position).\n\n"
+        "or Ctrl-C with --until-end or --position, 2 usage, 4 no feed answered (--until-end, --position).\n\n"
         "Examples: the last ten rounds and what follows, a line a message; the same from two nodes\n"
         "  anel watch shared_data --from 10 --json | jq -r .message\n"
         "  anel watch tcp://127.0.0.1:7000 tcp://127.0.0.1:7001 --from 10");
-    command.runs([options] { return run(*options); });
+    command.runs([options] {
+        const int exit_code = run(*options);
+        const bool early =
+            exit_code == exit_success && signalled() && (options->feed.until_end || options->feed.position);
+        return early ? fail("watch", "stopped before the end", exit_incomplete) : exit_code;
+    });
 }
 
 }  // namespace anel::command
