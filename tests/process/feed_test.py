@@ -291,6 +291,22 @@ class Watch(unittest.TestCase):
             self.assertEqual(watch.returncode, 1)
             self.assertRegex(said, b"stopped before the end|cannot be written")  # the signal may end a write
 
+    def test_an_offset_beyond_the_end_is_refused(self):
+        self.append("one\n")
+        self.assertEqual(self.watch(self.path, "--offset", "4", "--until-end"), (0, "", ""))
+        self.assertEqual(self.watch(self.path, "--offset", "5", "--until-end"),
+                         (2, "", f"anel watch: {self.path}: --offset 5 is beyond its 4 bytes\n"))
+
+    def test_an_offset_holds_for_a_file_that_comes_later(self):
+        screen, terminal = (self.enterContext(open(end, "rb")) for end in os.openpty())
+        for self.path in self.path, self.path + ".copy":
+            watch = self.enterContext(subprocess.Popen([ANEL, "watch", self.path, "--offset", "4"],
+                                                       stdout=subprocess.PIPE, stderr=terminal))
+            self.addCleanup(watch.kill)
+            self.assertIn(b"waiting for", screen.readline())
+            self.append("one\ntwo\n")
+            self.assertEqual(watch.stdout.readline(), b"two\n")
+
 
 if __name__ == "__main__":
     main()

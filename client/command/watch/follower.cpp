@@ -54,6 +54,7 @@ Result<Follower::Change> Follower::read(const std::function<bool(std::string_vie
         const auto got = ANEL_TRY(file_->read(std::as_writable_bytes(std::span{chunk}), offset_));
         offset_ += got;
         if (got > 0) {
+            ahead_ = false;
             if (!each({chunk.data(), got})) return Change::none;
             continue;
         }
@@ -66,7 +67,7 @@ Result<Follower::Change> Follower::read(const std::function<bool(std::string_vie
             return failure(ErrorCode::modified_externally,
                            fmt::format("the finished file with byte {} is missing or was cut", offset_));
         }
-        if (file_->size() < offset_) {
+        if (!ahead_ && file_->size() < offset_) {
             offset_ = file_->newest();
             return Change::shortened;
         }

@@ -28,7 +28,10 @@ public:
     /// The first byte that was not removed, and the first byte of the file that has the name now.
     [[nodiscard]] std::uint64_t begin() const { return file_->begin(); }
     [[nodiscard]] std::uint64_t newest() const { return file_->newest(); }
-    void seek(std::uint64_t offset) { offset_ = offset; }
+    void seek(std::uint64_t offset) {
+        offset_ = offset;
+        ahead_ = offset > size();
+    }
     /// The offset at which the last `rounds` rounds begin. None: the text there cannot be read.
     [[nodiscard]] std::optional<std::uint64_t> offset_of_last_rounds(std::uint64_t rounds) const;
 
@@ -53,6 +56,7 @@ private:
     std::filesystem::path path_;
     std::unique_ptr<GrowingFile> file_;
     bool anew_ = false;  ///< the next file is read from its start
+    bool ahead_ = false;  ///< the file has yet to grow to the offset, so it was not shortened
     std::uint64_t missed_ = 0;
     FileWatch watch_;
     bool watching_ = false;

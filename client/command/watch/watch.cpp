@@ -39,11 +39,15 @@ int follow_file(const std::string& where, const WatchFeedOptions& options) {
     if (follower.open()) {
         const auto start = start_of(options, whole, follower);
         if (!start) return refuse("a file with its last rounds is missing or cannot be read", exit_incomplete);
+        if (*start > follower.size()) {
+            return refuse(fmt::format("--offset {} is beyond its {} bytes", *start, follower.size()), exit_usage);
+        }
         follower.seek(*start);
     } else {
         if (options.until_end) return refuse("there is no such file, or it cannot be opened", exit_usage);
         if (isatty(STDERR_FILENO) == 1) fmt::print(stderr, "anel watch: waiting for {}\n", path.string());
-        // A file that is created later is shown from its start, whatever --from says.
+        // A file that is created later is shown from its start or from --offset, whatever --from says.
+        follower.seek(options.offset.value_or(0));
     }
     if (is_mounted_alone(path)) {
         fmt::print(stderr,

@@ -98,6 +98,18 @@ BOOST_AUTO_TEST_CASE(a_file_is_followed_over_creation_growth_and_replacement) {
     BOOST_TEST(read_all(follower, Follower::Change::shortened).empty());
 }
 
+BOOST_AUTO_TEST_CASE(a_file_that_has_yet_to_grow_to_the_offset_was_not_shortened) {
+    const File file;
+    Follower follower{file.path};
+    follower.seek(8);
+    file.append("one\n");
+    BOOST_TEST(read_all(follower).empty());
+    file.append("two\nthree\n");
+    BOOST_TEST(read_all(follower) == "three\n");
+    std::filesystem::resize_file(file.path, 0);
+    BOOST_TEST(read_all(follower, Follower::Change::shortened).empty());
+}
+
 BOOST_AUTO_TEST_CASE(the_last_rounds_are_found_at_every_block_edge) {
     for (int messages : {1, 2, 3, 5, 7}) {
         const File file;
