@@ -307,6 +307,14 @@ class Watch(unittest.TestCase):
             self.append("one\ntwo\n")
             self.assertEqual(watch.stdout.readline(), b"two\n")
 
+    def test_the_last_rounds_of_jsonl_are_found(self):
+        rounds = [f'{{"round":{number},"container":0,"message":"{"x" * size}"}}\n' * 2
+                  for number, size in enumerate((1, 300_000, 100_000, 1))]
+        self.append("".join(rounds) + '{"round":4,')
+        for count in range(1, 6):
+            shown = self.watch(self.path, "--from", str(count), "--until-end")
+            self.assertTrue(shown == (0, "".join(rounds[-count:]), ""), count)
+
 
 if __name__ == "__main__":
     main()
