@@ -315,6 +315,17 @@ class Watch(unittest.TestCase):
             shown = self.watch(self.path, "--from", str(count), "--until-end")
             self.assertTrue(shown == (0, "".join(rounds[-count:]), ""), count)
 
+    def test_it_stops_after_a_round_of_jsonl_that_no_other_follows(self):
+        with FeedRing(1, settings={"ANEL_FORMAT": "jsonl"}) as ring:
+            ring.wait_healthy()
+            for number in range(3):
+                push_text(ring, 0, f"message {number}")
+            whole = read_output(ring).decode()
+            self.assertTrue(whole.startswith("{"))
+            self.append(whole)
+            for where in ring.data, ring.feed(0), self.path:
+                self.assertEqual(self.watch(where, "--from", "start", "--until", "3"), (0, whole, ""))
+
 
 if __name__ == "__main__":
     main()

@@ -28,6 +28,7 @@ public:
     /// The first byte that was not removed, and the first byte of the file that has the name now.
     [[nodiscard]] std::uint64_t begin() const { return file_->begin(); }
     [[nodiscard]] std::uint64_t newest() const { return file_->newest(); }
+    [[nodiscard]] std::uint64_t offset() const { return offset_; }
     void seek(std::uint64_t offset) {
         offset_ = offset;
         ahead_ = offset > size();

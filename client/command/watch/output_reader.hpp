@@ -55,6 +55,7 @@ public:
             bytes.remove_prefix(end + 1);
         }
     }
+    [[nodiscard]] bool inside_line() const { return !rest_.empty(); }
     void clear() { rest_.clear(); }
 
 private:

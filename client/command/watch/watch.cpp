@@ -10,6 +10,7 @@
 #include "client/command/watch/last_rounds.hpp"
 #include "client/command/watch/watch_feed.hpp"
 #include "common/lines.hpp"
+#include "ring/inspect/durable_end.hpp"
 
 namespace anel::command {
 namespace {
@@ -24,6 +25,15 @@ std::optional<std::uint64_t> start_of(const WatchFeedOptions& options, bool whol
     if (options.offset) return options.offset;
     if (options.from == "start") return whole ? follower.begin() : follower.newest();
     return follower.offset_of_last_rounds(parse_number(options.from).value_or(0));
+}
+
+/// Whether a round ends at the end of the file, or may still be written. Without a ledger, the file is taken as whole.
+bool round_ends_at(std::uint64_t end, const std::filesystem::path& path) {
+    FileSystem files;
+    auto ledger = open_to_look(files, "." / path.parent_path());
+    if (!ledger || path.filename() != Output::name) return true;
+    const auto mark = DurableEnd{files, *ledger}.look();
+    return !mark || mark->offset == end;
 }
 
 int follow_file(const std::string& where, const WatchFeedOptions& options) {
@@ -69,7 +79,7 @@ int follow_file(const std::string& where, const WatchFeedOptions& options) {
             printer.restart();
             continue;
         }
-        if (options.until_end) break;
+        if (options.until_end || (printer.may_be_done() && round_ends_at(follower.offset(), path))) break;
         follower.wait(std::chrono::milliseconds{500});
     }
     return exit_success;

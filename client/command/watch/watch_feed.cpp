@@ -35,6 +35,7 @@ public:
         while (auto bytes = next()) {
             if (!target) target = cursor_.end();
             if (!printer_.print(*bytes)) return exit_success;
+            if (printer_.may_be_done() && cursor_.offset() == cursor_.end()) return exit_success;
             if (options_.until_end && *cursor_.offset() >= *target) return exit_success;
         }
         return exit_code_;

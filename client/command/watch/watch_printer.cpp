@@ -21,7 +21,7 @@ void Printer::show(std::string_view line) {
     const auto shown = reader_.line(line);
     const auto* message = shown ? std::get_if<ShownMessage>(&*shown) : nullptr;
     // In jsonl, no line says that a round is over. That shows when the next one begins.
-    if (reader_.began_round() && message_in_round_) end_round();
+    if (reader_.began_round() && in_jsonl_round_) end_round();
     if (done_) return;
     if (!options_.json) fmt::print("{}\n", line);
     if (message != nullptr) show_message(*message);
@@ -29,7 +29,7 @@ void Printer::show(std::string_view line) {
 }
 
 void Printer::show_message(const ShownMessage& message) {
-    message_in_round_ = true;
+    in_jsonl_round_ = !message.json_line.empty();
     if (options_.json && !message.json_line.empty()) {
         fmt::print("{}\n", message.json_line);
     } else if (options_.json) {
@@ -40,7 +40,7 @@ void Printer::show_message(const ShownMessage& message) {
 }
 
 void Printer::end_round() {
-    message_in_round_ = false;
+    in_jsonl_round_ = false;
     if (++rounds_ == options_.until_rounds) done_ = true;
 }
 

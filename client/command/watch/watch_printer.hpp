@@ -20,6 +20,10 @@ public:
     explicit Printer(const PrintOptions& options) : options_{options} {}
 
     [[nodiscard]] bool done() const { return done_; }
+    /// Only for jsonl, where no line ends a round: enough was shown if the caller knows that a round ends here.
+    [[nodiscard]] bool may_be_done() const {
+        return in_jsonl_round_ && rounds_ + 1 == options_.until_rounds && !cutter_.inside_line();
+    }
     void restart() {
         cutter_.clear();
         reader_ = {};
@@ -37,7 +41,7 @@ private:
     OutputReader reader_;
     std::uint64_t rounds_ = 0;
     std::uint64_t messages_ = 0;
-    bool message_in_round_ = false;
+    bool in_jsonl_round_ = false;
     bool done_ = false;
 };
 
