@@ -1,10 +1,13 @@
 """Megabytes that each need an escape do not keep the token, and stand in the output as they came."""
 
+import ctypes
+import mmap
 import os
+import subprocess
 import threading
 import unittest
 
-from common import BINARIES, Dealer, Ring, main
+from common import BINARIES, Dealer, Ring, main, wait_until
 
 MIB = 1024 * 1024
 BATCHES = 4
@@ -19,7 +22,28 @@ def seconds_with_the_token(node):
         return int(file.read().rsplit(")", 1)[1].split()[11]) / os.sysconf("SC_CLK_TCK")
 
 
+def cached_bytes(path):
+    """How much of the file is in the page cache."""
+    with open(path, "rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_COPY) as mapped:
+        pages = (ctypes.c_ubyte * (len(mapped) // mmap.PAGESIZE + 1))()
+        address = ctypes.c_void_p(ctypes.addressof(ctypes.c_char.from_buffer(mapped)))
+        assert ctypes.CDLL(None).mincore(address, ctypes.c_size_t(len(mapped)), pages) == 0
+    return sum(page & 1 for page in pages) * mmap.PAGESIZE
+
+
 class Large(unittest.TestCase):
+    def test_old_text_leaves_the_page_cache(self):
+        with Ring(BINARIES, nodes=1) as ring, Dealer(ring, 0, "writer", 7) as client:
+            if subprocess.check_output(["stat", "-f", "-c", "%T", ring.data]).strip() == b"tmpfs":
+                self.skipTest("the page cache is all that this file system has")
+            ring.wait_healthy()
+            client.hello()
+            for number in range(1, 201):
+                client.push(number, [[1, b"x" * MIB]])
+                client.receive_ack(number, 60)
+            # 64 MiB are kept, and up to 32 have come since the last checkpoint.
+            wait_until(lambda: cached_bytes(os.path.join(ring.data, "output.txt")) < 128 * MIB, 30, "the rest has left")
+
     def test_a_round_of_binary_megabytes_is_made_within_the_token_time_out(self):
         payloads = [bytes([control]) * MIB for control in (0x01, 0x80, 0x7f)]
         batch = [[1, payload] for payload in payloads]

@@ -1,7 +1,5 @@
 #include "ring/ledger/output/output.hpp"
 
-#include "ring/core/xxh3.hpp"
-
 #include <fcntl.h>
 #include <fmt/format.h>
 
@@ -10,6 +8,7 @@
 #include <cerrno>
 #include <limits>
 
+#include "ring/core/xxh3.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/disk/remedies.hpp"
 
@@ -172,6 +171,17 @@ Result<void> Output::make_durable(std::uint64_t from) {
         if (found != nullptr && files_->fdatasync(found->fd.get()) != 0) return sync_failure(name, errno);
     }
     return {};
+}
+
+void Output::evict_old_text(std::uint64_t begin, std::uint64_t end) const {
+    const auto old_part_at = [this](std::uint64_t durable) {
+        constexpr std::uint64_t folio_bytes_max = 2 * 1024 * 1024;  // the kernel evicts whole ones only
+        const auto bytes = durable - std::min(durable, newest().base + cached_bytes);
+        return static_cast<off_t>(bytes / folio_bytes_max * folio_bytes_max);
+    };
+    const off_t from = old_part_at(begin);
+    const off_t to = old_part_at(end);
+    if (from < to) ::posix_fadvise(open_.rbegin()->second.fd.get(), from, to - from, POSIX_FADV_DONTNEED);
 }
 
 void Output::opened_before(Round round) {

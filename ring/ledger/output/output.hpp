@@ -22,6 +22,8 @@ public:
     /// Whenever this many bytes are full, the kernel is asked to write them to the disk. Otherwise the sync of a
     /// checkpoint would have to write all of them at once, and syncs of the journal would wait for it.
     static constexpr std::uint64_t write_back_bytes = 512 * 1024;
+    /// So much durable text stays in the page cache, for readers that are a little late.
+    static constexpr std::uint64_t cached_bytes = 64 * 1024 * 1024;
 
     /// None: output.txt is missing.
     [[nodiscard]] static Result<std::optional<Output>> open(FileSystem& files, const Folders& folders, bool writable);
@@ -61,6 +63,9 @@ public:
     [[nodiscard]] Result<bool> ends_with_line_feed() const;
     /// Makes all text after `from` durable.
     [[nodiscard]] Result<void> make_durable(std::uint64_t from);
+    /// Bytes [begin, end) have become durable, so as many old ones of output.txt may leave the page cache. Otherwise it
+    /// would fill all memory with text that nobody reads again, and each write would need pages that were long unused.
+    void evict_old_text(std::uint64_t begin, std::uint64_t end) const;
     /// Says that all files open now were opened before text of any round after this one was written to them. Linux
     /// reports a failed write-back only to descriptors that were open at that time.
     void opened_before(Round round);
