@@ -1,5 +1,4 @@
 #include "ring/ledger/key_files.hpp"
-#include "ring/ledger/disk/random_number.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -7,6 +6,8 @@
 #include <algorithm>
 #include <cerrno>
 #include <span>
+
+#include "ring/ledger/disk/random_number.hpp"
 
 namespace anel {
 namespace {

@@ -1,8 +1,6 @@
 // Files that other processes write: of the ledger, of the register, of a client's outbox, keys, and settings.
 //
 // no_checksums.cpp makes all CRC32C sums 0. Otherwise every changed input would end at the first checksum.
-#include "ring/core/xxh3.hpp"
-
 #include <unistd.h>
 
 #include <filesystem>
@@ -10,6 +8,7 @@
 
 #include "client/outbox/outbox_file.hpp"
 #include "common/certificate.hpp"
+#include "ring/core/xxh3.hpp"
 #include "ring/daemon/settings.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"

@@ -1,11 +1,10 @@
 #include "ring/ledger/journal/record.hpp"
 
-#include "ring/core/xxh3.hpp"
-
 #include <fmt/format.h>
 
 #include "common/assert.hpp"
 #include "common/limits.hpp"
+#include "ring/core/xxh3.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/disk/crc32c.hpp"
 
