@@ -44,7 +44,7 @@ bool is_locked(int fd) {
     return ::fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
-tl::unexpected<Error> unusable(const std::string& path, int error) {
+tl::unexpected<Error> cannot_use(const std::string& path, int error) {
     return failure(error == ENOSPC || error == EDQUOT ? ErrorCode::disk_full : ErrorCode::folder_unusable,
                    fmt::format("{}: {}; a node needs to read and write there", path, std::strerror(error)));
 }
@@ -54,11 +54,11 @@ tl::unexpected<Error> unusable(const std::string& path, int error) {
 Result<RegisterFiles> RegisterFiles::open(const std::filesystem::path& folder) {
     RegisterFiles all;
     all.path_ = (folder / ".anel" / "nodes").string();
-    if (::mkdir(all.path_.c_str(), 0777) != 0 && errno != EEXIST) return unusable(all.path_, errno);
+    if (::mkdir(all.path_.c_str(), 0777) != 0 && errno != EEXIST) return cannot_use(all.path_, errno);
     all.folder_ = Descriptor{::open(all.path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (!all.folder_.valid()) return unusable(all.path_, errno);
+    if (!all.folder_.valid()) return cannot_use(all.path_, errno);
     all.beats_ = Descriptor{::openat(all.folder_.get(), beats_name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
-    if (!all.beats_.valid()) return unusable(all.path_ + "/" + beats_name, errno);
+    if (!all.beats_.valid()) return cannot_use(all.path_ + "/" + beats_name, errno);
     return all;
 }
 
@@ -67,7 +67,7 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
     for (NodeId node = wanted.value_or(NodeId{0}); node.value < limits::nodes_max;) {
         const auto name = std::to_string(node.value);
         Descriptor file{::openat(folder_.get(), name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
-        if (!file.valid()) return unusable(fmt::format("{}/{}", path_, name), errno);
+        if (!file.valid()) return cannot_use(fmt::format("{}/{}", path_, name), errno);
         if (take_lock(file.get())) {
             // What the last node with this id said of itself does not hold any more.
             ANEL_TRY(write(file.get(), node, {}));
@@ -100,7 +100,7 @@ void RegisterFiles::watch_folder() {
 Result<void> RegisterFiles::write(int fd, NodeId node, std::string text) const {
     text.resize(file_bytes, ' ');
     if (::pwrite(fd, text.data(), text.size(), 0) == static_cast<ssize_t>(text.size())) return {};
-    return unusable(fmt::format("{}/{}", path_, node.value), errno);
+    return cannot_use(fmt::format("{}/{}", path_, node.value), errno);
 }
 
 bool RegisterFiles::is_in_place() const {
