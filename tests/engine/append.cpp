@@ -6,12 +6,14 @@
 //   engine_append nats://host:port,.../name BYTES SECONDS clients COUNT
 //       So many clients that each append one entry and wait for its ack.
 //
+// Each entry has the first BYTES of standard input. What they are matters: the servers compress large entries.
 // Prints appends a second, MB/s and the median in microseconds.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <iostream>
 #include <mutex>
 #include <thread>
 
@@ -53,7 +55,9 @@ std::vector<double> time_appends(Clock::time_point until, Append append) {
 int main(int argc, char** argv) {
     const auto address = argc >= 4 ? anel::parse_engine_address(argv[1]) : std::nullopt;
     if (!address) return 2;
-    const auto entry = anel::Blob::of(anel::Bytes(std::stoul(argv[2])));
+    std::string text(std::stoul(argv[2]), '\0');
+    if (!std::cin.read(text.data(), std::ssize(text))) return 2;
+    const auto entry = anel::Blob::copy(text);
     const std::chrono::duration<double> time{std::stod(argv[3])};
     const bool clients = argc == 6;
     const std::size_t others = clients ? std::stoul(argv[5]) : argc == 5 ? std::stoul(argv[4]) : 0;

@@ -25,6 +25,7 @@ from tables import markdown, spread  # noqa: E402
 
 TURNS = int(sys.argv[1]) if len(sys.argv) > 1 else 5
 TEXT_BYTES = 124  # what a message of 100 bytes takes in output.txt
+TEXT = "x" * 512 * 1024  # for the engine alone; bench_ring sends the same letter
 PINGS = (0.2, 2, 20)  # ms, there and back
 FIGURES = {
     "engine_leader": "engine, an append of 1 KiB at the leader, ms",
@@ -47,7 +48,7 @@ def measure(ring, turn):
 
     def run(machine, program, *words):
         done = subprocess.run(ring.on(machine, os.path.join(BINARIES, program), *map(str, words)),
-                              stdout=subprocess.PIPE, text=True, check=True, timeout=120)
+                              input=TEXT, stdout=subprocess.PIPE, text=True, check=True, timeout=120)
         return json.loads(done.stdout)
 
     def bench_ring(machine, kind, addresses, *words):

@@ -2,9 +2,9 @@
 
     /usr/bin/python3 speed.py FOLDER_OF_BINARIES [TURNS]
 
-A lone message is one append of the engine, and large rounds are appends of 512 KiB. Messages of random letters cannot be
-compressed, orders in JSON can. The engine is also measured with three followers, because a ring needs those, too, and as
-clients without a ring would use it: five of them, and each waits for the ack of its message.
+A lone message is one append of the engine, and large rounds are appends of 512 KiB. Both the ring and the engine
+compress what they get, so both get the same texts: orders in JSON, and random letters. Zeros show what the engine does at
+best. It is also measured as clients without a ring would use it: five of them, and each waits for the ack of its message.
 """
 
 import json
@@ -25,12 +25,15 @@ TURNS = int(sys.argv[2]) if len(sys.argv) > 2 else 5
 MESSAGE_BYTES = 100
 TEXT_BYTES = 124  # what a message of 100 bytes takes in output.txt
 CLIENTS = 5
-LINES = 100_000  # that each client sends, twice
+LINES = 100_000
+TIMES = 4  # that each client sends these lines
 
 
-def run(*command):
-    done = subprocess.run([os.path.join(BINARIES, command[0]), *map(str, command[1:])], stdout=subprocess.PIPE, text=True,
-                          check=True, timeout=120)
+def run(*command, reads="/dev/zero"):
+    os.sync()  # nobody pays for what the one before has written
+    with open(reads, "rb") as stdin:
+        done = subprocess.run([os.path.join(BINARIES, command[0]), *map(str, command[1:])], stdin=stdin,
+                              stdout=subprocess.PIPE, text=True, check=True, timeout=120)
     return json.loads(done.stdout)
 
 
@@ -55,33 +58,33 @@ def write_lines(path, message):
 
 def send(ring, path):
     """All clients send the lines of this file. @return messages a second"""
+    os.sync()
     begin = time.monotonic()
-    clients = [subprocess.Popen([os.path.join(BINARIES, "anel"), "send", "--quiet", "--file", path, "--count", "2",
+    clients = [subprocess.Popen([os.path.join(BINARIES, "anel"), "send", "--quiet", "--file", path, "--count", str(TIMES),
                                  "--first-node", str(client % len(ring.nodes)), "--nodes", ring.addresses()])
                for client in range(CLIENTS)]
     for client in clients:
         if client.wait(120) != 0:
             sys.exit(f"anel send ended with {client.returncode}")
-    return CLIENTS * 2 * LINES / (time.monotonic() - begin)
+    return CLIENTS * TIMES * LINES / (time.monotonic() - begin)
 
 
 def one_turn(ring, texts):
     """Each is measured at the server that leads its stream: elsewhere an append has one more hop."""
     own = ring.engine.address_at(ring.engine.wait_leader("ANEL_speed").id) + "/speed"
     node = ring.nodes[ring.engine.wait_leader("ANEL_orders").id]
-    os.sync()
-    append = run("engine_append", own, 1024, 1)["p50_us"]
-    lone = run("bench_ring", "latency", "--seconds", 3, "--json", "--nodes", 1, "--to", f"127.0.0.1:{node.port}")
+    append = run("engine_append", own, 1024, 2)["p50_us"]
+    lone = run("bench_ring", "latency", "--seconds", 2, "--json", "--nodes", 1, "--to", f"127.0.0.1:{node.port}")
     lone = lone["result"]["client_at_node_0"]["p50_us"]
     direct = run("engine_append", own, MESSAGE_BYTES, 1, "clients", CLIENTS)["appends_per_second"]
-    followed = run("engine_append", own, 512 * 1024, 2, 3)["megabytes_per_second"]
-    bare = run("engine_append", own, 512 * 1024, 2)["megabytes_per_second"]
     figures = {"engine, append of 1 KiB, p50 us": append, "ring, lone message, p50 us": lone,
                "... % of that append": 100 * lone / append, "engine, 5 clients, messages/s": direct,
-               "engine, 512 KiB, MB/s": bare, "the same, and 3 followers, MB/s": followed}
+               "engine, zeros, MB/s": run("engine_append", own, 512 * 1024, 1)["megabytes_per_second"]}
     for name, path in texts.items():
+        bare = run("engine_append", own, 512 * 1024, 4, reads=path)["megabytes_per_second"]
         rate = send(ring, path)
-        figures |= {f"ring, {name}, messages/s": rate, f"... {name}, % of the engine's MB/s": rate * TEXT_BYTES / 1e4 / bare,
+        figures |= {f"engine, {name}, MB/s": bare, f"ring, {name}, messages/s": rate,
+                    f"... {name}, % of the engine's MB/s": rate * TEXT_BYTES / 1e4 / bare,
                     f"... {name}, times its 5 clients": rate / direct}
     return figures
 
