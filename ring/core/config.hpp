@@ -85,6 +85,10 @@ struct NodeConfig {
     std::uint64_t segment_bytes = 64 * 1024 * 1024;     ///< when a segment is longer, the journal goes on in a new one
     std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;  ///< how much journal may be written between two checkpoints
     std::uint64_t checkpoint_rounds = 10'000;
+
+    /// Limit of the opener's own bid. With a remote ledger it is the only one that need not be encrypted and sent, so
+    /// it is larger, and busy members take turns to open.
+    [[nodiscard]] std::size_t opener_bid_bytes() const { return remote_ledger ? 4 * bid_bytes : bid_bytes; }
 };
 
 }  // namespace anel

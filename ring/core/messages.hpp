@@ -167,7 +167,7 @@ struct OpenRound {
     Hop opened;
     NodeId opener;
     std::uint64_t votes = 0;  ///< bit_of() each node that has voted
-    bool full = false;        ///< a member found no room for its bid, so another one opens the next round
+    bool full = false;        ///< a member could not bid as it wanted, so another one opens the next round
     std::vector<Bid> bids;    ///< without the opener's own, which is added when the round is closed
     friend bool operator==(const OpenRound&, const OpenRound&) = default;
 };

@@ -35,10 +35,10 @@ private:
 
 }  // namespace
 
-std::optional<Bid> Clients::make_bid(std::size_t room, bool token_is_empty) {
+std::optional<Bid> Clients::make_bid(std::size_t room, bool token_is_empty, bool is_opener) {
     ANEL_ASSERT(in_bid_ == 0);
-    const bool all_fit =
-        pending_bytes_ <= std::min(room, context_.config.bid_bytes) && pending_messages_ <= limits::bid_messages_max;
+    const auto limit = is_opener ? context_.config.opener_bid_bytes() : context_.config.bid_bytes;
+    const bool all_fit = pending_bytes_ <= std::min(room, limit) && pending_messages_ <= limits::bid_messages_max;
     if (!all_fit) order_by_turns();
     Bid bid{context_.config.self, {}, {}};
     ChunkPacker packer{bid};
@@ -48,7 +48,7 @@ std::optional<Bid> Clients::make_bid(std::size_t room, bool token_is_empty) {
         const auto& pending = queue_[in_bid_];
         turn_ = std::max(turn_, pending.turn);  // also if it does not fit, so that smaller ones cannot pass it for ever
         const std::size_t after = bytes + pending.frame.size();
-        if (in_bid_ > 0 && after > context_.config.bid_bytes) break;
+        if (in_bid_ > 0 && after > limit) break;
         messages += pending.messages();
         if (in_bid_ > 0 && messages > limits::bid_messages_max) break;
         if (after > room && !(token_is_empty && in_bid_ == 0)) break;

@@ -51,8 +51,9 @@ public:
 
     /// Makes a bid of the frames that wait: at least one, and more up to `bid_bytes`. If not all fit, clients take turns.
     /// @param room  bytes that are left on the token. An empty token takes a first frame of any size.
+    /// @param is_opener  the limit is opener_bid_bytes() instead
     /// @return none if nothing waits or nothing fits: the vote is "none".
-    [[nodiscard]] std::optional<Bid> make_bid(std::size_t room, bool token_is_empty);
+    [[nodiscard]] std::optional<Bid> make_bid(std::size_t room, bool token_is_empty, bool is_opener = false);
 
     /// Copies the first pushes that wait into a wake, as far as they are small. They go on waiting.
     void add_copies(Wake& wake) const;

@@ -166,9 +166,12 @@ std::size_t TokenHandler::bid_bytes() const {
 void TokenHandler::vote(std::size_t room, bool token_is_empty) {
     auto& open = *held_->open;
     if ((open.votes & bit_of(context_.config.self)) != 0) return;
-    if (auto bid = clients_.make_bid(room, token_is_empty)) {
+    const bool is_opener = open.opener == context_.config.self;
+    if (auto bid = clients_.make_bid(room, token_is_empty, is_opener)) {
         open.bids.push_back(std::move(*bid));
         bid_in_ = open.opened;
+        // As the opener this node could have bid more, so it asks for its turn.
+        if (context_.config.remote_ledger && !is_opener && clients_.has_work()) open.full = true;
     } else if (clients_.has_work()) {
         open.full = true;
     }
@@ -191,7 +194,7 @@ void TokenHandler::open_round() {
 }
 
 void TokenHandler::close_round() {
-    vote(context_.config.bid_bytes, true);  // this node's bid does not travel, so there is always room for it
+    vote(context_.config.opener_bid_bytes(), true);  // this node's bid does not travel, so there is always room for it
     if (!elected()) {
         // A member sent the token on without its vote, which no correct node does. The epoch ends, and all bids are
         // made again in the next one.

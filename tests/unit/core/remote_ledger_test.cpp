@@ -1,6 +1,6 @@
 // A ledger on other machines answers late, and other inputs come before its answer.
 #include "ring/core/node.hpp"
-#include "tests/unit/core/world/desk.hpp"
+#include "tests/unit/core/world/ring_checks.hpp"
 
 namespace anel::testing {
 
@@ -64,6 +64,34 @@ BOOST_AUTO_TEST_CASE(clients_are_told_while_the_ledger_is_away) {
     BOOST_REQUIRE_EQUAL(taken.size(), 1U);
     BOOST_TEST(std::holds_alternative<ReadSegmentState>(taken.front()));
     BOOST_TEST((node.status().readiness == Readiness::ready));
+}
+
+BOOST_AUTO_TEST_CASE(busy_members_take_turns_at_the_larger_bid_of_the_opener) {
+    NodeConfig config;
+    config.remote_ledger = true;
+    config.bid_bytes = 2000;  // one of the pushes below
+    SmallRing ring{3, config};
+    ring.boot_all();
+    ring.run(std::chrono::seconds{2});
+    check_service(ring, "c");
+    ring.link_delay = std::chrono::milliseconds{1};
+    std::vector<NodeId> writers_of_six;
+    ring.decided = [&](NodeId writer) {
+        if (ring.ledger.rounds.back().count == 4 + 1 + 1) writers_of_six.push_back(writer);
+    };
+    for (std::uint64_t number = 2; number <= 60; ++number) {
+        for (std::uint64_t id = 0; id < 3; ++id) {
+            ring.step({id},
+                      ClientArrived{{"c", {}}, push("c" + std::to_string(id), 7, number, {std::string(1800, 'x')})});
+        }
+    }
+    for (std::uint64_t id = 0; id < 3; ++id) ring.step({id}, Ticked{});
+    ring.run(std::chrono::seconds{1});
+    BOOST_REQUIRE_GE(writers_of_six.size(), 20U);
+    for (std::size_t turn = 1; turn < 20; ++turn) {
+        BOOST_TEST(writers_of_six[turn].value == (writers_of_six[turn - 1].value + 1) % 3);
+    }
+    for (std::uint64_t id = 0; id < 3; ++id) BOOST_TEST(ring.told<Ack>(id, "c").back().last.value == 60U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
