@@ -149,7 +149,7 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options)
     // An empty folder becomes a copy of the log. Any other one may be what a new log begins with.
     std::unique_ptr<LocalCopy> copy;
     if (own) copy = ANEL_TRY(LocalCopy::open(copy_options));
-    const auto start = own ? std::optional{LogStart{*own, copy->round(), copy->hash()}} : std::nullopt;
+    const auto start = own ? std::optional{LogStart{*own, copy->round(), copy->end().position.hash}} : std::nullopt;
     auto engine = ANEL_TRY(open_engine(address, start, options.format));
     if (own && *own != engine.start.id) {
         return failure(

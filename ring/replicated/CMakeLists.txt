@@ -13,10 +13,10 @@ else()
   set(engines no_engine.cpp)
 endif()
 # Records are compressed on their way (docs/decisions/0021).
-pkg_check_modules(lz4 REQUIRED IMPORTED_TARGET liblz4)
-add_library(ring_replicated STATIC local_copy.cpp log_entry.cpp log_ledger.cpp ${engines})
+pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
+add_library(ring_replicated STATIC copy_thread.cpp local_copy.cpp log_entry.cpp log_ledger.cpp round_parts.cpp ${engines})
 target_link_libraries(ring_replicated PUBLIC common ring_core ring_engine_servers ring_ledger ring_transport
-                                      PRIVATE ring_inspect PkgConfig::lz4 fmt::fmt nlohmann_json::nlohmann_json)
+                                      PRIVATE ring_inspect PkgConfig::zstd fmt::fmt nlohmann_json::nlohmann_json)
 if(NATS_LIBRARY)
   target_include_directories(ring_replicated SYSTEM PRIVATE ${NATS_INCLUDE_DIR})
   target_link_libraries(ring_replicated PRIVATE ${NATS_LIBRARY})

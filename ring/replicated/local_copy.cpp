@@ -4,7 +4,6 @@
 
 #include "common/try.hpp"
 #include "ring/inspect/repair.hpp"
-#include "ring/ledger/journal/record.hpp"
 
 namespace anel {
 
@@ -72,56 +71,26 @@ Result<void> LocalCopy::start() {
     sessions_.forget_ended();
     const auto grant = ANEL_TRY(ledger_->grant(history.tip.epoch));
     segment_ = grant.segment;
-    ANEL_TRY(look_at_end());
-    synced_ = end_.round;
+    end_ = ANEL_TRY(ledger_->end());
     return {};
 }
 
-Result<void> LocalCopy::look_at_end() {
-    auto end = ANEL_TRY(ledger_->end());
-    end_ = end.position;
-    fill_ = end.fill;
-    return {};
-}
-
-Bytes LocalCopy::encode(const RoundRecord& record) const {
-    Bytes bytes;
-    const auto header = encode_record(record, end_, bytes);
-    const auto text = as_bytes(record.text);
-    bytes.insert(bytes.end(), text.begin(), text.end());
-    bytes.resize(header.length);
-    return bytes;
-}
-
-Result<void> LocalCopy::write(BytesView bytes, bool begins_file) {
-    const auto damaged = [&](std::string_view why) {
-        return failure(ErrorCode::ledger_damaged,
-                       fmt::format("round {} of the replicated log cannot be used: {}", end_.round.next().value, why));
-    };
-    if (bytes.size() < record_header_bytes) return damaged("it is too short");
-    const auto header = decode_header(bytes);
-    if (const auto fault = fault_of(header, end_)) return damaged(*fault);
-    auto record = decode_record(header, bytes);
-    if (!record) return damaged(record.error());
+Result<void> LocalCopy::write(LoggedRound next) {
     // The last life of this node may have begun the file and not written the round.
-    begins_file = begins_file && fill_.bytes > 0;
+    const bool begins_file = next.begins_file && end_.fill.bytes > 0;
     if (begins_file || segment_bytes_ >= 2 * options_.checkpoint_bytes) {
-        const auto new_output = begins_file ? std::optional{header.wall_us} : std::nullopt;
-        segment_ = ANEL_TRY(ledger_->rotate(segment_, end_.round, new_output));
+        const auto new_output = begins_file ? std::optional{next.header.wall_us} : std::nullopt;
+        segment_ = ANEL_TRY(ledger_->rotate(segment_, round(), new_output));
         segment_bytes_ = 0;
     }
-    for (const auto& change : record->changes) sessions_.change(change);
+    for (const auto& change : next.record.changes) sessions_.change(change);
     sessions_.forget_ended();
-    ANEL_TRY(ledger_->commit(segment_, {.round = {header.round},
-                                        .first = {header.first},
-                                        .count = header.count,
-                                        .wall_us = header.wall_us,
-                                        .text = std::string{record->text},
-                                        .changes = std::move(record->changes)}));
-    segment_bytes_ += header.length;
-    checkpoint_bytes_ += header.length;
+    ANEL_TRY(ledger_->commit(segment_, std::move(next.record)));
+    unsynced_bytes_ += next.header.length;
+    segment_bytes_ += next.header.length;
+    checkpoint_bytes_ += next.header.length;
     ++checkpoint_rounds_;
-    ANEL_TRY(look_at_end());
+    end_ = ANEL_TRY(ledger_->end());
     if (begins_file || checkpoint_bytes_ >= options_.checkpoint_bytes ||
         checkpoint_rounds_ >= options_.checkpoint_rounds) {
         checkpoint();
@@ -133,12 +102,12 @@ void LocalCopy::checkpoint() {
     checkpoint_bytes_ = checkpoint_rounds_ = 0;
     const auto& entries = sessions_.by_idleness();
     sync();
-    ledger_->checkpoint({end_.round, end_.sequence, end_.wall_us, {entries.begin(), entries.end()}});
+    ledger_->checkpoint({round(), end_.position.sequence, end_.position.wall_us, {entries.begin(), entries.end()}});
 }
 
 void LocalCopy::sync() {
-    ledger_->sync(segment_, end_.round, false);
-    synced_ = end_.round;
+    ledger_->sync(segment_, round(), false);
+    unsynced_bytes_ = 0;
 }
 
 }  // namespace anel

@@ -7,10 +7,10 @@
 
 #include <memory>
 
-#include "ring/core/output_rotation.hpp"
 #include "ring/core/sessions.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/register_files.hpp"
+#include "ring/replicated/round_parts.hpp"
 
 namespace anel {
 
@@ -31,29 +31,22 @@ public:
     /// `folder_unusable` also if another living node writes the folder.
     [[nodiscard]] static Result<std::unique_ptr<LocalCopy>> open(Options options);
 
-    /// The record of the round that comes next, as it stands in the log and in every copy of the ledger.
-    [[nodiscard]] Bytes encode(const RoundRecord& record) const;
-    /// Whether the output has to go on in a new file for this round.
-    [[nodiscard]] bool begins_file(const OutputRotation& rotation, const RoundRecord& record) const {
-        return rotation.begins_file(fill_, record);
-    }
-    /// Writes the next round. `ledger_damaged` if these bytes do not continue the copy. Any error ends the node.
-    [[nodiscard]] Result<void> write(BytesView record, bool begins_file);
+    /// Writes the round that continues end(). Any error ends the node.
+    [[nodiscard]] Result<void> write(LoggedRound next);
     /// Makes what was written durable, soon. Readers of the feed wait for that, and nobody else does.
     void sync();
-    [[nodiscard]] bool has_undurable() const { return synced_ < end_.round; }
+    [[nodiscard]] std::uint64_t unsynced_bytes() const { return unsynced_bytes_; }
 
     [[nodiscard]] Result<History> read(Round applied) { return ledger_->read(applied); }
     [[nodiscard]] bool has_room(std::size_t bytes) { return ledger_->has_room(bytes); }
-    [[nodiscard]] Round round() const { return end_.round; }
-    [[nodiscard]] std::uint64_t hash() const { return end_.hash; }
+    [[nodiscard]] const FileLedger::End& end() const { return end_; }
+    [[nodiscard]] Round round() const { return end_.position.round; }
 
 private:
     explicit LocalCopy(Options options) : options_{std::move(options)} {}
     /// If the folder was copied from another machine and is whole, makes it this one's. @return whether it was so
     [[nodiscard]] bool take_over() const;
     [[nodiscard]] Result<void> start();
-    [[nodiscard]] Result<void> look_at_end();
     void checkpoint();
 
     Options options_;
@@ -61,9 +54,9 @@ private:
     std::unique_ptr<FileLedger> ledger_;
     SessionTable sessions_;  ///< after the last round, for checkpoints
     SegmentNumber segment_;
-    Position end_;  ///< after the last round
-    OutputFill fill_;
-    Round synced_;
+    FileLedger::End end_;
+    // Bytes of the records since the last sync, new segment and checkpoint.
+    std::uint64_t unsynced_bytes_ = 0;
     std::uint64_t segment_bytes_ = 0;
     std::uint64_t checkpoint_bytes_ = 0;
     std::uint64_t checkpoint_rounds_ = 0;

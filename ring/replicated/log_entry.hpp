@@ -23,17 +23,11 @@ struct LogEntry {
     std::uint64_t hash = 0;     ///< of the record of the round before, or of that last round (record.hpp)
     bool begins_file = false;   ///< the round begins a new file of the output
     bool exact = false;         ///< of a mark: its writer had read everything before it
-    bool compressed = false;    ///< the pieces of the round are to be joined, and then decompressed
+    bool compressed = false;    ///< `bytes` is a frame of Zstandard
     std::uint32_t part = 0;     ///< from 0
     std::uint32_t parts = 0;
     BytesView bytes{};  ///< of a part: its piece of the record
 };
-
-/// The engine sends and writes each byte of a record some ten times, so a smaller one is worth much. None: this one
-/// would hardly get smaller.
-[[nodiscard]] std::optional<Bytes> compress(BytesView record);
-/// None: the bytes are damaged.
-[[nodiscard]] std::optional<Bytes> decompress(BytesView bytes);
 
 [[nodiscard]] Blob encode(const LogEntry& entry);
 /// None: it is no entry, or its checksum is wrong. `bytes` points into the argument.

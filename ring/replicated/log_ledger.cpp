@@ -12,11 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// An engine may limit its entries to 1 MiB.
-constexpr std::size_t part_bytes = 960 * 1024;
-/// How often the copy is made durable. Its disk may be the one of an engine's server, which syncs each append.
-constexpr std::chrono::milliseconds sync_every{100};
-constexpr std::chrono::milliseconds look_every{200};  ///< whether the node ends
+constexpr std::chrono::milliseconds look_every{200};  ///< whether the node ends, or its copy has failed
 /// An append without an answer is tried again after this, and each time later, up to `again_at_most`.
 constexpr std::chrono::milliseconds again_after{20};
 constexpr std::chrono::milliseconds again_at_most{250};
@@ -99,7 +95,7 @@ Result<void> LogLedger::find_start() {
         if (!end) end = log_->append(encode(entry(LogEntry::Kind::mark)));
         range = log_->range();
     }
-    const Round have = copy_->round();
+    const Round have = copy_.end().round;
     const auto misfit = [&](std::string_view why) {
         return unusable(fmt::format("this node's folder has {} rounds, and {}: {}", have.value, why, another_machine));
     };
@@ -127,7 +123,7 @@ Result<void> LogLedger::find_start() {
     if (!next && before && before->round < have) {
         return misfit(fmt::format("the replicated log ends with round {}", before->round.value));
     }
-    if (!before && !next && (have != start_.round || copy_->hash() != start_.hash)) {
+    if (!before && !next && (have != start_.round || copy_.end().hash != start_.hash)) {
         return misfit(fmt::format("the replicated log begins after round {} of another folder", start_.round.value));
     }
     position_ = low - 1;
@@ -145,19 +141,14 @@ Result<void> LogLedger::find_start() {
 void LogLedger::follow() {
     Lock lock{mutex_};
     while (check()) {
-        const auto patience = copy_->has_undurable() ? sync_every : look_every;
         lock.unlock();
-        const auto entry = log_->next(patience);
+        const auto entry = log_->next(look_every);
         lock.lock();
-        if (entry && entry->position > position_) {  // else it is of this node, and was taken when the engine said yes
-            if (auto taken = take(*entry); !taken) fail(std::move(taken.error()));
-            moved_.notify_all();
-        }
-        const auto now = std::chrono::steady_clock::now();
-        if (copy_->has_undurable() && now >= synced_at_ + sync_every) {
-            copy_->sync();
-            synced_at_ = now;
-        }
+        auto taken = copy_.check();
+        // An entry of this node may have been taken already, when the engine said yes.
+        if (taken && entry && entry->position > position_) taken = take(*entry);
+        if (!taken) fail(std::move(taken.error()));
+        moved_.notify_all();
     }
 }
 
@@ -183,12 +174,13 @@ Result<void> LogLedger::take(const ReplicatedLog::Entry& entry) {
 
 Result<void> LogLedger::take_grant(const LogEntry& grant) {
     next_part_ = 0;
+    own_.reset();
     epoch_ = grant.epoch;
     granted_ = position_;
     writer_ = grant.writer;
-    if (grant.round == copy_->round() && grant.hash == copy_->hash()) return {};
+    if (grant.round == copy_.end().round && grant.hash == copy_.end().hash) return {};
     return unusable(fmt::format("this node's folder has {} rounds, and the replicated log goes on after {} others: {}",
-                                copy_->round().value, grant.round.value, another_machine));
+                                copy_.end().round.value, grant.round.value, another_machine));
 }
 
 Result<void> LogLedger::take_part(const LogEntry& part) {
@@ -197,15 +189,15 @@ Result<void> LogLedger::take_part(const LogEntry& part) {
         granted_ = part.granted;
     }
     // Of a holder that was fenced, or here already: appends are sent again, and some copies come late.
-    if (part.epoch < epoch_ || part.round != copy_->round().next() || part.part != next_part_) return {};
-    if (part.part == 0) parts_.clear();
-    parts_.insert(parts_.end(), part.bytes.begin(), part.bytes.end());
+    if (part.epoch < epoch_ || part.round != copy_.end().round.next() || part.part != next_part_) return {};
+    if (part.part == 0) pieces_.clear();
+    if (!own_) ANEL_TRY(add_piece(part, pieces_));
     next_part_ = part.part + 1;
     if (next_part_ < part.parts) return {};
     next_part_ = 0;
-    if (!part.compressed) return copy_->write(parts_, part.begins_file);
-    const auto record = decompress(parts_);
-    return copy_->write(record ? *record : BytesView{}, part.begins_file);
+    if (own_) copy_.add(*std::exchange(own_, std::nullopt));
+    else copy_.add(ANEL_TRY(decode_round(pieces_, copy_.end(), part.begins_file)));
+    return {};
 }
 
 void LogLedger::fail(Error error) {
@@ -228,26 +220,30 @@ LogEntry LogLedger::entry(LogEntry::Kind kind) const {
     entry.kind = kind;
     entry.epoch = epoch_;
     entry.granted = granted_;
-    entry.round = copy_->round();
-    entry.hash = copy_->hash();
+    entry.round = copy_.end().round;
+    entry.hash = copy_.end().hash;
     return entry;
 }
 
 Result<bool> LogLedger::try_append(Lock& lock, const Blob& entry) {
+    return try_append(lock, 1, [&](std::size_t) { return entry; });
+}
+
+Result<bool> LogLedger::try_append(Lock& lock, std::size_t count, const std::function<Blob(std::size_t)>& entry_at) {
     const auto before = position_;
     lock.unlock();
-    const bool there = log_->append(entry, before);
+    for (std::size_t number = 0; number < count; ++number) log_->begin_append(entry_at(number), before + number);
+    const auto there = log_->finish_appends();
     lock.lock();
     ANEL_TRY(check());
-    if (!there) return false;
-    if (position_ == before) {  // else the thread that follows the log has taken it meanwhile
-        if (auto taken = take({before + 1, entry}); !taken) {
+    while (position_ < before + there) {  // the thread that follows the log may have taken some meanwhile
+        if (auto taken = take({position_ + 1, entry_at(position_ - before)}); !taken) {
             fail(std::move(taken.error()));
             return tl::unexpected{*error_};
         }
     }
     moved_.notify_all();
-    return true;
+    return there > 0;
 }
 
 void LogLedger::read_on(Lock& lock, std::uint64_t before, std::chrono::milliseconds& again) {
@@ -257,37 +253,30 @@ void LogLedger::read_on(Lock& lock, std::uint64_t before, std::chrono::milliseco
 
 Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     Lock lock{mutex_};
+    const Round round = record.round;
+    const auto is_fenced = [&] { return granted_ != segment.value; };
+    // The token may have been faster than the log.
+    moved_.wait(lock, [&] { return copy_.end().round.next() >= round || is_fenced() || !check(); });
+    std::optional<RoundParts> parts;
     auto again = again_after;
-    std::vector<Blob> entries;
     while (true) {
         ANEL_TRY(check());
+        if (is_fenced()) return failure(ErrorCode::fenced, "another node was granted an epoch");
         // Only the holder of an epoch writes its rounds. So if the round is there, it is this one.
-        if (granted_ != segment.value) return failure(ErrorCode::fenced, "another node was granted an epoch");
-        if (copy_->round() >= record.round) return {};
-        if (copy_->round().next() < record.round) {  // the token was faster than the log
-            moved_.wait(lock);
-            continue;
-        }
-        if (entries.empty()) {
-            auto bytes = copy_->encode(record);
-            auto part = entry(LogEntry::Kind::part);
-            if (auto smaller = compress(bytes)) {
-                part.compressed = true;
-                bytes = std::move(*smaller);
-            }
-            part.round = record.round;
-            part.begins_file = copy_->begins_file(options_.rotation, record);
-            part.parts = static_cast<std::uint32_t>((bytes.size() + part_bytes - 1) / part_bytes);
-            for (; part.part < part.parts; ++part.part) {
-                const auto from = part.part * part_bytes;
-                part.bytes = BytesView{bytes}.subspan(from, std::min(part_bytes, bytes.size() - from));
-                entries.push_back(encode(part));
-            }
-        }
+        if (copy_.end().round >= round) return {};
         const auto before = position_;
-        // Parts that are there stay there, also if a mark came in between.
-        if (ANEL_TRY(try_append(lock, entries[next_part_]))) continue;
-        read_on(lock, before, again);
+        bool went_on = false;
+        if (!parts) {
+            const bool begins_file = options_.rotation.begins_file(copy_.fill(), record);
+            own_ = LoggedRound{{}, std::exchange(record, {}), begins_file};
+            parts.emplace(*own_, copy_.end(), entry(LogEntry::Kind::part));
+            went_on = ANEL_TRY(try_append(lock, parts->count(), [&](std::size_t at) { return parts->entry(at); }));
+        } else {
+            // If a mark takes the position of part 1, part 2 gets in after it and counts for nothing. It would be in the
+            // way of the next row of parts as the mark was, and so on. So the missing ones go one by one.
+            went_on = ANEL_TRY(try_append(lock, parts->entry(next_part_)));
+        }
+        if (!went_on) read_on(lock, before, again);
     }
 }
 
@@ -340,7 +329,7 @@ Result<void> LogLedger::catch_up(Lock& lock) {
 Result<History> LogLedger::read(Round applied) {
     Lock lock{mutex_};
     ANEL_TRY(catch_up(lock));
-    auto history = ANEL_TRY(copy_->read(applied));
+    auto history = ANEL_TRY(copy_.read(applied));
     // The core knows the segments of the log, not those of this copy.
     for (auto& round : history.rounds) round.segment = {granted_};
     history.tip.segment = {granted_};
@@ -351,12 +340,13 @@ Result<History> LogLedger::read(Round applied) {
 Result<SegmentState> LogLedger::segment_state(SegmentNumber segment) {
     Lock lock{mutex_};
     ANEL_TRY(catch_up(lock));
-    return SegmentState{.sealed = granted_ != segment.value, .decided = copy_->round(), .durable = copy_->round()};
+    return SegmentState{
+        .sealed = granted_ != segment.value, .decided = copy_.end().round, .durable = copy_.end().round};
 }
 
 bool LogLedger::has_room(std::size_t bytes) {
     const std::lock_guard lock{mutex_};
-    return copy_->has_room(bytes);
+    return copy_.has_room(bytes);
 }
 
 }  // namespace anel

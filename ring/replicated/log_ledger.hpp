@@ -14,8 +14,8 @@
 #include <mutex>
 #include <thread>
 
+#include "ring/replicated/copy_thread.hpp"
 #include "ring/replicated/engine.hpp"
-#include "ring/replicated/local_copy.hpp"
 #include "ring/replicated/log_entry.hpp"
 
 namespace anel {
@@ -68,6 +68,9 @@ private:
     /// Appends after the last position that was read here. @return true: it is there, and taken. False: read on, and
     /// try again.
     [[nodiscard]] Result<bool> try_append(Lock& lock, const Blob& entry);
+    /// The same for several entries, all under way at once. @return true: at least the first one is there
+    [[nodiscard]] Result<bool> try_append(Lock& lock, std::size_t count,
+                                          const std::function<Blob(std::size_t)>& entry_at);
     /// Waits until more than `before` was read, or an append is due again. @param again  this wait, and then the next
     void read_on(Lock& lock, std::uint64_t before, std::chrono::milliseconds& again);
     /// Reads everything that was in the log when this was called.
@@ -82,15 +85,15 @@ private:
     Options options_;
     std::mutex mutex_;  ///< guards all that follows
     std::condition_variable moved_;
-    std::unique_ptr<LocalCopy> copy_;
+    CopyThread copy_;
     std::uint64_t position_ = 0;  ///< of the last entry that was taken
     Epoch epoch_;                 ///< of the last grant up to there
     std::uint64_t granted_ = 0;   ///< its position. To the core this is the segment of the epoch
     std::uint64_t writer_ = 0;    ///< its random number
-    Bytes parts_;                 ///< of a round whose last part has not come
+    Bytes pieces_;                ///< of a round whose last part has not come
     std::uint32_t next_part_ = 0;
+    std::optional<LoggedRound> own_;  ///< the round that this node appends; it need not be decoded when it is there
     std::chrono::steady_clock::time_point next_mark_;
-    std::chrono::steady_clock::time_point synced_at_;
     std::optional<Error> error_;
     bool stopped_ = false;
     std::thread follower_;  ///< reads the log; starts when all else stands

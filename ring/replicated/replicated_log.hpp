@@ -31,13 +31,17 @@ public:
     ReplicatedLog& operator=(const ReplicatedLog&) = delete;
     virtual ~ReplicatedLog() = default;
 
-    /// Appends the entry right after `position`, if the log ends there. The call may take seconds.
+    /// Begins to append the entry right after `position`, if the log ends there. Entries reach the log in the order of
+    /// these calls, and each is judged alone: one may be taken although the one before was refused.
+    virtual void begin_append(const Blob& entry, std::uint64_t position) = 0;
+    /// Waits for the appends that were begun since the last call. That may take seconds.
     ///
     /// For example, the log ends at position 7. Node 0 appends after 7, and so does node 1, which was slower: it gets
-    /// false. If no answer comes to node 0, it gets false, too. It calls again with the same bytes until it has read
-    /// position 8, which says whose entry that is.
-    /// @return true: it is there. False: nobody knows. It may be there, or come later, or never.
-    [[nodiscard]] virtual bool append(const Blob& entry, std::uint64_t position) = 0;
+    /// 0. If no answer comes to node 0, it gets 0, too. It appends the same bytes again until it has read position 8,
+    /// which says whose entry that is.
+    /// @return how many are there, from the first one on. Of the others nobody knows: they may be there, or come later,
+    ///         or never.
+    [[nodiscard]] virtual std::size_t finish_appends() = 0;
     /// Appends the entry wherever the log ends. @return its position; none: nobody knows, as above.
     [[nodiscard]] virtual std::optional<std::uint64_t> append(const Blob& entry) = 0;
 

@@ -88,7 +88,8 @@ int main(int argc, char** argv) {
             });
         }
         took = time_appends(until, [&] {
-            if (logs.front()->append(entry, position)) ++position;
+            logs.front()->begin_append(entry, position);
+            if (logs.front()->finish_appends() == 1) ++position;
             else position = append_anywhere(*logs.front(), entry);
         });
         done = true;

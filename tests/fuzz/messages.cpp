@@ -5,7 +5,7 @@
 #include "common/escape.hpp"
 #include "common/feed_protocol.hpp"
 #include "ring/replicated/engine_address.hpp"
-#include "ring/replicated/log_entry.hpp"
+#include "ring/replicated/round_parts.hpp"
 #include "tests/fuzz/target.hpp"
 #include "tests/unit/transport/random_messages.hpp"
 
@@ -113,15 +113,18 @@ std::vector<Bytes> link_messages() {
 void read_log_entry(BytesView input) {
     const auto entry = decode_log_entry(input);
     if (!entry) return;
-    if (entry->compressed) static_cast<void>(decompress(entry->bytes));
+    if (Bytes record; add_piece(*entry, record)) static_cast<void>(decode_round(record, {}, false));
     const auto again = encode(*entry);
     require(decode_log_entry(again.bytes()).has_value(), "an entry of the log can be read after packing it again");
 }
 std::vector<Bytes> log_entries() {
-    const auto record = compress(Bytes(200)).value();
-    const auto packed =
-        encode(LogEntry{.kind = LogEntry::Kind::part, .round = {7}, .compressed = true, .parts = 1, .bytes = record});
-    return {Bytes{packed.bytes().begin(), packed.bytes().end()}};
+    std::vector<Bytes> all;
+    for (const auto letters : {10U, 5000U}) {  // the second is compressed
+        LoggedRound round{{}, {{1}, {1}, 1, 0, std::string(letters, 'a'), {}}};
+        const auto packed = RoundParts{round, {}, {.kind = LogEntry::Kind::part}}.entry(0);
+        all.emplace_back(packed.bytes().begin(), packed.bytes().end());
+    }
+    return all;
 }
 
 void read_engine_address(BytesView input) { static_cast<void>(parse_engine_address(as_text(input))); }

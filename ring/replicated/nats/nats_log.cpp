@@ -46,8 +46,8 @@ NatsLog::NatsLog(NatsConnection connection, JetStream stream, std::string name, 
     answers_.reset(answers);
 }
 
-std::optional<std::uint64_t> NatsLog::send(const Blob& entry, std::optional<std::uint64_t> position) {
-    const auto reply_to = fmt::format("{}.{}", inbox_, ++calls_);
+NatsLog::ReplyTo NatsLog::send(const Blob& entry, std::optional<std::uint64_t> position) {
+    auto reply_to = fmt::format("{}.{}", inbox_, ++calls_);
     const auto bytes = entry.text();
     natsMsg* made = nullptr;
     if (natsMsg_Create(&made, subject_.c_str(), reply_to.c_str(), bytes.data(), static_cast<int>(bytes.size())) !=
@@ -58,19 +58,38 @@ std::optional<std::uint64_t> NatsLog::send(const Blob& entry, std::optional<std:
     natsMsgHeader_Set(made, "Nats-Expected-Stream", name_.c_str());
     if (position) natsMsgHeader_Set(made, "Nats-Expected-Last-Sequence", std::to_string(*position).c_str());
     if (natsConnection_PublishMsg(connection_.get(), made) != NATS_OK) return std::nullopt;
+    return reply_to;
+}
+
+std::optional<std::uint64_t> NatsLog::wait_for_ack(const ReplyTo& reply_to) {
+    if (!reply_to) return std::nullopt;
     for (const auto until = Clock::now() + answer_patience;;) {
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now());
         natsMsg* came = nullptr;
         if (left <= 0ms || natsSubscription_NextMsg(&came, answers_.get(), left.count()) != NATS_OK)
             return std::nullopt;
         const NatsMessage answer{came};
-        if (natsMsg_GetSubject(came) == reply_to) return acked(came);  // others are answers to earlier calls
+        const std::string_view subject = natsMsg_GetSubject(came);
+        if (subject == *reply_to) return acked(came);
+        // A refusal comes at once, before the acks of earlier appends. Answers to those that were given up are dropped.
+        for (auto& later : begun_) {
+            if (later.reply_to == subject) later.reply_to.reset();
+        }
     }
 }
 
-bool NatsLog::append(const Blob& entry, std::uint64_t position) { return send(entry, position) == position + 1; }
+void NatsLog::begin_append(const Blob& entry, std::uint64_t position) {
+    begun_.push_back({send(entry, position), position + 1});
+}
 
-std::optional<std::uint64_t> NatsLog::append(const Blob& entry) { return send(entry, std::nullopt); }
+std::size_t NatsLog::finish_appends() {
+    std::size_t there = 0;
+    while (there < begun_.size() && wait_for_ack(begun_[there].reply_to) == begun_[there].position) ++there;
+    begun_.clear();
+    return there;
+}
+
+std::optional<std::uint64_t> NatsLog::append(const Blob& entry) { return wait_for_ack(send(entry, std::nullopt)); }
 
 std::optional<ReplicatedLog::Range> NatsLog::range() {
     jsStreamInfo* found = nullptr;

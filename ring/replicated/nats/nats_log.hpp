@@ -14,7 +14,8 @@ class NatsLog final : public ReplicatedLog {
 public:
     NatsLog(NatsConnection connection, JetStream stream, std::string name, std::string subject);
 
-    [[nodiscard]] bool append(const Blob& entry, std::uint64_t position) override;
+    void begin_append(const Blob& entry, std::uint64_t position) override;
+    [[nodiscard]] std::size_t finish_appends() override;
     [[nodiscard]] std::optional<std::uint64_t> append(const Blob& entry) override;
     [[nodiscard]] std::optional<Range> range() override;
     [[nodiscard]] std::optional<Entry> read(std::uint64_t position) override;
@@ -22,8 +23,16 @@ public:
     [[nodiscard]] std::optional<Entry> next(std::chrono::milliseconds patience) override;
 
 private:
-    /// Sends an entry that shall stand right after `position`; none: anywhere. @return its position, when it is acked
-    [[nodiscard]] std::optional<std::uint64_t> send(const Blob& entry, std::optional<std::uint64_t> position);
+    /// The subject where the answer to an append comes; none: none will come any more.
+    using ReplyTo = std::optional<std::string>;
+    struct Begun {
+        ReplyTo reply_to;
+        std::uint64_t position = 0;  ///< that the entry is to have
+    };
+    /// Sends an entry that shall stand right after `position`; none: anywhere.
+    [[nodiscard]] ReplyTo send(const Blob& entry, std::optional<std::uint64_t> position);
+    /// @return the position of the entry, if it is acked
+    [[nodiscard]] std::optional<std::uint64_t> wait_for_ack(const ReplyTo& reply_to);
     void subscribe();
 
     NatsConnection connection_;
@@ -33,6 +42,7 @@ private:
     std::string inbox_;  ///< the answers to appends come to subjects below this one
     NatsSubscription answers_;
     std::uint64_t calls_ = 0;
+    std::vector<Begun> begun_;
     NatsSubscription follower_;
     std::uint64_t next_ = 1;
     std::chrono::steady_clock::time_point heard_;  ///< when the last entry came, or this node looked for more

@@ -2,7 +2,9 @@
 #define BOOST_TEST_MODULE replicated
 #include <boost/test/unit_test.hpp>
 #include <fstream>
+#include <future>
 
+#include "ring/ledger/disk/fail_points.hpp"
 #include "ring/replicated/log_ledger.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/replicated/memory_log.hpp"
@@ -30,7 +32,10 @@ struct Machine {
         log = own.get();
         auto opened = LogLedger::open(std::move(own), std::move(*copy), start_of_log,
                                       {.rotation = rotation, .durable = [this](const Result<Round>& result) {
-                                           if (!result) failed = result.error().text;
+                                           if (result) return;
+                                           failed = result.error().text;
+                                           has_failed = true;
+                                           has_failed.notify_all();
                                        }});
         if (!opened) return tl::unexpected{opened.error()};
         ledger = std::move(*opened);
@@ -72,6 +77,7 @@ struct Machine {
     SegmentNumber segment;
     std::uint64_t round = 0;
     std::string failed;
+    std::atomic<bool> has_failed = false;
     LogStart start_of_log{id, {}, 0};
 };
 
@@ -90,6 +96,25 @@ struct TwoMachines {
     MemoryEngine engine{1};
     Machine one{engine};
     Machine two{engine};
+};
+
+/// While it lives, no copy can write a record.
+struct HangingDisk {
+    HangingDisk() {
+        hangs = true;
+        fail_points::hook = [](std::string_view place) {
+            if (place == "record.write") hangs.wait(true);
+            return fail_points::Effect{};
+        };
+    }
+    HangingDisk(const HangingDisk&) = delete;
+    HangingDisk& operator=(const HangingDisk&) = delete;
+    ~HangingDisk() {
+        fail_points::hook = nullptr;
+        hangs = false;
+        hangs.notify_all();
+    }
+    static inline std::atomic<bool> hangs;
 };
 
 }  // namespace
@@ -121,7 +146,7 @@ BOOST_FIXTURE_TEST_CASE(a_holder_of_an_older_epoch_is_refused, TwoMachines) {
 BOOST_FIXTURE_TEST_CASE(a_large_round_is_cut_into_parts, TwoMachines) {
     one.lead();
     one.must_write(1'300'000);
-    BOOST_TEST(engine.entries.back().size() < 1'000'000U);
+    BOOST_TEST(decode_log_entry(engine.entries.back().bytes())->parts == 2U);
     BOOST_TEST(two.tip().round.value == 1U);
     BOOST_TEST((two.folder.output() == texts(1, 1'300'000)));
 }
@@ -134,6 +159,7 @@ BOOST_AUTO_TEST_CASE(new_files_of_the_output_begin_at_the_same_byte) {
     two.must_start();
     one.lead();
     for (int count = 0; count < 12; ++count) one.must_write();
+    BOOST_TEST(one.tip().round.value == 12U);
     BOOST_TEST(two.tip().round.value == 12U);
     std::size_t files = 0;
     for (const auto& entry : std::filesystem::directory_iterator{one.folder.path()}) {
@@ -205,6 +231,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_was_begun_before_a_crash_is_not_begun_twice) {
         BOOST_REQUIRE((*copy)->rotate(tip.segment, tip.round, 1).has_value());
     }
     const auto files = [](const Machine& machine) {
+        static_cast<void>(machine.tip());  // waits for the copy
         return std::distance(std::filesystem::directory_iterator{machine.folder.path()}, {});
     };
     two.must_start();
@@ -248,6 +275,7 @@ BOOST_AUTO_TEST_CASE(text_that_a_power_cut_tore_is_written_again_at_the_same_pla
     BOOST_REQUIRE_MESSAGE(again.has_value(), why(again));
     one.lead();
     one.must_write();
+    one.stop();
     BOOST_TEST(one.folder.output() == texts(4));
 }
 
@@ -282,6 +310,77 @@ BOOST_FIXTURE_TEST_CASE(a_part_without_the_one_before_counts_for_nobody, TwoMach
     BOOST_TEST(two.folder.output() == texts(1));
 }
 
+BOOST_FIXTURE_TEST_CASE(parts_that_got_in_after_a_refused_one_are_sent_again, TwoMachines) {
+    constexpr std::size_t four_parts = 3'500'000;
+    one.lead();
+    const auto before = engine.entries.size();
+    engine.mark_at = before + 2;
+    one.must_write(four_parts);
+    BOOST_TEST(engine.entries.size() == before + 7);  // 0, the mark, 2, 3, and then 1, 2, 3
+    BOOST_TEST(two.tip().round.value == 1U);
+    BOOST_TEST((two.folder.output() == texts(1, four_parts)));
+}
+
+BOOST_FIXTURE_TEST_CASE(parts_of_a_fenced_holder_that_got_in_after_the_grant_count_for_nobody, TwoMachines) {
+    one.lead();
+    static_cast<void>(two.tip());
+    static_cast<void>(one.tip());
+    one.log->deaf = true;
+    two.segment = two.ledger->grant({1}).value().segment;
+    BOOST_TEST((one.write(1'500'000).error().code == ErrorCode::fenced));
+    BOOST_REQUIRE_EQUAL(decode_log_entry(engine.entries.back().bytes())->part, 1U);
+    two.must_write(1'600'000);
+    for (const auto* machine : {&one, &two}) {
+        BOOST_TEST(machine->tip().round.value == 1U);
+        BOOST_TEST((machine->folder.output() == texts(1, 1'600'000)));
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_part_that_cannot_be_decompressed_ends_the_node, TwoMachines) {
+    one.lead();
+    const LogEntry part{.kind = LogEntry::Kind::part,
+                        .epoch = {1},
+                        .round = {1},
+                        .compressed = true,
+                        .parts = 1,
+                        .bytes = as_bytes("plain text")};
+    BOOST_REQUIRE(engine.append(encode(part)).has_value());
+    BOOST_TEST(why(two.ledger->read({})).find("round 1 of the replicated log cannot be used") != std::string::npos);
+}
+
+BOOST_FIXTURE_TEST_CASE(rounds_are_decided_while_the_copy_waits_for_its_disk, TwoMachines) {
+    one.lead();
+    {
+        const HangingDisk disk;
+        for (int count = 0; count < 30; ++count) one.must_write();
+        BOOST_TEST(one.folder.output().empty());
+    }
+    one.stop();
+    BOOST_TEST(one.folder.output() == texts(30));
+}
+
+BOOST_FIXTURE_TEST_CASE(not_more_than_a_limit_waits_for_the_disk, TwoMachines) {
+    two.stop();
+    one.lead();
+    std::future<bool> written;
+    {
+        const HangingDisk disk;
+        one.must_write(CopyThread::waiting_bytes_max);
+        written = std::async(std::launch::async, [&] { return one.write().has_value(); });
+        BOOST_TEST((written.wait_for(std::chrono::milliseconds{100}) == std::future_status::timeout));
+    }
+    BOOST_TEST(written.get());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_copy_that_cannot_be_written_ends_an_idle_node_too, TwoMachines) {
+    one.lead();
+    std::filesystem::remove(two.folder.path() / "output.txt");
+    one.must_write();
+    two.has_failed.wait(false);
+    BOOST_TEST(two.failed.find("output.txt") != std::string::npos);
+    BOOST_TEST((two.ledger->read({}).error().code == ErrorCode::modified_externally));
+}
+
 /// Three machines, and an engine that loses appends and answers, and delivers some a second time, late. Whoever is
 /// next leads, writes a few rounds and is stopped or not. Whatever was acked is in each output, once.
 BOOST_AUTO_TEST_CASE(an_engine_that_answers_late_twice_or_never_loses_nothing) {
@@ -299,7 +398,7 @@ BOOST_AUTO_TEST_CASE(an_engine_that_answers_late_twice_or_never_loses_nothing) {
             auto& leader = *machines[random() % machines.size()];
             leader.lead();
             BOOST_REQUIRE_EQUAL(leader.round, last);
-            for (auto count = random() % 6; count > 0; --count) leader.must_write(random() % 4 == 0 ? 1'500'000 : 0);
+            for (auto count = random() % 6; count > 0; --count) leader.must_write(random() % 4 == 0 ? 2'000'000 : 0);
             last = leader.round;
             if (random() % 3 == 0) {
                 leader.stop();
@@ -317,7 +416,7 @@ BOOST_AUTO_TEST_CASE(an_engine_that_answers_late_twice_or_never_loses_nothing) {
         }
         std::size_t at = 0;
         for (std::uint64_t round = 1; round <= last; ++round) {
-            for (const std::size_t filler : {std::size_t{1'500'000}, std::size_t{0}}) {
+            for (const std::size_t filler : {std::size_t{2'000'000}, std::size_t{0}}) {
                 const auto wanted = text_of(round, "a", filler);
                 if (text.compare(at, wanted.size(), wanted) != 0) continue;
                 at += wanted.size();

@@ -2,6 +2,8 @@
 // lost, or it comes a second time, late.
 #pragma once
 
+#include <algorithm>
+#include <atomic>
 #include <mutex>
 #include <random>
 #include <thread>
@@ -60,8 +62,13 @@ private:
 class MemoryLog final : public ReplicatedLog {
 public:
     explicit MemoryLog(MemoryEngine& engine) : engine_{engine} {}
-    [[nodiscard]] bool append(const Blob& entry, std::uint64_t position) override {
-        return engine_.append(entry, position);
+    void begin_append(const Blob& entry, std::uint64_t position) override {
+        answers_.push_back(engine_.append(entry, position));
+    }
+    [[nodiscard]] std::size_t finish_appends() override {
+        deaf = false;
+        const auto answers = std::exchange(answers_, {});
+        return static_cast<std::size_t>(std::find(answers.begin(), answers.end(), false) - answers.begin());
     }
     [[nodiscard]] std::optional<std::uint64_t> append(const Blob& entry) override { return engine_.append(entry); }
     [[nodiscard]] std::optional<Range> range() override {
@@ -78,15 +85,18 @@ public:
         do {
             {
                 const std::lock_guard lock{engine_.mutex};
-                if (next_ <= engine_.entries.size()) return Entry{next_, engine_.entries[next_++ - 1]};
+                if (!deaf && next_ <= engine_.entries.size()) return Entry{next_, engine_.entries[next_++ - 1]};
             }
             std::this_thread::sleep_for(std::chrono::microseconds{100});
         } while (std::chrono::steady_clock::now() < until);
         return std::nullopt;
     }
 
+    std::atomic<bool> deaf = false;  ///< next() finds nothing, until this node appends
+
 private:
     MemoryEngine& engine_;
+    std::vector<bool> answers_;
     std::uint64_t next_ = 1;
 };
 

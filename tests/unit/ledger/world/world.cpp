@@ -63,7 +63,7 @@ std::vector<std::uint64_t> Folder::numbers(const char* folder) const {
 Armed::Armed(std::string_view text) { BOOST_REQUIRE(fail_points::arm(text).has_value()); }
 Armed::~Armed() { static_cast<void>(fail_points::arm("")); }
 
-/// Letters that LZ4 cannot compress much, and always the same. They repeat only after more than it looks back, 64 KiB.
+/// Letters that look random, and are always the same.
 std::string letters(std::size_t count) {
     static const std::string some = [] {
         std::string text(70'000, '\0');

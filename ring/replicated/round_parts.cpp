@@ -1,0 +1,91 @@
+#include "ring/replicated/round_parts.hpp"
+
+#include <fmt/format.h>
+#include <zstd.h>
+
+#include <algorithm>
+
+namespace anel {
+namespace {
+
+/// An engine may limit its entries to 1 MiB.
+constexpr std::size_t piece_bytes = 960 * 1024;
+/// A smaller piece takes one block of a disk anyway.
+constexpr std::size_t compress_from = 4096;
+
+/// The engine sends and writes each byte some ten times, so a smaller piece is worth much. None: this one would hardly
+/// get smaller.
+std::optional<Bytes> compress(BytesView piece) {
+    if (piece.size() < compress_from) return std::nullopt;
+    constexpr int quickest_level = 1;
+    Bytes bytes(piece.size() - piece.size() / 8);
+    const auto length = ZSTD_compress(bytes.data(), bytes.size(), piece.data(), piece.size(), quickest_level);
+    if (ZSTD_isError(length) != 0) return std::nullopt;
+    bytes.resize(length);
+    return bytes;
+}
+
+tl::unexpected<Error> damaged_round(Round round, std::string_view why) {
+    return failure(ErrorCode::ledger_damaged,
+                   fmt::format("round {} of the replicated log cannot be used: {}", round.value, why));
+}
+
+}  // namespace
+
+RoundParts::RoundParts(LoggedRound& round, const Position& before, const LogEntry& part) : part_{part} {
+    round.header = encode_record(round.record, before, record_);
+    const auto text = as_bytes(round.record.text);
+    record_.reserve(round.header.length);
+    record_.insert(record_.end(), text.begin(), text.end());
+    record_.resize(round.header.length);
+    part_.round = round.record.round;
+    part_.begins_file = round.begins_file;
+    part_.parts = static_cast<std::uint32_t>((record_.size() + piece_bytes - 1) / piece_bytes);
+    entries_.resize(part_.parts);
+}
+
+const Blob& RoundParts::entry(std::size_t number) {
+    auto& entry = entries_.at(number);
+    if (!entry.empty()) return entry;
+    const auto from = number * piece_bytes;
+    const auto piece = BytesView{record_}.subspan(from, std::min(piece_bytes, record_.size() - from));
+    const auto smaller = compress(piece);
+    auto part = part_;
+    part.part = static_cast<std::uint32_t>(number);
+    part.compressed = smaller.has_value();
+    part.bytes = smaller ? BytesView{*smaller} : piece;
+    entry = encode(part);
+    return entry;
+}
+
+Result<void> add_piece(const LogEntry& part, Bytes& record) {
+    if (!part.compressed) {
+        record.insert(record.end(), part.bytes.begin(), part.bytes.end());
+        return {};
+    }
+    const auto size = ZSTD_getFrameContentSize(part.bytes.data(), part.bytes.size());  // an error is a huge number
+    if (size == 0 || size > piece_bytes) return damaged_round(part.round, "a part has a wrong size");
+    const auto before = record.size();
+    record.resize(before + size);
+    if (ZSTD_decompress(record.data() + before, size, part.bytes.data(), part.bytes.size()) == size) return {};
+    return damaged_round(part.round, "a part cannot be decompressed");
+}
+
+Result<LoggedRound> decode_round(BytesView record, const Position& before, bool begins_file) {
+    const Round round = before.round.next();
+    if (record.size() < record_header_bytes) return damaged_round(round, "it is too short");
+    const auto header = decode_header(record);
+    if (const auto fault = fault_of(header, before)) return damaged_round(round, *fault);
+    auto body = decode_record(header, record);
+    if (!body) return damaged_round(round, body.error());
+    return LoggedRound{header,
+                       {.round = round,
+                        .first = {header.first},
+                        .count = header.count,
+                        .wall_us = header.wall_us,
+                        .text = std::string{body->text},
+                        .changes = std::move(body->changes)},
+                       begins_file};
+}
+
+}  // namespace anel

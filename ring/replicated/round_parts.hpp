@@ -1,0 +1,40 @@
+// How a round becomes entries of the log, and those become a round again.
+//
+// For example, a record of 2 MB is cut into three pieces. Each is compressed alone, so the engine can work on the first
+// while the holder compresses the second.
+#pragma once
+
+#include "ring/ledger/journal/record.hpp"
+#include "ring/replicated/log_entry.hpp"
+
+namespace anel {
+
+/// A whole round of the log.
+struct LoggedRound {
+    RecordHeader header;
+    RoundRecord record;
+    bool begins_file = false;
+};
+
+/// The entries of one round.
+class RoundParts {
+public:
+    /// @param round  follows `before`, and gets its header here
+    /// @param part  has the epoch and its grant
+    RoundParts(LoggedRound& round, const Position& before, const LogEntry& part);
+    [[nodiscard]] std::size_t count() const { return entries_.size(); }
+    /// An entry is made when it is first asked for. @param number  from 0
+    [[nodiscard]] const Blob& entry(std::size_t number);
+
+private:
+    LogEntry part_;
+    Bytes record_;
+    std::vector<Blob> entries_;
+};
+
+/// Appends the piece that this part has to `record`. `ledger_damaged` if it cannot be decompressed.
+[[nodiscard]] Result<void> add_piece(const LogEntry& part, Bytes& record);
+/// `ledger_damaged` if the record is not that of the round after `before`.
+[[nodiscard]] Result<LoggedRound> decode_round(BytesView record, const Position& before, bool begins_file);
+
+}  // namespace anel
