@@ -7,9 +7,7 @@
 
 namespace anel::client {
 
-using Address = Endpoint;
-
 /// Reads "host:port" or "[v6]:port". The error says what is wrong and what is allowed.
-[[nodiscard]] Result<Address> parse_address(const std::string& text);
+[[nodiscard]] Result<Endpoint> parse_address(const std::string& text);
 
 }  // namespace anel::client

@@ -19,7 +19,7 @@ tl::unexpected<Error> bad(std::string text) { return failure(ErrorCode::bad_conf
 
 }  // namespace
 
-Result<Address> parse_address(const std::string& text) {
+Result<Endpoint> parse_address(const std::string& text) {
     const auto colon = text.rfind(':');
     const auto port = colon == std::string::npos ? std::nullopt : parse_port(std::string_view{text}.substr(colon + 1));
     auto host = text.substr(0, colon == std::string::npos ? 0 : colon);
@@ -27,7 +27,7 @@ Result<Address> parse_address(const std::string& text) {
     if (!port || host.empty() || host.find_first_of(" \t/") != std::string::npos) {
         return bad(fmt::format("'{}' is not host:port with a port from 1 to 65535", text));
     }
-    return Address{std::move(host), *port};
+    return Endpoint{std::move(host), *port};
 }
 
 Result<std::vector<std::string>> parse_nodes(const std::string& text) {

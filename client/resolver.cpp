@@ -21,7 +21,7 @@ constexpr std::chrono::seconds answer_lasts{10};
 
 }  // namespace
 
-Result<std::string> resolve_now(const Address& address) {
+Result<std::string> resolve_now(const Endpoint& address) {
     return endpoint_at(resolve_host(address.host), address.port);
 }
 
@@ -50,7 +50,7 @@ Resolver::~Resolver() {
     lookups_->woken = nullptr;
 }
 
-std::optional<Result<std::string>> Resolver::endpoint_of(const Address& address) {
+std::optional<Result<std::string>> Resolver::endpoint_of(const Endpoint& address) {
     if (is_numeric_host(address.host)) return tcp_address(address.host, address.port);
     const std::lock_guard lock{lookups_->mutex};
     auto& by_host = lookups_->by_host;

@@ -12,7 +12,7 @@ namespace anel::client {
 
 /// The endpoint ("tcp://1.2.3.4:5000") of an address. Looks the name up on the caller's thread. The error names the
 /// host and says why it has no address.
-[[nodiscard]] Result<std::string> resolve_now(const Address& address);
+[[nodiscard]] Result<std::string> resolve_now(const Endpoint& address);
 
 /// Looks the name up for each connection. A container that was made anew has its old name and another address.
 class Resolver {
@@ -26,7 +26,7 @@ public:
 
     /// The same as resolve_now(). If the host is a name, there is no answer at first; `woken` tells when to ask again.
     /// Each answer is given out once, so the next connection has the name looked up again.
-    [[nodiscard]] std::optional<Result<std::string>> endpoint_of(const Address& address);
+    [[nodiscard]] std::optional<Result<std::string>> endpoint_of(const Endpoint& address);
 
 private:
     struct Lookups;

@@ -77,7 +77,7 @@ private:
     Descriptor wake_fd_;
     std::atomic<bool> woken_{false};
     Resolver resolver_;
-    std::optional<Address> wanted_node_;  ///< the node to connect to, while its name is being looked up
+    std::optional<Endpoint> wanted_node_;  ///< the node to connect to, while its name is being looked up
     std::optional<Input> link_news_;      ///< what connect() or await_ack() found out, for the session's next step
     Actions spare_;                       ///< empty between two steps; keeps its room
 

@@ -28,7 +28,7 @@ constexpr milliseconds pause_after_all{500};
 
 bool FeedLink::open() {
     if (dealer_.is_open()) return true;
-    const auto address = has_key_ ? encrypted(addresses_[at_]) : Result<client::Address>{addresses_[at_]};
+    const auto address = has_key_ ? encrypted(addresses_[at_]) : Result<Endpoint>{addresses_[at_]};
     const auto endpoint = address.and_then(client::resolve_now);
     if (!endpoint) {
         leave(endpoint.error().text);

@@ -16,7 +16,7 @@ namespace anel::command {
 class FeedLink {
 public:
     /// @param addresses  one or more   @param ends  called now and then; true: stop waiting
-    FeedLink(std::vector<client::Address> addresses, std::optional<client::Key> key, std::function<bool()> ends)
+    FeedLink(std::vector<Endpoint> addresses, std::optional<client::Key> key, std::function<bool()> ends)
         : addresses_{std::move(addresses)},
           ends_{std::move(ends)},
           has_key_{key.has_value()},
@@ -39,7 +39,7 @@ private:
     /// empty: there is.
     [[nodiscard]] std::string wait();
 
-    std::vector<client::Address> addresses_;
+    std::vector<Endpoint> addresses_;
     std::function<bool()> ends_;
     bool has_key_;
     std::size_t at_ = 0;

@@ -17,7 +17,7 @@ constexpr int exit_no_answer = 4;
 
 class FeedWatch {
 public:
-    FeedWatch(const WatchFeedOptions& options, std::vector<client::Address> addresses, std::optional<client::Key> key)
+    FeedWatch(const WatchFeedOptions& options, std::vector<Endpoint> addresses, std::optional<client::Key> key)
         : options_{options},
           link_{std::move(addresses), std::move(key), signalled},
           cursor_{options.position ? std::nullopt : options.offset, options.ledger,
@@ -122,7 +122,7 @@ int watch_feed(const WatchFeedOptions& options) {
         if (!read) return fail("watch", read.error().text, exit_usage);
         key = std::move(*read);
     }
-    std::vector<client::Address> addresses;
+    std::vector<Endpoint> addresses;
     for (const auto& text : options.addresses) {
         auto address = is_feed_address(text) ? client::parse_address(text.substr(scheme.size()))
                                              : failure(ErrorCode::bad_configuration, "not beside a feed");

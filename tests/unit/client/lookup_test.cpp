@@ -51,7 +51,7 @@ void wait_until(Condition condition) {
 }
 
 /// The answer to one question, however long it takes.
-Result<std::string> ask(Resolver& resolver, const Address& address) {
+Result<std::string> ask(Resolver& resolver, const Endpoint& address) {
     std::optional<Result<std::string>> answer;
     wait_until([&] { return (answer = resolver.endpoint_of(address)).has_value(); });
     return *answer;
@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_SUITE(lookups)
 
 BOOST_AUTO_TEST_CASE(a_name_is_asked_for_again_for_each_connection) {
     Resolver resolver{[] {}};
-    const Address node{"moving.example", 5000};
+    const Endpoint node{"moving.example", 5000};
     names.set(node.host, "127.0.0.11");
     BOOST_TEST(ask(resolver, node).value() == "tcp://127.0.0.11:5000");
     names.set(node.host, "127.0.0.12");

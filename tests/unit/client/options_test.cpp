@@ -3,13 +3,14 @@
 #include "client/address.hpp"
 #include "client/options.hpp"
 
+using namespace anel;
 using namespace anel::client;
 
 BOOST_AUTO_TEST_SUITE(options)
 
 BOOST_AUTO_TEST_CASE(addresses_are_read) {
-    BOOST_TEST((parse_address("localhost:5000").value() == Address{"localhost", 5000}));
-    BOOST_TEST((parse_address("[::1]:65535").value() == Address{"::1", 65535}));
+    BOOST_TEST((parse_address("localhost:5000").value() == Endpoint{"localhost", 5000}));
+    BOOST_TEST((parse_address("[::1]:65535").value() == Endpoint{"::1", 65535}));
     for (const auto* bad :
          {"", "host", "host:", ":5000", "host:0", "host:65536", "host:50x", "tcp://host:5000", "a b:1"}) {
         BOOST_TEST(!parse_address(bad).has_value(), bad);
