@@ -259,7 +259,6 @@ int Client::Shell::poll_milliseconds() {
 
 void Client::Shell::run() {
     const WithoutSignals quiet;
-    bool said_leave = false;
     std::unique_lock link{link_mutex_};
     while (true) {
         sync_outbox();
@@ -269,9 +268,9 @@ void Client::Shell::run() {
         {
             const std::lock_guard lock{mutex_};
             stop = stopping_ || ended_;
-            leave = leave_requested_;
+            leave = std::exchange(leave_requested_, false);
         }
-        if (leave && !std::exchange(said_leave, true)) step(LeaveRequested{});
+        if (leave) step(LeaveRequested{});
         if (stop) break;
         std::array<pollfd, 2> descriptors{{{wake_fd_.get(), POLLIN, 0}, {link_.descriptor(), POLLIN, 0}}};
         const auto wait = link_.can_receive() ? 0 : poll_milliseconds();

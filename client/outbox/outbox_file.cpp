@@ -116,7 +116,7 @@ Result<void> OutboxFile::read_all() {
     if (!bytes.empty() && client_id_.empty()) {
         return failure(ErrorCode::bad_configuration, fmt::format("{} is not an outbox file of anel", path_.string()));
     }
-    if (first_record(rest) || find_later_record(rest)) return damaged();
+    if (first_record(rest) || has_later_record(rest)) return damaged();
     if (::ftruncate(file_.get(), static_cast<off_t>(file_bytes_)) != 0) return failed("cannot be written");
     if (::lseek(file_.get(), 0, SEEK_END) < 0) return failed("cannot be written");
     return {};

@@ -70,12 +70,12 @@ std::optional<OutboxRecord> first_record(std::string_view bytes) {
     return OutboxRecord{payload.front(), payload.substr(1), head_bytes + length};
 }
 
-std::optional<std::size_t> find_later_record(std::string_view bytes) {
+bool has_later_record(std::string_view bytes) {
     for (std::size_t at = 1; at + head_bytes < bytes.size(); ++at) {
         const auto rest = bytes.substr(at);
-        if (may_begin_record(rest) && first_record(rest)) return at;
+        if (may_begin_record(rest) && first_record(rest)) return true;
     }
-    return std::nullopt;
+    return false;
 }
 
 }  // namespace anel::client

@@ -32,8 +32,8 @@ void put_record(std::string& into, char kind, std::uint64_t number, std::string_
 
 /// The record at the start of these bytes; none: it is torn or damaged.
 [[nodiscard]] std::optional<OutboxRecord> first_record(std::string_view bytes);
-/// Where another whole record begins, after the first byte. If there is one after a bad record, the file has not just a
-/// torn end: a record is written only when all before it are in the file.
-[[nodiscard]] std::optional<std::size_t> find_later_record(std::string_view bytes);
+/// Whether another whole record begins after the first byte. If there is one after a bad record, the file has not just
+/// a torn end: a record is written only when all before it are in the file.
+[[nodiscard]] bool has_later_record(std::string_view bytes);
 
 }  // namespace anel::client

@@ -223,7 +223,7 @@ void Session::end(const std::string& why, const Refused& unsent, Actions& action
     state_ = LinkState::ended;
     ended_because_ = unsent;
     trouble_ = why;
-    actions.emplace_back(CloseLink{why});
+    actions.emplace_back(CloseLink{});
     settle_all(why, unsent, actions);
     actions.emplace_back(Ended{why});
 }

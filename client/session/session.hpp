@@ -69,9 +69,7 @@ using Input = std::variant<LookingUp, LookedUp, Connected, Disconnected, Replied
 struct OpenLink {  ///< a new socket to the node at this address; the last one is closed already
     std::string node;
 };
-struct CloseLink {
-    std::string why;  ///< for logs
-};
+struct CloseLink {};
 struct SendFrame {
     Blob frame;
 };
@@ -256,7 +254,6 @@ private:
     /// Links in a row that brought no ack, and no welcome after which nothing was left to do.
     std::size_t failures_in_row_ = 0;
     std::size_t hellos_in_row_ = 0;  ///< hellos on this link since the last ack
-    bool started_ = false;
     bool leave_requested_ = false;
     bool bye_sent_ = false;
     limits::ClientLimits node_limits_;

@@ -28,7 +28,6 @@ bool Session::may_go_out(const Entry& entry) const {
 }
 
 bool Session::wants_step() const {
-    if (!started_) return true;
     if (state_ != LinkState::pushing) return false;
     if (next_ < outbox_.size()) return may_go_out(outbox_[next_]);
     return next_ == 0 && !open_.empty();
@@ -83,7 +82,7 @@ bool Session::refuse_next(const Reject& reject, Instant now, Actions& actions) {
 void Session::fail_over(const std::string& why, Instant now, Actions& actions) {
     trouble_ = why;
     if (node_said_ && failures_in_row_ >= said_at_ + nodes_.size()) node_said_.reset();
-    actions.emplace_back(CloseLink{why});
+    actions.emplace_back(CloseLink{});
     for (auto& entry : outbox_) {
         if (entry.first.value == 0) break;
         entry.sent_before = true;
@@ -190,11 +189,6 @@ void Session::on(const LeaveRequested&, Instant now, Actions& actions) {
 }
 
 void Session::on(const Ticked&, Instant now, Actions& actions) {
-    if (!started_) {
-        started_ = true;
-        open_link(now, actions);
-        return;
-    }
     switch (state_) {
         case LinkState::waiting:
             if (now >= pause_until_) open_link(now, actions);

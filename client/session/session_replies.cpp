@@ -186,7 +186,7 @@ void Session::begin_anew(Instant now, Actions& actions) {
     acked_ = {};
     assigned_ = {};
     actions.emplace_back(KeepUnsent{});
-    actions.emplace_back(CloseLink{"a new instance begins"});
+    actions.emplace_back(CloseLink{});
     open_link(now, actions);
 }
 

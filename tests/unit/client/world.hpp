@@ -103,7 +103,6 @@ public:
     Session session;
     Instant now{std::chrono::seconds{1000}};
     std::vector<std::size_t> opened;
-    std::vector<std::string> closed;
     std::vector<HelloRequest> hellos;
     std::vector<SentPush> pushes;
     std::vector<ClientSequence> marked;  ///< as perhaps pushed
@@ -144,8 +143,8 @@ private:
         for (const auto& action : actions) {
             std::visit(
                 Overloaded{[&](const OpenLink& one) { opened.push_back(std::stoul(one.node)); },
-                           [&](const CloseLink& one) { closed.push_back(one.why); },
-                           [&](const SendFrame& one) { sent(one.frame); }, [&](const KeepUnsent&) { session_ = {}; },
+                           [](const CloseLink&) {}, [&](const SendFrame& one) { sent(one.frame); },
+                           [&](const KeepUnsent&) { session_ = {}; },
                            [&](const KeepSession& one) {
                                sessions.push_back(one);
                                session_ = one;
