@@ -86,13 +86,15 @@ Client::Shell::~Shell() { (void)close(std::chrono::milliseconds{0}, Farewell::ke
 // --- for the threads of the user -----------------------------------------------------------------
 
 tl::expected<Taken, Refused> Client::Shell::push(std::span<const std::string_view> payloads, Timestamp timestamp,
-                                                 Callback callback) {
+                                                 Callback callback,
+                                                 std::optional<std::chrono::steady_clock::time_point> awaited_until) {
     std::unique_lock lock{mutex_};
     auto taken = add(timestamp, payloads);
     // A callback runs on the client's own thread. If it waited for room, it would wait for itself.
     const bool of_callback = is_own_thread();
     while (!taken && taken.error().code == "would_block" && options_.when_full == WhenFull::block && !of_callback) {
-        changed_.wait(lock, [&] { return session_.has_room() || ended_; });
+        const auto until = awaited_until.value_or(after(std::chrono::milliseconds::max()));
+        if (!changed_.wait_until(lock, until, [&] { return session_.has_room() || ended_; })) break;
         taken = add(timestamp, payloads);
     }
     if (!taken) return taken;
@@ -102,7 +104,7 @@ tl::expected<Taken, Refused> Client::Shell::push(std::span<const std::string_vie
     const bool alone = wanted && !of_callback && session_.sends_alone();
     const auto written = written_;
     lock.unlock();
-    if (wanted && !(alone && send_alone())) wake();
+    if (wanted && !(alone && send_alone(awaited_until ? std::optional{taken->last} : std::nullopt))) wake();
     wait_until_synced(written);
     return taken;
 }
@@ -118,18 +120,9 @@ Outcome Client::Shell::send(std::string_view payload, Timestamp timestamp, std::
     const auto until = after(deadline);
     const auto outcome = std::make_shared<std::promise<Outcome>>();
     auto future = outcome->get_future();
-    std::unique_lock lock{mutex_};
-    if (options_.when_full == WhenFull::block) {
-        changed_.wait_until(lock, until, [&] { return session_.has_room() || ended_; });
-    }
-    const auto taken = add(timestamp, {&payload, 1});
-    if (!taken) return taken.error();
-    callbacks_.push_back({taken->last, [outcome](const Outcome& told) { outcome->set_value(told); }});
-    const auto written = written_;
-    lock.unlock();
-    if (is_own_thread() || !send_alone(taken->last)) wake();
+    const auto tell = [outcome](const Outcome& told) { outcome->set_value(told); };
+    if (const auto taken = push({&payload, 1}, timestamp, tell, until); !taken) return taken.error();
     if (future.wait_until(until) == std::future_status::ready) return future.get();
-    wait_until_synced(written);
     const auto why = trouble();
     return Unknown{why.empty() ? "no ack came in time" : why, options_.outbox_file.has_value()};
 }

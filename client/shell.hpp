@@ -28,10 +28,12 @@ public:
     Shell& operator=(const Shell&) = delete;
 
     /// @param callback  for the last of the messages
+    /// @param awaited_until  the caller will wait for the outcome until then, so it waits no longer for room
     /// @return the ordinals of the messages that were accepted: all, or those before one that is too large. An error
     /// says why the first one was not.
     tl::expected<Taken, Refused> push(std::span<const std::string_view> payloads, Timestamp timestamp,
-                                      Callback callback);
+                                      Callback callback,
+                                      std::optional<std::chrono::steady_clock::time_point> awaited_until = {});
     Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
     bool wait_for_room(std::chrono::milliseconds deadline);
     bool flush(std::chrono::milliseconds deadline);
@@ -51,7 +53,7 @@ private:
     };
 
     void run();
-    bool send_alone(std::optional<Ordinal> awaited = std::nullopt);
+    bool send_alone(std::optional<Ordinal> awaited);
     void await_ack();
     [[nodiscard]] bool is_own_thread() const { return std::this_thread::get_id() == thread_id_; }
     void step(const Input& input) { step(input, std::unique_lock{mutex_}); }
