@@ -1,60 +1,18 @@
-#include <sys/file.h>
-#include <sys/syscall.h>
-#include <unistd.h>
-
-#include <atomic>
 #include <boost/test/unit_test.hpp>
 #include <fstream>
-#include <functional>
 #include <optional>
 #include <utility>
 
 #include "client/client.hpp"
 #include "client/outbox/outbox_file.hpp"
+#include "tests/unit/client/disk.hpp"
 
 using namespace anel;
 using namespace anel::client;
+using namespace test_disk;
 using boost::test_tools::per_element;
 
 namespace {
-
-/// Called once, before a lock is asked for: what happens to a process that is stopped just there.
-std::function<void()> before_flock;
-/// Everything that fsync was called for.
-std::vector<std::filesystem::path> synced;
-int fsync_error = 0;  ///< what the next one fails with
-std::atomic<int> data_syncs{0};
-
-}  // namespace
-
-// They stand in front of the C library's own.
-extern "C" int flock(int file, int operation) noexcept {
-    if (const auto once = std::exchange(before_flock, {})) once();
-    return static_cast<int>(::syscall(SYS_flock, file, operation));
-}
-extern "C" int fdatasync(int file) {
-    const int failed = static_cast<int>(::syscall(SYS_fdatasync, file));
-    ++data_syncs;
-    return failed;
-}
-extern "C" int fsync(int file) {
-    synced.push_back(std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file)));
-    errno = std::exchange(fsync_error, 0);
-    return errno != 0 ? -1 : static_cast<int>(::syscall(SYS_fsync, file));
-}
-
-namespace {
-
-struct Folder {
-    Folder() {
-        std::string pattern = "/tmp/anel-outbox-XXXXXX";
-        BOOST_REQUIRE(mkdtemp(pattern.data()) != nullptr);
-        path = pattern;
-    }
-    ~Folder() { std::filesystem::remove_all(path); }
-    [[nodiscard]] std::filesystem::path file() const { return path / "outbox"; }
-    std::filesystem::path path;
-};
 
 OutboxFile::Wanted wanted(std::string id = {}) { return {.client_id = std::move(id), .fresh_client_id = "fresh"}; }
 

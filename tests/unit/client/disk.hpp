@@ -1,0 +1,32 @@
+// A folder for a test, and a way to watch the calls to its disk and to let them fail.
+#pragma once
+
+#include <atomic>
+#include <boost/test/unit_test.hpp>
+#include <filesystem>
+#include <functional>
+#include <vector>
+
+namespace test_disk {
+
+/// Called once, before a lock is asked for: what happens to a process that is stopped just there.
+inline std::function<void()> before_flock;
+/// Everything that fsync was called for.
+inline std::vector<std::filesystem::path> synced;
+inline int fsync_error = 0;  ///< what the next one fails with
+inline std::atomic<int> data_syncs{0};
+inline std::atomic<int> data_sync_error{0};          ///< what the next fdatasync fails with
+inline std::atomic<std::uintmax_t> synced_bytes{0};  ///< the size of the file when the last fdatasync began
+
+struct Folder {
+    Folder() {
+        std::string pattern = "/tmp/anel-outbox-XXXXXX";
+        BOOST_REQUIRE(mkdtemp(pattern.data()) != nullptr);
+        path = pattern;
+    }
+    ~Folder() { std::filesystem::remove_all(path); }
+    [[nodiscard]] std::filesystem::path file() const { return path / "outbox"; }
+    std::filesystem::path path;
+};
+
+}  // namespace test_disk
