@@ -254,6 +254,7 @@ void Client::Shell::run() {
     const WithoutSignals quiet;
     std::unique_lock link{link_mutex_};
     while (true) {
+        shrink_outbox();
         sync_outbox();
         step(Ticked{});
         bool stop = false;
@@ -351,16 +352,7 @@ void Client::Shell::perform(const Action& action) {
                 });
                 sync_outbox();
             },
-            [&](const ForgetKept& forget) {
-                keep([&](OutboxFile& outbox) {
-                    const auto written = outbox.forget(forget.last);
-                    if (!written || !outbox.is_bloated()) return written;
-                    const auto replaced = outbox.replace(session_.outbox());
-                    // A rewrite only saves space, so its error matters only if a power cut could now take what is kept
-                    // later.
-                    return !replaced && replaced.error().code == ErrorCode::sync_failed ? replaced : written;
-                });
-            },
+            [&](const ForgetKept& forget) { keep([&](OutboxFile& outbox) { return outbox.forget(forget.last); }); },
             [&](const ReplaceKept&) { keep([&](OutboxFile& outbox) { return outbox.replace(session_.outbox()); }); },
             [&](const SetAside& aside) {
                 if (!outbox_) return;
@@ -387,6 +379,18 @@ void Client::Shell::keep(Write write) {
     const Result<void> written = write(*outbox_);
     lock.unlock();
     if (!written) lose_outbox(written.error().text);
+}
+
+/// Writes a bloated outbox file anew. The session has the same messages as the file only between two steps, and only
+/// until it ends.
+void Client::Shell::shrink_outbox() {
+    keep([&](OutboxFile& outbox) -> Result<void> {
+        if (ended_ || !outbox.is_bloated()) return {};
+        auto replaced = outbox.replace(session_.outbox());
+        // A rewrite only saves space, so its error matters only if a power cut could now take what is kept later.
+        if (!replaced && replaced.error().code == ErrorCode::sync_failed) return replaced;
+        return {};
+    });
 }
 
 /// Syncs the outbox file. One sync covers all that was written before it began.

@@ -64,6 +64,7 @@ private:
     tl::expected<Taken, Refused> add(Timestamp timestamp, std::span<const std::string_view> payloads);
     template <class Write>
     void keep(Write write);
+    void shrink_outbox();
     void sync_outbox();
     void wait_until_synced(std::uint64_t written);
     void lose_outbox(const std::string& why);

@@ -248,6 +248,7 @@ std::string Session::trouble() const {
 }
 
 KeptOutbox Session::outbox() const {
+    ANEL_ASSERT(state_ != LinkState::ended);
     KeptOutbox kept{.instance = instance_, .birth = birth_, .acked = acked_};
     const auto add = [&](Timestamp timestamp, std::string_view payload) {
         kept.messages.push_back({timestamp, std::string{payload}});

@@ -175,7 +175,7 @@ public:
     [[nodiscard]] Ordinal last_ordinal() const { return last_ordinal_; }
     /// Why there is no progress, for people; empty: there is.
     [[nodiscard]] std::string trouble() const;
-    /// What a restart needs: all messages whose outcome is not known.
+    /// What a restart needs: all messages whose outcome is not known. A session that has ended cannot tell.
     [[nodiscard]] KeptOutbox outbox() const;
 
 private:

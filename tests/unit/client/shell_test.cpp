@@ -1,0 +1,89 @@
+// A whole client, with its thread and its outbox file. The test plays the node.
+#include <thread>
+
+#include <zmq.hpp>
+
+#include "client/client.hpp"
+#include "common/client_protocol.hpp"
+#include "tests/unit/client/disk.hpp"
+
+using namespace anel;
+using namespace anel::client;
+using namespace std::chrono_literals;
+using namespace test_disk;
+
+namespace {
+
+class PlayedNode {
+public:
+    PlayedNode() {
+        socket_.set(zmq::sockopt::linger, 0);
+        socket_.set(zmq::sockopt::rcvtimeo, 20'000);
+        socket_.bind("tcp://127.0.0.1:*");
+    }
+    std::string address() { return socket_.get(zmq::sockopt::last_endpoint).substr(std::strlen("tcp://")); }
+
+    /// Reads requests until one of this kind has come.
+    template <class Request>
+    void await() {
+        for (zmq::message_t frame;;) {
+            BOOST_REQUIRE(socket_.recv(peer_) && socket_.recv(frame));
+            if (std::holds_alternative<Request>(decode_taken({frame.data<std::byte>(), frame.size()}).value())) return;
+        }
+    }
+    void say(const ClientReply& reply) {
+        const auto bytes = encode(reply);
+        socket_.send(zmq::buffer(peer_.to_string_view()), zmq::send_flags::sndmore);
+        socket_.send(zmq::buffer(bytes));
+    }
+    /// Welcomes the client and waits for its first push.
+    void welcome() {
+        await<HelloRequest>();
+        say(Welcome{"tea", {0}, {0}, {}, {3}});
+        await<PushRequest>();
+    }
+    void ack(std::uint64_t last) { say(Ack{"tea", {last}, {last}, {9}}); }
+
+private:
+    zmq::context_t context_;
+    zmq::socket_t socket_{context_, zmq::socket_type::router};
+    zmq::message_t peer_;
+};
+
+struct ShellWorld {
+    Folder folder;
+    PlayedNode node;
+    Options wanted{.nodes = {node.address()},
+                   .client_id = "tea",
+                   .outbox_file = folder.file(),
+                   .window_bytes = 100'000'000,
+                   .timing = {.answer_timeout = 10min}};
+};
+
+/// Pushes 40 MB: enough for a rewrite of the outbox file, and more than a node takes without an ack.
+std::vector<std::future<Outcome>> push_much(Client& client) {
+    std::vector<std::future<Outcome>> outcomes(40);
+    for (auto& outcome : outcomes) outcome = client.push(std::string(1'000'000, 'x'), 1);
+    return outcomes;
+}
+
+bool is_kept(const Outcome& outcome) { return std::get<Unknown>(outcome).kept; }
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_SUITE(shell, ShellWorld)
+
+BOOST_AUTO_TEST_CASE(a_large_outbox_has_what_was_told_as_kept_when_the_session_ended) {
+    std::uint64_t kept = 0;
+    {
+        Client client{wanted};
+        auto outcomes = push_much(client);
+        node.welcome();
+        node.say(Reject{"tea", {0}, RejectCode::conflict, "why"});
+        for (auto& outcome : outcomes) kept += is_kept(outcome.get()) ? 1 : 0;
+    }
+    BOOST_TEST(kept > 0U);
+    BOOST_TEST(Client{wanted}.restored() == kept);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
