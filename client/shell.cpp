@@ -385,7 +385,7 @@ void Client::Shell::keep(Write write) {
 /// until it ends.
 void Client::Shell::shrink_outbox() {
     keep([&](OutboxFile& outbox) -> Result<void> {
-        if (ended_ || !outbox.is_bloated()) return {};
+        if (ended_ || !outbox.is_bloated(session_.unsettled_messages(), session_.unsettled_bytes())) return {};
         auto replaced = outbox.replace(session_.outbox());
         // A rewrite only saves space, so its error matters only if a power cut could now take what is kept later.
         if (!replaced && replaced.error().code == ErrorCode::sync_failed) return replaced;

@@ -215,7 +215,12 @@ Result<void> OutboxFile::take_numbers_back() {
     return append(record);
 }
 
+bool OutboxFile::is_bloated(std::size_t messages, std::size_t bytes) const {
+    return file_bytes_ > failed_at_bytes_ + bloated_bytes && file_bytes_ > 2 * (messages * bare_record_bytes + bytes);
+}
+
 Result<void> OutboxFile::replace(const KeptOutbox& outbox) {
+    failed_at_bytes_ = file_bytes_;
     std::string records;
     put_record(records, kind_identity, outbox.instance.value, client_id_);
     put_record(records, kind_acked, outbox.acked.value);
@@ -231,6 +236,7 @@ Result<void> OutboxFile::replace(const KeptOutbox& outbox) {
     if (!written || ::rename(fresh_path.c_str(), path_.c_str()) != 0) return failed("cannot be rewritten");
     file_ = std::move(fresh);
     file_bytes_ = records.size();
+    failed_at_bytes_ = 0;
     return sync_name();
 }
 

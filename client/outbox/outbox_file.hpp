@@ -52,7 +52,8 @@ public:
     /// file back. After any other error the old file is in use.
     [[nodiscard]] Result<void> replace(const KeptOutbox& outbox);
     /// The file is large, and most of it is not needed any more: time for a replace().
-    [[nodiscard]] bool is_bloated() const { return file_bytes_ > bloated_bytes; }
+    /// @param messages, bytes  what is still needed
+    [[nodiscard]] bool is_bloated(std::size_t messages, std::size_t bytes) const;
 
     /// Appends these messages to a text file beside this one, for people: one on each line, as in output.txt.
     [[nodiscard]] Result<void> set_aside(const std::vector<std::string>& payloads) const;
@@ -82,6 +83,7 @@ private:
     Descriptor lock_;  ///< declared before the file, so it is released last
     Descriptor file_;
     std::size_t file_bytes_ = 0;
+    std::size_t failed_at_bytes_ = 0;  ///< the size of the file when the last rewrite failed; 0: it did not
     std::string added_;  ///< used by add() alone; keeps its room
 };
 

@@ -18,6 +18,9 @@ inline constexpr char kind_birth = 'W';
 inline constexpr char kind_message = 'M';  ///< timestamp (8 bytes), payload
 inline constexpr char kind_pushed = 'P';   ///< client sequence (8 bytes): messages up to here may have been pushed
 
+/// The size of a record without its text: length, checksum, kind and number.
+inline constexpr std::size_t bare_record_bytes = 4 + 8 + 1 + 8;
+
 struct OutboxRecord {
     char kind = 0;
     std::string_view data;

@@ -170,6 +170,7 @@ public:
     /// The address of the node that it speaks to, or tries to.
     [[nodiscard]] const std::string& node() const { return nodes_[node_]; }
     [[nodiscard]] std::size_t unsettled_messages() const { return unsettled_messages_; }
+    [[nodiscard]] std::size_t unsettled_bytes() const { return unsettled_bytes_; }
     [[nodiscard]] bool has_room() const;
     /// The last ordinal that was given to a message. Messages that the outbox kept have the first ones.
     [[nodiscard]] Ordinal last_ordinal() const { return last_ordinal_; }

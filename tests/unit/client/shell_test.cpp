@@ -86,4 +86,18 @@ BOOST_AUTO_TEST_CASE(a_large_outbox_has_what_was_told_as_kept_when_the_session_e
     BOOST_TEST(Client{wanted}.restored() == kept);
 }
 
+BOOST_AUTO_TEST_CASE(a_large_outbox_is_rewritten_once_when_most_of_it_is_settled) {
+    const int before = data_syncs;
+    Client client{wanted};
+    const auto outcomes = push_much(client);
+    node.welcome();
+    for (std::uint64_t last = 1; last <= outcomes.size(); ++last) {
+        node.ack(last);
+        outcomes[last - 1].wait();
+    }
+    BOOST_TEST(client.close(20s));
+    BOOST_TEST(data_syncs == before + 1);
+    BOOST_TEST(std::filesystem::file_size(folder.file()) < 21'000'000U);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
