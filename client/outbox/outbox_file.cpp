@@ -117,6 +117,10 @@ Result<void> OutboxFile::read_all() {
         return failure(ErrorCode::bad_configuration, fmt::format("{} is not an outbox file of anel", path_.string()));
     }
     if (first_record(rest) || has_later_record(rest)) return damaged();
+    return cut_back();
+}
+
+Result<void> OutboxFile::cut_back() {
     if (::ftruncate(file_.get(), static_cast<off_t>(file_bytes_)) != 0) return failed("cannot be written");
     if (::lseek(file_.get(), 0, SEEK_END) < 0) return failed("cannot be written");
     return {};
@@ -170,7 +174,12 @@ void OutboxFile::drop_settled(ClientSequence last) {
 }
 
 Result<void> OutboxFile::append(const std::string& records) {
-    if (!write_all(file_.get(), records)) return failed("cannot be written");
+    if (!write_all(file_.get(), records)) {
+        const auto error = failed("cannot be written");
+        // Some of the records may be whole. The next process would send messages that this one has refused.
+        (void)cut_back();
+        return error;
+    }
     file_bytes_ += records.size();
     return {};
 }

@@ -35,7 +35,7 @@ public:
     /// What an earlier process left. The caller may move it out.
     [[nodiscard]] KeptOutbox& kept() { return kept_; }
 
-    /// Adds these messages after all others, with one write.
+    /// Adds these messages after all others, with one write. If that fails, none of them is added.
     [[nodiscard]] Result<void> add(Timestamp timestamp, std::span<const std::string_view> payloads);
     /// The messages, those that come included, get the client sequences that follow `acked` in this session. None of
     /// them was pushed yet.
@@ -66,6 +66,8 @@ private:
     /// Locks a file beside the outbox for as long as this object lives.
     [[nodiscard]] Result<void> lock();
     [[nodiscard]] Result<void> read_all();
+    /// Cuts off what follows the last record that counts.
+    [[nodiscard]] Result<void> cut_back();
     [[nodiscard]] bool read_record(const OutboxRecord& record);
     void drop_settled(ClientSequence last);
     [[nodiscard]] Result<void> append(const std::string& records);

@@ -1,4 +1,7 @@
+#include <sys/resource.h>
+
 #include <boost/test/unit_test.hpp>
+#include <csignal>
 #include <fstream>
 #include <optional>
 #include <utility>
@@ -243,6 +246,26 @@ BOOST_AUTO_TEST_CASE(a_rotten_record_with_good_ones_behind_it_is_refused_and_not
         BOOST_TEST(outbox.error().text.find(where) != std::string::npos, outbox.error().text);
         BOOST_TEST(std::filesystem::file_size(folder.file()) == whole.size());
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_short_write_leaves_none_of_its_messages) {
+    const Folder folder;
+    {
+        auto outbox = OutboxFile::open(folder.file(), wanted("tea"));
+        take(*outbox, {"a"});
+        rlimit usual{};
+        ::getrlimit(RLIMIT_FSIZE, &usual);
+        const rlimit small{200, usual.rlim_max};
+        const auto handler = std::signal(SIGXFSZ, SIG_IGN);
+        ::setrlimit(RLIMIT_FSIZE, &small);
+        const auto added = outbox->add(1, std::vector<std::string_view>(20, "refused"));
+        ::setrlimit(RLIMIT_FSIZE, &usual);
+        std::signal(SIGXFSZ, handler);
+        BOOST_TEST(!added);
+        take(*outbox, {"b"});
+    }
+    BOOST_TEST(payloads_of(OutboxFile::open(folder.file(), wanted()).value().kept()) == (Payloads{"a", "b"}),
+               per_element());
 }
 
 BOOST_AUTO_TEST_SUITE_END()
