@@ -64,11 +64,11 @@ Result<OutboxFile> OutboxFile::open(const std::filesystem::path& path, const Wan
     if (outbox.client_id_.empty()) {
         outbox.client_id_ = wanted.client_id.empty() ? wanted.fresh_client_id : wanted.client_id;
         ANEL_TRY(outbox.take_numbers_back());
-        if (wanted.sync) {
-            ANEL_TRY(outbox.sync());
-        }
     }
-    // Also for a file that was there: the process that made it may have died before it synced the folder.
+    // Also for a file that was there: its last process may have died before it synced the file or the folder.
+    if (wanted.sync) {
+        ANEL_TRY(outbox.sync());
+    }
     ANEL_TRY(outbox.sync_name());
     if (!wanted.client_id.empty() && wanted.client_id != outbox.client_id_) {
         return failure(ErrorCode::bad_configuration, fmt::format("outbox file {} belongs to client id '{}', not '{}'",

@@ -268,4 +268,14 @@ BOOST_AUTO_TEST_CASE(a_short_write_leaves_none_of_its_messages) {
                per_element());
 }
 
+BOOST_AUTO_TEST_CASE(what_an_earlier_process_left_is_synced_before_it_is_used) {
+    const Folder folder;
+    auto options = wanted("tea");
+    BOOST_REQUIRE(OutboxFile::open(folder.file(), options));
+    options.sync = true;
+    const int before = data_syncs;
+    BOOST_REQUIRE(OutboxFile::open(folder.file(), options));
+    BOOST_TEST(data_syncs == before + 1);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
