@@ -305,7 +305,8 @@ void add_send(CommandLine& app) {
     command.option("--first-node", &options->first_node, "Which of the nodes to try first, counted from 0");
     command
         .option("--outbox", &options->outbox,
-                "Keep each message in this file until it is acked; the next run sends what is left, exactly once")
+                "Keep each message in this file until it is acked; the next run sends what is left, exactly once "
+                "unless the machine crashed or lost power")
         .value("FILE");
     command.option("--retry-for", &options->retry_for_s, "Give up after waiting this long for an ack")
         .show_default()
