@@ -19,8 +19,8 @@
 namespace anel::client {
 namespace {
 
-Descriptor open_file(const std::string& path, int flags) {
-    return Descriptor{::open(path.c_str(), flags | O_CLOEXEC, 0644)};
+Descriptor open_file(const std::string& path, int flags, mode_t mode = 0644) {
+    return Descriptor{::open(path.c_str(), flags | O_CLOEXEC, mode)};
 }
 
 bool write_all(int file, std::string_view bytes) {
@@ -40,6 +40,25 @@ bool has_name(int file, const std::string& path) {
            own.st_dev == named.st_dev;
 }
 
+/// Where symbolic links lead, also if no file is there yet.
+std::filesystem::path target_of_links(std::filesystem::path path) {
+    constexpr int links_max = 40;  // as in Linux
+    std::error_code no_link;
+    for (int links = 0; links < links_max && !no_link; ++links) {
+        const auto target = std::filesystem::read_symlink(path, no_link);
+        if (!no_link) path = path.parent_path() / target;
+    }
+    return path;
+}
+
+/// Copies owner and mode, as far as this user and the file system allow it.
+void copy_file_rights(int from, int to) {
+    struct stat rights {};
+    if (::fstat(from, &rights) != 0) return;
+    (void)!::fchown(to, ::geteuid() == 0 ? rights.st_uid : ::geteuid(), rights.st_gid);
+    ::fchmod(to, rights.st_mode & ACCESSPERMS);
+}
+
 }  // namespace
 
 tl::unexpected<Error> OutboxFile::failed(const char* what) const {
@@ -55,7 +74,8 @@ tl::unexpected<Error> OutboxFile::sync_failed(const char* what) const {
 
 Result<OutboxFile> OutboxFile::open(const std::filesystem::path& path, const Wanted& wanted) {
     OutboxFile outbox;
-    outbox.path_ = path;
+    outbox.path_ = target_of_links(path);
+    outbox.aside_path_ = path.string() + ".unknown";
     outbox.sync_ = wanted.sync;
     ANEL_TRY(outbox.lock());
     outbox.file_ = open_file(path.string(), O_RDWR | O_CREAT);
@@ -239,10 +259,15 @@ Result<void> OutboxFile::replace(const KeptOutbox& outbox) {
     }
     if (outbox.sent > 0) put_record(records, kind_pushed, outbox.acked.value + outbox.sent);
     const auto fresh_path = path_.string() + ".new";
-    auto fresh = open_file(fresh_path, O_RDWR | O_CREAT | O_TRUNC);
+    auto fresh = open_file(fresh_path, O_RDWR | O_CREAT | O_TRUNC, 0600);
     if (!fresh.valid()) return failed("cannot be rewritten");
+    copy_file_rights(file_.get(), fresh.get());
     const bool written = write_all(fresh.get(), records) && ::fdatasync(fresh.get()) == 0;
-    if (!written || ::rename(fresh_path.c_str(), path_.c_str()) != 0) return failed("cannot be rewritten");
+    if (!written || ::rename(fresh_path.c_str(), path_.c_str()) != 0) {
+        const auto error = failed("cannot be rewritten");
+        ::unlink(fresh_path.c_str());
+        return error;
+    }
     file_ = std::move(fresh);
     file_bytes_ = records.size();
     failed_at_bytes_ = 0;
@@ -255,7 +280,7 @@ Result<void> OutboxFile::set_aside(const std::vector<std::string>& payloads) con
         append_escaped(lines, payload);
         lines += '\n';
     }
-    const auto file = open_file(path_.string() + ".unknown", O_WRONLY | O_CREAT | O_APPEND);
+    const auto file = open_file(aside_path_, O_WRONLY | O_CREAT | O_APPEND);
     if (!file.valid() || !write_all(file.get(), lines)) return failed("what is of unknown outcome cannot be written");
     if (sync_ && ::fdatasync(file.get()) != 0) return sync_failed("what is of unknown outcome cannot be synced");
     return {};

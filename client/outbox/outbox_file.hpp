@@ -77,7 +77,8 @@ private:
     [[nodiscard]] tl::unexpected<Error> sync_failed(const char* what) const;
     [[nodiscard]] tl::unexpected<Error> damaged() const;
 
-    std::filesystem::path path_;
+    std::filesystem::path path_;  ///< of the file itself, because a rewrite would replace a link
+    std::string aside_path_;      ///< beside the name that the user gave
     std::string client_id_;
     KeptOutbox kept_;
     bool numbered_ = false;  ///< the records that were read gave numbers to the messages

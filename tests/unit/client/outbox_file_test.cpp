@@ -278,4 +278,22 @@ BOOST_AUTO_TEST_CASE(what_an_earlier_process_left_is_synced_before_it_is_used) {
     BOOST_TEST(data_syncs == before + 1);
 }
 
+BOOST_AUTO_TEST_CASE(a_rewrite_keeps_mode_and_link_and_leaves_no_other_file) {
+    const Folder folder;
+    const auto link = folder.path / "link";
+    const std::filesystem::perms mode{0640};
+    std::filesystem::create_symlink("outbox", link);
+    auto outbox = OutboxFile::open(link, wanted("tea"));
+    std::filesystem::permissions(link, mode);
+    BOOST_REQUIRE(outbox->replace({}));
+    BOOST_TEST(std::filesystem::is_symlink(link));
+    BOOST_TEST((std::filesystem::status(link).permissions() == mode));
+    BOOST_TEST(!OutboxFile::open(folder.file(), wanted("tea")));  // both names have one lock
+    data_sync_error = ENOSPC;
+    BOOST_TEST(!outbox->replace({}));
+    for (const auto& entry : std::filesystem::directory_iterator{folder.path}) {
+        BOOST_TEST(entry.path().extension() != ".new");
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
