@@ -133,7 +133,7 @@ Result<void> OutboxFile::read_all() {
         rest.remove_prefix(record->bytes);
     }
     file_bytes_ = bytes.size() - rest.size();
-    if (!bytes.empty() && client_id_.empty()) {
+    if (!bytes.empty() && client_id_.empty() && !is_torn_identity(bytes)) {
         return failure(ErrorCode::bad_configuration, fmt::format("{} is not an outbox file of anel", path_.string()));
     }
     if (first_record(rest) || has_later_record(rest)) return damaged();

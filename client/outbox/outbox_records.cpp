@@ -3,6 +3,8 @@
 #include <array>
 #include <cstring>
 
+#include "common/limits.hpp"
+
 namespace anel::client {
 namespace {
 
@@ -76,6 +78,14 @@ bool has_later_record(std::string_view bytes) {
         if (may_begin_record(rest) && first_record(rest)) return true;
     }
     return false;
+}
+
+bool is_torn_identity(std::string_view bytes) {
+    constexpr auto most = bare_record_bytes + limits::client_id_bytes_max;
+    if (bytes.size() < sizeof(std::uint32_t) || bytes.size() > most) return false;
+    if (bytes.find_first_not_of('\0') == std::string_view::npos) return true;
+    const auto whole = head_bytes + get<std::uint32_t>(bytes);
+    return bytes.size() < whole && whole <= most && (bytes.size() <= head_bytes || bytes[head_bytes] == kind_identity);
 }
 
 }  // namespace anel::client

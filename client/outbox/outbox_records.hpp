@@ -38,5 +38,7 @@ void put_record(std::string& into, char kind, std::uint64_t number, std::string_
 /// Whether another whole record begins after the first byte. If there is one after a bad record, the file has not just
 /// a torn end: a record is written only when all before it are in the file.
 [[nodiscard]] bool has_later_record(std::string_view bytes);
+/// Whether this is what a crash leaves of the first record of a file: its beginning, or zeros in its place.
+[[nodiscard]] bool is_torn_identity(std::string_view bytes);
 
 }  // namespace anel::client

@@ -296,4 +296,17 @@ BOOST_AUTO_TEST_CASE(a_rewrite_keeps_mode_and_link_and_leaves_no_other_file) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_file_whose_first_record_is_torn_begins_anew) {
+    const Folder folder;
+    BOOST_REQUIRE(OutboxFile::open(folder.file(), wanted("tea")));
+    const auto whole = read(folder.file());
+    for (std::size_t size = 4; size < whole.size(); ++size) {
+        for (const auto& torn : {whole.substr(0, size), std::string(size, '\0')}) {
+            std::ofstream{folder.file()} << torn;
+            BOOST_REQUIRE(OutboxFile::open(folder.file(), wanted("tea")));
+            BOOST_TEST(read(folder.file()) == whole);
+        }
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
