@@ -10,6 +10,8 @@
 #include <csignal>
 #include <system_error>
 
+#include "common/assert.hpp"
+
 namespace anel::client {
 namespace {
 
@@ -281,26 +283,26 @@ void Client::Shell::run() {
         link_.receive(replies_at_once, [this](const Input& input) { step(input); });
     }
     Actions actions;
-    {
-        const std::lock_guard lock{mutex_};
-        session_.give_up(actions);
-        ended_ = true;
-    }
-    for (const auto& action : actions) perform(action);
-    const std::lock_guard lock{mutex_};
-    changed_.notify_all();
+    std::unique_lock lock{mutex_};
+    session_.give_up(actions);
+    perform_all(actions, std::move(lock));
 }
 
 /// @param lock  of `mutex_`; it is given up before the actions are performed
 void Client::Shell::step(const Input& input, std::unique_lock<std::mutex> lock) {
     auto actions = std::exchange(spare_, {});
     session_.step(input, now(), actions);
-    for (const auto& action : actions) undelivered_ += std::holds_alternative<Settled>(action) ? 1 : 0;
-    lock.unlock();
-    for (const auto& action : actions) perform(action);
+    perform_all(actions, std::move(lock));
     actions.clear();
     spare_ = std::move(actions);
     if (const auto news = std::exchange(link_news_, std::nullopt)) step(*news);
+}
+
+/// @param lock  of `mutex_`, held since the session gave these actions
+void Client::Shell::perform_all(const Actions& actions, std::unique_lock<std::mutex> lock) {
+    for (const auto& action : actions) undelivered_ += std::holds_alternative<Settled>(action) ? 1 : 0;
+    lock.unlock();
+    for (const auto& action : actions) perform(action);
 }
 
 void Client::Shell::connect() {
@@ -415,13 +417,10 @@ void Client::Shell::sync_outbox() {
 /// The outbox file cannot be written, so it cannot keep its promise. The client ends.
 void Client::Shell::lose_outbox(const std::string& why) {
     Actions actions;
-    {
-        const std::lock_guard lock{mutex_};
-        session_.abandon(why, actions);
-        for (const auto& action : actions) undelivered_ += std::holds_alternative<Settled>(action) ? 1 : 0;
-        outbox_.reset();
-    }
-    for (const auto& action : actions) perform(action);
+    std::unique_lock lock{mutex_};
+    session_.abandon(why, actions);
+    outbox_.reset();
+    perform_all(actions, std::move(lock));
 }
 
 void Client::Shell::settled(const Settled& run) {
@@ -440,7 +439,8 @@ void Client::Shell::settled(const Settled& run) {
         if (callback) callback(run.outcome);
     }
     const std::lock_guard lock{mutex_};
-    if (undelivered_ > 0) --undelivered_;
+    ANEL_ASSERT(undelivered_ > 0);
+    --undelivered_;
     changed_.notify_all();
 }
 

@@ -58,6 +58,7 @@ private:
     [[nodiscard]] bool is_own_thread() const { return std::this_thread::get_id() == thread_id_; }
     void step(const Input& input) { step(input, std::unique_lock{mutex_}); }
     void step(const Input& input, std::unique_lock<std::mutex> lock);
+    void perform_all(const Actions& actions, std::unique_lock<std::mutex> lock);
     void perform(const Action& action);
     void connect();
     void settled(const Settled& settled);

@@ -100,4 +100,13 @@ BOOST_AUTO_TEST_CASE(a_large_outbox_is_rewritten_once_when_most_of_it_is_settled
     BOOST_TEST(std::filesystem::file_size(folder.file()) < 21'000'000U);
 }
 
+BOOST_AUTO_TEST_CASE(flush_waits_for_the_callbacks_of_a_client_that_gives_up) {
+    bool flushed = true;
+    Client client{wanted};
+    BOOST_REQUIRE(
+        client.push("a", 1, [&](const Outcome&) { std::thread{[&] { flushed = client.flush(0s); }}.join(); }));
+    client.close(0s);
+    BOOST_TEST(!flushed);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
