@@ -59,7 +59,8 @@ public:
     /// Pushes one message and does not wait for its outcome.
     /// @return ready when the outcome is known. For many messages a callback or post() costs less.
     [[nodiscard]] std::future<Outcome> push(std::string_view payload, Timestamp timestamp);
-    /// `callback` is called once, on the client's thread, while no lock is held. It may push, and then never waits.
+    /// `callback` is called once, on the client's thread, while no lock is held. It may push, and then does not
+    /// wait for room, only for the disk with `sync_outbox`.
     /// @return the message's ordinal, or a refusal; then the callback is not called.
     [[nodiscard]] tl::expected<Ordinal, Refused> push(std::string_view payload, Timestamp timestamp, Callback callback);
     /// Does the same without a callback. Only Options::on_settled tells the outcome.

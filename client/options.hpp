@@ -32,7 +32,9 @@ struct Options {
     /// reached. The next client that starts with this file sends what is left, exactly once. The file survives a crash
     /// of the process, and with `sync_outbox` a power cut.
     std::optional<std::filesystem::path> outbox_file{};
-    bool sync_outbox = false;  ///< push() returns only when the message is on the disk, which takes some milliseconds
+    /// push() returns only when the message is on the disk, which takes some milliseconds. If the sync fails, ended()
+    /// is true when push() returns, and the outcome is Unknown and not `kept`: the next client may find it or not.
+    bool sync_outbox = false;
     std::uint32_t batch_messages = 256;    ///< limit of one push frame, 1 to 65535
     std::size_t batch_bytes = 256 * 1024;  ///< limit of one push frame; a larger message goes in a frame of its own
     /// Limit of one message. A larger one is refused at once. A node may allow less, or more if this is raised.

@@ -33,7 +33,7 @@ struct Refused {
 /// send it.
 struct Unknown {
     std::string why;    ///< one line for people
-    bool kept = false;  ///< the outbox file has the message
+    bool kept = false;  ///< the outbox file has the message; with `sync_outbox`, on the disk
     friend bool operator==(const Unknown&, const Unknown&) = default;
 };
 

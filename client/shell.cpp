@@ -76,6 +76,7 @@ Client::Shell::Shell(Options options, std::optional<Key> key, std::optional<Outb
       session_{std::move(session_options), outbox_ ? std::exchange(outbox_->kept(), {}) : KeptOutbox{}} {
     if (!wake_fd_.valid()) throw std::system_error{errno, std::generic_category()};
     restored = session_.last_ordinal().value;
+    last_synced_ = session_.last_ordinal();
     thread_ = std::thread{[this] {
         thread_id_ = std::this_thread::get_id();
         run();
@@ -113,7 +114,11 @@ tl::expected<Taken, Refused> Client::Shell::push(std::span<const std::string_vie
 
 /// With `sync_outbox`, waits until so many records of the outbox file are on the disk.
 void Client::Shell::wait_until_synced(std::uint64_t written) {
-    if (!options_.sync_outbox || is_own_thread()) return;
+    if (!options_.sync_outbox) return;
+    if (is_own_thread()) {
+        sync_outbox();
+        return;
+    }
     std::unique_lock lock{mutex_};
     changed_.wait(lock, [&] { return synced_ >= written || ended_; });
 }
@@ -122,8 +127,8 @@ Outcome Client::Shell::send(std::string_view payload, Timestamp timestamp, std::
     const auto until = after(deadline);
     const auto outcome = std::make_shared<std::promise<Outcome>>();
     auto future = outcome->get_future();
-    const auto tell = [outcome](const Outcome& told) { outcome->set_value(told); };
-    if (const auto taken = push({&payload, 1}, timestamp, tell, until); !taken) return taken.error();
+    const auto fulfil = [outcome](const Outcome& told) { outcome->set_value(told); };
+    if (const auto taken = push({&payload, 1}, timestamp, fulfil, until); !taken) return taken.error();
     if (future.wait_until(until) == std::future_status::ready) return future.get();
     const auto why = trouble();
     return Unknown{why.empty() ? "no ack came in time" : why, options_.outbox_file.has_value()};
@@ -225,7 +230,7 @@ std::size_t Client::Shell::unsettled() {
 
 bool Client::Shell::ended() {
     const std::lock_guard lock{mutex_};
-    return ended_;
+    return ended_ || !outbox_trouble_.empty();
 }
 
 std::string Client::Shell::trouble() {
@@ -258,6 +263,7 @@ void Client::Shell::run() {
     while (true) {
         shrink_outbox();
         sync_outbox();
+        end_if_outbox_failed();
         step(Ticked{});
         bool stop = false;
         bool leave = false;
@@ -346,6 +352,7 @@ void Client::Shell::perform(const Action& action) {
                     return outbox.begin_session(session.instance, session.birth, session.acked);
                 });
                 sync_outbox();
+                end_if_outbox_failed();
             },
             [&](const KeepSent& sent) {
                 keep([&](OutboxFile& outbox) {
@@ -353,15 +360,11 @@ void Client::Shell::perform(const Action& action) {
                     return outbox.mark_pushed(sent.last);
                 });
                 sync_outbox();
+                end_if_outbox_failed();
             },
             [&](const ForgetKept& forget) { keep([&](OutboxFile& outbox) { return outbox.forget(forget.last); }); },
             [&](const ReplaceKept&) { keep([&](OutboxFile& outbox) { return outbox.replace(session_.outbox()); }); },
-            [&](const SetAside& aside) {
-                if (!outbox_) return;
-                if (const auto written = outbox_->set_aside(aside.payloads); !written) {
-                    lose_outbox(written.error().text);
-                }
-            },
+            [&](const SetAside& aside) { keep([&](OutboxFile& outbox) { return outbox.set_aside(aside.payloads); }); },
             [&](const Settled& run) { settled(run); },
             [&](const Ended& end) {
                 if (outbox_ && end.why.empty()) outbox_->remove();
@@ -376,11 +379,13 @@ void Client::Shell::perform(const Action& action) {
 /// Writes to the outbox file, if there is one, while no other thread does.
 template <class Write>
 void Client::Shell::keep(Write write) {
+    if (!options_.outbox_file) return;
     std::unique_lock lock{mutex_};
-    if (!outbox_) return;
-    const Result<void> written = write(*outbox_);
+    if (outbox_trouble_.empty()) {
+        if (const Result<void> written = write(*outbox_); !written) outbox_failed(written.error());
+    }
     lock.unlock();
-    if (!written) lose_outbox(written.error().text);
+    end_if_outbox_failed();
 }
 
 /// Writes a bloated outbox file anew. The session has the same messages as the file only between two steps, and only
@@ -397,33 +402,57 @@ void Client::Shell::shrink_outbox() {
 
 /// Syncs the outbox file. One sync covers all that was written before it began.
 void Client::Shell::sync_outbox() {
+    if (!options_.sync_outbox) return;
     std::unique_lock lock{mutex_};
-    if (!outbox_) return;
-    if (!outbox_trouble_.empty()) {
-        lock.unlock();
-        lose_outbox(outbox_trouble_);
-        return;
-    }
-    if (!options_.sync_outbox || synced_ == written_) return;
+    if (!outbox_ || synced_ == written_) return;
     const auto written = written_;
+    const auto last = session_.last_ordinal();
     lock.unlock();
     const auto synced = outbox_->sync();
-    if (!synced) lose_outbox(synced.error().text);
     lock.lock();
+    if (!synced) {
+        outbox_failed(synced.error());
+        return;
+    }
     synced_ = written;
+    last_synced_ = last;
     changed_.notify_all();
 }
 
-/// The outbox file cannot be written, so it cannot keep its promise. The client ends.
-void Client::Shell::lose_outbox(const std::string& why) {
+/// Nothing more is written to the file. The caller holds `mutex_`.
+void Client::Shell::outbox_failed(const Error& error) {
+    outbox_trouble_ = error.text;
+    // A second sync may succeed without writing what the first one lost.
+    if (error.code == ErrorCode::sync_failed) outbox_.reset();
+}
+
+/// An outbox file that cannot be written cannot keep its promise, so the client ends.
+void Client::Shell::end_if_outbox_failed() {
+    if (!options_.outbox_file) return;
     Actions actions;
     std::unique_lock lock{mutex_};
-    session_.abandon(why, actions);
-    outbox_.reset();
+    if (!outbox_trouble_.empty()) session_.abandon(outbox_trouble_, actions);
     perform_all(actions, std::move(lock));
 }
 
+/// With `sync_outbox`, a message counts as kept only if it is on the disk.
 void Client::Shell::settled(const Settled& run) {
+    const auto* unknown = std::get_if<Unknown>(&run.outcome);
+    if (unknown && unknown->kept && options_.sync_outbox) {
+        sync_outbox();
+        if (run.first <= last_synced_) tell({run.first, std::min(run.last, last_synced_), run.outcome});
+        if (run.last > last_synced_)
+            tell({std::max(run.first, last_synced_.next()), run.last, Unknown{outbox_trouble_}});
+    } else {
+        tell(run);
+    }
+    const std::lock_guard lock{mutex_};
+    ANEL_ASSERT(undelivered_ > 0);
+    --undelivered_;
+    changed_.notify_all();
+}
+
+void Client::Shell::tell(const Settled& run) {
     std::vector<Callback> due;
     {
         const std::lock_guard lock{mutex_};
@@ -438,10 +467,6 @@ void Client::Shell::settled(const Settled& run) {
     for (const auto& callback : due) {
         if (callback) callback(run.outcome);
     }
-    const std::lock_guard lock{mutex_};
-    ANEL_ASSERT(undelivered_ > 0);
-    --undelivered_;
-    changed_.notify_all();
 }
 
 }  // namespace anel::client

@@ -61,14 +61,16 @@ private:
     void perform_all(const Actions& actions, std::unique_lock<std::mutex> lock);
     void perform(const Action& action);
     void connect();
-    void settled(const Settled& settled);
+    void settled(const Settled& run);
+    void tell(const Settled& run);
     tl::expected<Taken, Refused> add(Timestamp timestamp, std::span<const std::string_view> payloads);
     template <class Write>
     void keep(Write write);
     void shrink_outbox();
     void sync_outbox();
     void wait_until_synced(std::uint64_t written);
-    void lose_outbox(const std::string& why);
+    void outbox_failed(const Error& error);
+    void end_if_outbox_failed();
     void wake();
     int poll_milliseconds();
 
@@ -91,6 +93,7 @@ private:
     std::string outbox_trouble_;        ///< why the outbox file cannot be written any more
     std::uint64_t written_ = 0;         ///< how many records were written that a power cut must not take
     std::uint64_t synced_ = 0;          ///< how many of those are on the disk
+    Ordinal last_synced_;               ///< the last message that is on the disk
     Session session_;
     std::deque<Waiting> callbacks_;  ///< in the order of ordinals
     std::size_t undelivered_ = 0;    ///< runs of outcomes that callbacks have not been told yet

@@ -109,4 +109,41 @@ BOOST_AUTO_TEST_CASE(flush_waits_for_the_callbacks_of_a_client_that_gives_up) {
     BOOST_TEST(!flushed);
 }
 
+BOOST_AUTO_TEST_CASE(a_message_whose_sync_failed_is_not_told_as_kept) {
+    wanted.sync_outbox = true;
+    Client client{wanted};
+    auto first = client.push("a", 1);
+    data_sync_error = EIO;
+    BOOST_TEST(!is_kept(client.send("b", 1, 0s)));
+    BOOST_TEST(client.ended());
+    BOOST_TEST(is_kept(first.get()));
+}
+
+BOOST_AUTO_TEST_CASE(a_push_of_a_callback_is_synced_when_it_returns) {
+    wanted.sync_outbox = true;
+    std::promise<bool> on_disk;
+    Client client{wanted};
+    BOOST_REQUIRE(client.push("a", 1, [&](const Outcome&) {
+        on_disk.set_value(client.post("b", 1) && synced_bytes == std::filesystem::file_size(folder.file()));
+    }));
+    node.welcome();
+    node.ack(1);
+    BOOST_TEST(on_disk.get_future().get());
+}
+
+BOOST_AUTO_TEST_CASE(pushes_that_race_with_close_are_synced) {
+    wanted.sync_outbox = true;
+    for (int turn = 0; turn < 20; ++turn) {
+        Client client{wanted};
+        const auto post_all = [&] {
+            while (client.post("a", 1)) std::this_thread::yield();
+        };
+        const std::jthread one{post_all};
+        const std::jthread another{post_all};
+        BOOST_TEST(client.post("b", 1).has_value());
+        client.close(0s);
+        BOOST_REQUIRE_EQUAL(synced_bytes, std::filesystem::file_size(folder.file()));
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
