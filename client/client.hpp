@@ -26,7 +26,8 @@ enum class Farewell {
     bye,   ///< nothing more comes from this client id and instance, so the ledger may forget its session
 };
 
-/// A client of the ring, with a thread of its own. All functions may be called on any thread.
+/// A client of the ring, with a thread of its own. All functions may be called on any thread. In a callback every
+/// deadline counts as 0, and the client must not be destroyed there.
 ///
 ///     anel::client::Client client{{.nodes = {"127.0.0.1:5000", "127.0.0.1:5001"}, .client_id = "tea"}};
 ///     auto outcome = client.send("hello", 1, std::chrono::seconds{10});
@@ -50,7 +51,7 @@ public:
     Client& operator=(const Client&) = delete;
 
     /// Pushes one message and waits for its outcome: the quickest way for one message at a time. Not for callbacks,
-    /// which would wait for themselves.
+    /// which cannot wait.
     /// @param timestamp  orders the messages of a round; microseconds since 1970, unless you mean something else
     /// @param deadline  If it passes while the window is full, the message is Refused. If it passes later, the outcome
     /// is Unknown and the client goes on sending the message, so do not send it again. The call may take 5 ms longer,

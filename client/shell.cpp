@@ -124,7 +124,7 @@ void Client::Shell::wait_until_synced(std::uint64_t written) {
 }
 
 Outcome Client::Shell::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline) {
-    const auto until = after(deadline);
+    const auto until = end_of_wait(deadline);
     const auto outcome = std::make_shared<std::promise<Outcome>>();
     auto future = outcome->get_future();
     const auto fulfil = [outcome](const Outcome& told) { outcome->set_value(told); };
@@ -189,19 +189,25 @@ void Client::Shell::await_ack() {
     if (session_.unsettled_messages() == 1) step(*std::exchange(link_news_, std::nullopt), std::move(lock));
 }
 
+/// A callback does not wait, because it would wait for its own thread.
+std::chrono::steady_clock::time_point Client::Shell::end_of_wait(std::chrono::milliseconds deadline) const {
+    return after(is_own_thread() ? std::chrono::milliseconds{0} : deadline);
+}
+
 bool Client::Shell::wait_for_room(std::chrono::milliseconds deadline) {
     std::unique_lock lock{mutex_};
-    return changed_.wait_until(lock, after(deadline), [&] { return session_.has_room() || ended_; });
+    return changed_.wait_until(lock, end_of_wait(deadline), [&] { return session_.has_room() || ended_; });
 }
 
 bool Client::Shell::flush(std::chrono::milliseconds deadline) {
     std::unique_lock lock{mutex_};
-    return changed_.wait_until(lock, after(deadline),
-                               [&] { return session_.unsettled_messages() == 0 && undelivered_ == 0; });
+    return changed_.wait_until(lock, end_of_wait(deadline), [&] {
+        return session_.unsettled_messages() == 0 && (undelivered_ == 0 || is_own_thread());
+    });
 }
 
 bool Client::Shell::close(std::chrono::milliseconds deadline, Farewell farewell) {
-    const auto until = after(deadline);
+    const auto until = end_of_wait(deadline);
     bool done = flush(deadline);
     if (farewell == Farewell::bye && done) {
         std::unique_lock lock{mutex_};
@@ -214,7 +220,7 @@ bool Client::Shell::close(std::chrono::milliseconds deadline, Farewell farewell)
         stopping_ = true;
     }
     wake();
-    if (thread_.joinable()) thread_.join();
+    if (!is_own_thread()) std::call_once(joined_, [this] { thread_.join(); });
     return done;
 }
 

@@ -56,6 +56,7 @@ private:
     bool send_alone(std::optional<Ordinal> awaited);
     void await_ack();
     [[nodiscard]] bool is_own_thread() const { return std::this_thread::get_id() == thread_id_; }
+    [[nodiscard]] std::chrono::steady_clock::time_point end_of_wait(std::chrono::milliseconds deadline) const;
     void step(const Input& input) { step(input, std::unique_lock{mutex_}); }
     void step(const Input& input, std::unique_lock<std::mutex> lock);
     void perform_all(const Actions& actions, std::unique_lock<std::mutex> lock);
@@ -101,6 +102,7 @@ private:
     bool stopping_ = false;
     bool ended_ = false;
     std::atomic<std::thread::id> thread_id_;  ///< while it runs. Other threads cannot ask `thread_`: close() changes it
+    std::once_flag joined_;
     std::thread thread_;
 };
 

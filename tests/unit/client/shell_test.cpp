@@ -146,4 +146,23 @@ BOOST_AUTO_TEST_CASE(pushes_that_race_with_close_are_synced) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_callback_may_flush_and_close) {
+    std::promise<bool> closed;
+    Client client{wanted};
+    BOOST_REQUIRE(client.push("a", 1, [&](const Outcome&) { closed.set_value(client.flush(1h) && client.close(1h)); }));
+    node.welcome();
+    node.ack(1);
+    BOOST_TEST(closed.get_future().get());
+}
+
+BOOST_AUTO_TEST_CASE(two_threads_may_close_at_once) {
+    for (int turn = 0; turn < 100; ++turn) {
+        Client client{wanted};
+        BOOST_REQUIRE(client.post("a", 1));
+        const std::jthread other{[&] { client.close(2ms); }};
+        client.close(2ms);
+        BOOST_TEST(client.ended());
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
