@@ -76,7 +76,7 @@ public:
     [[nodiscard]] bool flush(std::chrono::milliseconds deadline);
     /// Flushes, says `bye` if it is told to, and ends the thread. Messages that are left are treated as in the
     /// destructor.
-    /// @return whether nodes have told the outcome of all messages (and the bye is durable).
+    /// @return whether each message was Durable or Refused before the deadline (and the bye is durable).
     bool close(std::chrono::milliseconds deadline, Farewell farewell = Farewell::keep);
 
     /// The client id of the options or of the outbox file, or the random one that was made.

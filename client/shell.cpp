@@ -213,11 +213,12 @@ bool Client::Shell::close(std::chrono::milliseconds deadline, Farewell farewell)
         std::unique_lock lock{mutex_};
         leave_requested_ = true;
         wake();
-        done = changed_.wait_until(lock, until, [&] { return ended_; });
+        done = changed_.wait_until(lock, until, [&] { return ended_; }) && bye_durable_;
     }
     {
         const std::lock_guard lock{mutex_};
         stopping_ = true;
+        done = done && !any_unknown_;
     }
     wake();
     if (!is_own_thread()) std::call_once(joined_, [this] { thread_.join(); });
@@ -376,6 +377,7 @@ void Client::Shell::perform(const Action& action) {
                 if (outbox_ && end.why.empty()) outbox_->remove();
                 const std::lock_guard lock{mutex_};
                 ended_ = true;
+                bye_durable_ = end.why.empty();
                 changed_.notify_all();
             },
         },
@@ -462,6 +464,7 @@ void Client::Shell::tell(const Settled& run) {
     std::vector<Callback> due;
     {
         const std::lock_guard lock{mutex_};
+        if (std::holds_alternative<Unknown>(run.outcome)) any_unknown_ = true;
         const auto first = std::lower_bound(callbacks_.begin(), callbacks_.end(), run.first,
                                             [](const Waiting& one, Ordinal ordinal) { return one.ordinal < ordinal; });
         for (auto one = first; one != callbacks_.end() && one->ordinal <= run.last; ++one) {

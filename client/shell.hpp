@@ -101,6 +101,8 @@ private:
     bool leave_requested_ = false;
     bool stopping_ = false;
     bool ended_ = false;
+    bool bye_durable_ = false;
+    bool any_unknown_ = false;                ///< the outcome of some message was Unknown
     std::atomic<std::thread::id> thread_id_;  ///< while it runs. Other threads cannot ask `thread_`: close() changes it
     std::once_flag joined_;
     std::thread thread_;

@@ -165,4 +165,25 @@ BOOST_AUTO_TEST_CASE(two_threads_may_close_at_once) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(close_fails_if_an_outcome_is_unknown) {
+    Client client{wanted};
+    BOOST_REQUIRE(client.post("a", 1));
+    node.welcome();
+    node.say(Reject{"tea", {0}, RejectCode::conflict, "why"});
+    BOOST_TEST(!client.close(20s));
+}
+
+BOOST_AUTO_TEST_CASE(close_tells_whether_the_bye_is_durable) {
+    for (const auto& answer : std::vector<ClientReply>{Byed{"tea"}, Reject{"tea", {0}, RejectCode::conflict, "why"}}) {
+        Client client{wanted};
+        BOOST_REQUIRE(client.post("a", 1));
+        auto closed = std::async(std::launch::async, [&] { return client.close(20s, Farewell::bye); });
+        node.welcome();
+        node.ack(1);
+        node.await<ByeRequest>();
+        node.say(answer);
+        BOOST_TEST(closed.get() == std::holds_alternative<Byed>(answer));
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
