@@ -75,7 +75,7 @@ public:
     /// Waits until the outcome of all messages is known. @return false: the time was over first.
     [[nodiscard]] bool flush(std::chrono::milliseconds deadline);
     /// Flushes, says `bye` if it is told to, and ends the thread. Messages that are left are treated as in the
-    /// destructor.
+    /// destructor. When the thread has ended, another client may use the outbox file.
     /// @return whether each message was Durable or Refused before the deadline (and the bye is durable).
     bool close(std::chrono::milliseconds deadline, Farewell farewell = Farewell::keep);
 

@@ -299,6 +299,8 @@ void Client::Shell::run() {
     std::unique_lock lock{mutex_};
     session_.give_up(actions);
     perform_all(actions, std::move(lock));
+    lock = std::unique_lock{mutex_};
+    outbox_.reset();  // the next client may have the file
 }
 
 /// @param lock  of `mutex_`; it is given up before the actions are performed

@@ -186,4 +186,10 @@ BOOST_AUTO_TEST_CASE(close_tells_whether_the_bye_is_durable) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_closed_client_leaves_its_outbox_to_the_next) {
+    Client client{wanted};
+    client.close(0s);
+    BOOST_TEST(Client::start(wanted).has_value());
+}
+
 BOOST_AUTO_TEST_SUITE_END()
