@@ -180,9 +180,9 @@ void Session::refuse_entry(std::size_t index, const Reject& reject, Actions& act
     ANEL_ASSERT(!outbox_[index].sent_before);
     if (outbox_[index].first.value != 0) numbering_ = Numbering::closed;
     take_numbers_back(index);
+    actions.emplace_back(ReplaceKept{});  // first, or a restart could send what the user knows as refused
     settle(outbox_[index], Refused{std::string{name_of(reject.code)}, reject.text}, actions);
     outbox_.erase(outbox_.begin() + static_cast<std::ptrdiff_t>(index));
-    actions.emplace_back(ReplaceKept{});
 }
 
 /// What became of the messages that have numbers cannot be found out any more.

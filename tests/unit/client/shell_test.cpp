@@ -192,4 +192,15 @@ BOOST_AUTO_TEST_CASE(a_closed_client_leaves_its_outbox_to_the_next) {
     BOOST_TEST(Client::start(wanted).has_value());
 }
 
+BOOST_AUTO_TEST_CASE(a_message_has_left_the_outbox_when_it_is_told_as_refused) {
+    std::promise<std::uintmax_t> file_bytes;
+    Client client{wanted};
+    BOOST_REQUIRE(client.push(std::string(1000, 'x'), 1, [&](const Outcome&) {
+        file_bytes.set_value(std::filesystem::file_size(folder.file()));
+    }));
+    node.welcome();
+    node.say(Reject{"tea", {1}, RejectCode::too_large, "why"});
+    BOOST_TEST(file_bytes.get_future().get() < 1000U);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
