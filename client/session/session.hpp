@@ -255,6 +255,7 @@ private:
     /// Links in a row that brought no ack, and no welcome after which nothing was left to do.
     std::size_t failures_in_row_ = 0;
     std::size_t hellos_in_row_ = 0;  ///< hellos on this link since the last ack
+    std::size_t final_refusals_ = 0;  ///< of messages that another node may have, since the last ack
     bool leave_requested_ = false;
     bool bye_sent_ = false;
     limits::ClientLimits node_limits_;

@@ -121,6 +121,7 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     node_said_.reset();
     failures_in_row_ = 0;
     hellos_in_row_ = 0;
+    final_refusals_ = 0;
     trouble_.clear();
     expect_answer(now);
     progress_deadline_ = now + options_.timing.progress_timeout();
@@ -185,6 +186,7 @@ void Session::begin_anew(Instant now, Actions& actions) {
     birth_ = {};
     acked_ = {};
     assigned_ = {};
+    final_refusals_ = 0;
     actions.emplace_back(KeepUnsent{});
     actions.emplace_back(CloseLink{});
     open_link(now, actions);
@@ -258,7 +260,7 @@ void Session::on_refused_batch(const Reject& reject, Instant now, Actions& actio
 
 /// Another node may have taken the message, so its number cannot be given to another message.
 void Session::give_up_here(const Reject& reject, Instant now, Actions& actions) {
-    if (failures_in_row_ >= 2 * nodes_.size()) leave_session(reject, now, actions);
+    if (++final_refusals_ > 2 * nodes_.size()) leave_session(reject, now, actions);
     else leave_node(reject, now, actions);
 }
 

@@ -572,4 +572,21 @@ BOOST_AUTO_TEST_CASE(a_name_that_is_still_looked_up_is_left_for_the_next_node_an
     BOOST_TEST(world.session.trouble() == "no connection in time");
 }
 
+BOOST_AUTO_TEST_CASE(only_refusals_count_against_a_message_that_another_node_may_have) {
+    World world;
+    world.begin();
+    world.push("a");
+    for (int failures = 0; failures < 10; ++failures) {
+        world.step(Disconnected{"gone"});
+        world.tick(400ms);
+    }
+    for (int refusals = 0; refusals < 7; ++refusals) {
+        BOOST_REQUIRE(world.ended.empty());
+        world.meet(0);
+        world.reject(1, RejectCode::too_large);
+        world.tick(400ms);
+    }
+    BOOST_TEST(is_unknown(world, 1));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
