@@ -33,14 +33,14 @@ bool is_readable(zmq::socket_t& socket) {
 
 }  // namespace
 
-std::optional<std::string> Link::open(const std::string& endpoint) {
-    const auto prepare = [this](zmq::socket_t& socket) {
+std::optional<std::string> Link::open(const std::string& endpoint, Duration heartbeat_timeout) {
+    const auto prepare = [&](zmq::socket_t& socket) {
         socket.set(zmq::sockopt::sndhwm, 0);  // the session's window is the limit
         socket.set(zmq::sockopt::rcvhwm, 0);
         socket.set(zmq::sockopt::immediate, true);
         socket.set(zmq::sockopt::handshake_ivl, milliseconds(timing_.connect_timeout()));
         socket.set(zmq::sockopt::heartbeat_ivl, milliseconds(timing_.heartbeat_interval()));
-        socket.set(zmq::sockopt::heartbeat_timeout, milliseconds(timing_.heartbeat_timeout()));
+        socket.set(zmq::sockopt::heartbeat_timeout, milliseconds(heartbeat_timeout));
         socket.set(zmq::sockopt::heartbeat_ttl, milliseconds(node_patience));
     };
     try {

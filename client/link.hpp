@@ -20,7 +20,7 @@ public:
         : timing_{timing}, dealer_{context, std::move(key)} {}
 
     /// @return why the address cannot be used; none: the link is being made.
-    [[nodiscard]] std::optional<std::string> open(const std::string& endpoint);
+    [[nodiscard]] std::optional<std::string> open(const std::string& endpoint, Duration heartbeat_timeout);
     void close();
     [[nodiscard]] bool is_open() const { return dealer_.is_open(); }
     void send(const Blob& frame);

@@ -329,7 +329,7 @@ void Client::Shell::connect() {
     wanted_node_.reset();
     if (!*endpoint) {
         link_news_ = Disconnected{endpoint->error().text};
-    } else if (const auto why = link_.open(**endpoint)) {
+    } else if (const auto why = link_.open(**endpoint, heartbeat_timeout_)) {
         link_news_ = Disconnected{"the address cannot be used: " + *why};
     } else {
         link_news_ = LookedUp{};
@@ -344,6 +344,7 @@ void Client::Shell::perform(const Action& action) {
                 if (address && options_.key_file) address = encrypted(*address);
                 if (address) {
                     wanted_node_ = *address;
+                    heartbeat_timeout_ = open.heartbeat_timeout;
                     connect();
                 } else {
                     link_news_ = Disconnected{address.error().text};

@@ -85,6 +85,7 @@ private:
     std::atomic<bool> woken_{false};
     Resolver resolver_;
     std::optional<Endpoint> wanted_node_;  ///< the node to connect to, while its name is being looked up
+    Duration heartbeat_timeout_{};         ///< for the link to that node
     std::optional<Input> link_news_;      ///< what connect() or await_ack() found out, for the session's next step
     Actions spare_;                       ///< empty between two steps; keeps its room
 

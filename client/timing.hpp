@@ -5,7 +5,8 @@
 
 namespace anel::client {
 
-/// All times follow from the first one: how long a node may be silent while it owes an answer.
+/// All times follow from the first one: how long a node may be silent while it owes an answer. If a large frame gets
+/// no answer on two connections in a row, the next ones wait longer for answers and heartbeats, as long as they last.
 struct Timing {
     std::chrono::microseconds answer_timeout = std::chrono::seconds{2};
 

@@ -68,6 +68,7 @@ using Input = std::variant<LookingUp, LookedUp, Connected, Disconnected, Replied
 // --- actions, to be performed in order -----------------------------------------------------------
 struct OpenLink {  ///< a new socket to the node at this address; the last one is closed already
     std::string node;
+    Duration heartbeat_timeout;
 };
 struct CloseLink {};
 struct SendFrame {
@@ -215,6 +216,7 @@ private:
     void on(const LeaveRequested&, Instant now, Actions& actions);
     void open_link(Instant now, Actions& actions);
     void fail_over(const std::string& why, Instant now, Actions& actions);
+    void lose_link(const std::string& why, Instant now, Actions& actions);
     void greet(Instant now, Actions& actions);
     /// The birth that a hello has to name, because something was pushed in that session; 0: none.
     [[nodiscard]] Round birth_to_name() const { return sent_.value == 0 ? Round{} : birth_; }
@@ -256,6 +258,8 @@ private:
     std::size_t failures_in_row_ = 0;
     std::size_t hellos_in_row_ = 0;  ///< hellos on this link since the last ack
     std::size_t final_refusals_ = 0;  ///< of messages that another node may have, since the last ack
+    std::size_t stalls_ = 0;          ///< links since the last ack that may have been too slow for their first frame
+    Timing link_timing_;              ///< how long the node may be silent on this link
     bool leave_requested_ = false;
     bool bye_sent_ = false;
     limits::ClientLimits node_limits_;

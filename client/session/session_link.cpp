@@ -9,6 +9,8 @@ namespace anel::client {
 namespace {
 
 constexpr std::size_t pause_doublings_max = 2;
+/// Even a slow link carries this much within the usual time for an answer.
+constexpr std::size_t slow_link_bytes = 16 * 1024;
 
 }  // namespace
 
@@ -60,7 +62,9 @@ void Session::open_link(Instant now, Actions& actions) {
     hellos_in_row_ = 0;
     looked_up_.clear();
     answer_deadline_ = now + options_.timing.connect_timeout();
-    actions.emplace_back(OpenLink{nodes_[node_]});
+    link_timing_ = options_.timing;
+    if (stalls_ > 1) link_timing_.answer_timeout *= 1 << (stalls_ - 1);
+    actions.emplace_back(OpenLink{nodes_[node_], link_timing_.heartbeat_timeout()});
 }
 
 /// The next batch is one message that this node can only refuse. @return false: another node may have the message, so
@@ -99,6 +103,15 @@ void Session::fail_over(const std::string& why, Instant now, Actions& actions) {
     if (pause_until_ <= now) open_link(now, actions);
 }
 
+/// The node is silent or gone. Or the link is slow, and the frame is still on its way, with the heartbeats waiting for
+/// it. So from the second time on, each new link gets twice the time, as far as the size of the frame can explain it.
+///
+/// For example, 900 kB need 3.6 s at 2 Mbit/s. They get 2 s, 2 s again, then 4 s, and never more than 64 s.
+void Session::lose_link(const std::string& why, Instant now, Actions& actions) {
+    if (skipped_ < next_ && outbox_[skipped_].batch.frame_bytes() > slow_link_bytes << stalls_) ++stalls_;
+    fail_over(why, now, actions);
+}
+
 void Session::greet(Instant now, Actions& actions) {
     state_ = LinkState::greeting;
     ++hellos_in_row_;
@@ -107,7 +120,7 @@ void Session::greet(Instant now, Actions& actions) {
     actions.emplace_back(SendFrame{Blob::of(encode(hello))});
 }
 
-void Session::expect_answer(Instant now) { answer_deadline_ = now + options_.timing.answer_timeout; }
+void Session::expect_answer(Instant now) { answer_deadline_ = now + link_timing_.answer_timeout; }
 
 void Session::send_entry(Entry& entry, Actions& actions) {
     if (entry.first.value == 0) {
@@ -123,7 +136,7 @@ void Session::send_what_may(Instant now, Actions& actions) {
     // To send something again is no progress, so the time until an ack is due begins with messages that were never
     // sent.
     const bool all_new = outbox_.empty() || outbox_.front().first.value == 0;
-    if (all_new) progress_deadline_ = now + options_.timing.progress_timeout();
+    if (all_new) progress_deadline_ = now + link_timing_.progress_timeout();
     if (next_ == 0) expect_answer(now);
     while (true) {
         // If nothing is under way, the open batch goes at once. Otherwise it waits until it is full, or for the next
@@ -180,7 +193,7 @@ void Session::on(const Connected&, Instant now, Actions& actions) {
 }
 
 void Session::on(const Disconnected& input, Instant now, Actions& actions) {
-    if (state_ != LinkState::waiting) fail_over(input.why, now, actions);
+    if (state_ != LinkState::waiting) lose_link(input.why, now, actions);
 }
 
 void Session::on(const LeaveRequested&, Instant now, Actions& actions) {
@@ -212,7 +225,7 @@ void Session::on(const Ticked&, Instant now, Actions& actions) {
             }
             return;
         case LinkState::pushing:
-            if (next_ > 0 && now >= answer_deadline_) fail_over("no answer in time", now, actions);
+            if (next_ > 0 && now >= answer_deadline_) lose_link("no answer in time", now, actions);
             else if (next_ > 0 && now >= progress_deadline_) fail_over("no ack in time", now, actions);
             else send_what_may(now, actions);
             return;

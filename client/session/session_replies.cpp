@@ -109,7 +109,7 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     }
     state_ = LinkState::pushing;
     expect_answer(now);
-    progress_deadline_ = now + options_.timing.progress_timeout();
+    progress_deadline_ = now + link_timing_.progress_timeout();
     send_what_may(now, actions);
 }
 
@@ -121,10 +121,11 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     node_said_.reset();
     failures_in_row_ = 0;
     hellos_in_row_ = 0;
+    stalls_ = 0;
     final_refusals_ = 0;
     trouble_.clear();
     expect_answer(now);
-    progress_deadline_ = now + options_.timing.progress_timeout();
+    progress_deadline_ = now + link_timing_.progress_timeout();
     send_what_may(now, actions);
 }
 

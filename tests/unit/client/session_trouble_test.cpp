@@ -589,4 +589,31 @@ BOOST_AUTO_TEST_CASE(only_refusals_count_against_a_message_that_another_node_may
     BOOST_TEST(is_unknown(world, 1));
 }
 
+BOOST_AUTO_TEST_CASE(only_a_large_frame_that_fails_repeatedly_gets_more_time) {
+    World world;
+    world.begin();
+    const auto fails_after = [&](Duration time, std::uint64_t written) {
+        BOOST_REQUIRE((world.session.next_wakeup() == world.now + time));
+        world.tick(time);
+        world.tick(400ms);
+        world.meet(written);
+    };
+    world.push(std::string(900'000, 'x'));
+    for (const auto time : {2s, 2s, 4s, 8s, 16s, 32s, 64s, 64s}) fails_after(time, 0);
+    world.ack(1);
+    world.push("small");
+    for (const auto time : {64s, 2s, 2s, 2s}) fails_after(time, 1);
+}
+
+BOOST_AUTO_TEST_CASE(heartbeats_that_wait_for_a_large_frame_get_more_time_too) {
+    World world{4};
+    world.push(std::string(900'000, 'x'));
+    for (const auto time : {250ms, 500ms, 1000ms}) {
+        world.meet(0);
+        Actions actions;
+        world.session.step(Disconnected{"dropped"}, world.now, actions);
+        BOOST_TEST((std::get<OpenLink>(actions.back()).heartbeat_timeout == time));
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
