@@ -68,6 +68,7 @@ Result<void> check(const Options& options) {
     }
     if (options.message_bytes == 0) return bad("a message of 0 bytes at most lets nothing pass");
     if (options.window_messages == 0 || options.window_bytes == 0) return bad("a window of 0 lets nothing pass");
+    if (options.timing.answer_timeout.count() <= 0) return bad("an answer timeout of 0 or less lets no node answer");
     return {};
 }
 

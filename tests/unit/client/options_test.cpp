@@ -42,6 +42,9 @@ BOOST_AUTO_TEST_CASE(options_that_cannot_be_are_refused) {
     bad.message_bytes = 0;
     BOOST_TEST(!check(bad).has_value());
     bad = good;
+    bad.timing.answer_timeout = {};
+    BOOST_TEST(!check(bad).has_value());
+    bad = good;
     bad.nodes.clear();
     BOOST_TEST(!check(bad).has_value());
 }
