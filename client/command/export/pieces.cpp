@@ -11,6 +11,7 @@
 #include <fstream>
 #include <optional>
 
+#include "client/command/lasting_folder.hpp"
 #include "common/try.hpp"
 #include "ring/inspect/durable_end.hpp"
 
@@ -118,13 +119,13 @@ Result<Pieces> finished_pieces(const std::filesystem::path& folder) {
 }
 
 Result<ExportFolder> ExportFolder::open(const std::filesystem::path& path, RowFormat format) {
-    std::error_code ignored;
-    std::filesystem::create_directory(path, ignored);
+    const auto not_made = make_lasting_folder(path);
     auto descriptor = open_file(path, O_RDONLY | O_DIRECTORY);
     const auto refuse = [&](const char* why) {
         return failure(ErrorCode::bad_configuration, fmt::format("{}: {}", path.string(), why));
     };
     if (!descriptor.valid()) return refuse(std::strerror(errno));
+    if (not_made) return refuse(not_made.message().c_str());
     if (::flock(descriptor.get(), LOCK_EX | LOCK_NB) != 0) {
         return refuse("another anel export is at work in this folder");
     }

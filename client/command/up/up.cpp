@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "client/command/commands.hpp"
+#include "client/command/lasting_folder.hpp"
 #include "client/command/print_json.hpp"
 #include "client/command/up/children.hpp"
 #include "client/command/up/local_ring.hpp"
@@ -82,9 +83,11 @@ private:
         std::error_code error;
         programs_ = program_folder();
         if (programs_.empty()) return "its own program cannot be found";
-        std::filesystem::create_directories(options_.data, error);
+        for (const auto& part : std::filesystem::absolute(options_.data, error)) {
+            data_ /= part;
+            if (!error) error = make_lasting_folder(data_);
+        }
         if (error) return fmt::format("--data {}: {}", options_.data, error.message());
-        data_ = std::filesystem::absolute(options_.data, error);
         auto pattern = (std::filesystem::temp_directory_path(error) / "anel-up-XXXXXX").string();
         if (::mkdtemp(pattern.data()) == nullptr) return fmt::format("{}: {}", pattern, std::strerror(errno));
         logs_ = pattern;

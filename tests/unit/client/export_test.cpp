@@ -7,6 +7,7 @@
 
 #include "client/command/export/pieces.hpp"
 #include "ring/ledger/file_ledger.hpp"
+#include "tests/unit/client/disk.hpp"
 #include "tests/unit/why.hpp"
 
 using namespace anel;
@@ -192,6 +193,13 @@ BOOST_AUTO_TEST_CASE(one_process_at_a_time_has_the_folder) {
     BOOST_TEST(ExportFolder::open(places.target(), RowFormat::csv).has_value());
     BOOST_TEST((ExportFolder::open(places.path / "no" / "folder", RowFormat::csv).error().code ==
                 ErrorCode::bad_configuration));
+}
+
+BOOST_AUTO_TEST_CASE(a_power_cut_leaves_a_new_target_its_name) {
+    const Places places;
+    test_disk::synced.clear();
+    BOOST_REQUIRE(ExportFolder::open(places.target(), RowFormat::csv));
+    BOOST_TEST((test_disk::synced == std::vector{places.path}));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
