@@ -122,6 +122,15 @@ class Sending(unittest.TestCase):
         self.assertEqual(world.pushes[-1][0] + len(world.pushes[-1][1]), 3)
         self.assertEqual(world.outcomes["x" * 9000].code, "too_large")
 
+    def test_messages_from_before_the_welcome_get_no_number_if_the_node_would_refuse_them(self):
+        world = World()
+        world.push("a", "x" * 11, "b" * 10, "c", "y" * 11, "d")
+        world.begin(max_message_bytes=10)
+        world.ack(3)
+        self.assertEqual([one for first, texts in world.pushes for one in enumerate(texts, first)],
+                         [(1, "a"), (2, "b" * 10), (3, "c"), (4, "d")])
+        self.assertTrue(world.are(Refused, "x" * 11, "y" * 11))
+
     def test_what_only_another_node_could_take_goes_on_to_it_under_its_number(self):
         world = World().begin()
         world.push("x" * 9000)

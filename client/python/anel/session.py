@@ -12,7 +12,7 @@ from . import wire
 from .events import Abandon, Action, CloseLink, Connected, Disconnected, Ended, Event, Leave, Opening, OpenLink
 from .events import Send, State, Tick
 from .options import Address, Options, parse_address
-from .outbox import Outbox
+from .outbox import Batch, Outbox
 from .outcome import Closed, Durable, Error, Refused, Unknown
 
 PAUSE_DOUBLINGS_MAX = 2
@@ -238,6 +238,17 @@ class Session:
         size = outbox.in_flight_bytes + outbox.batches[outbox.next].frame_bytes
         return outbox.in_flight_bytes == 0 or size <= self.limits.window_bytes
 
+    def _excess(self, batch: Batch) -> str:
+        """Why the batch is too large for this node; empty: it is not.
+
+        The node must not be left to find that out. For example, it refuses 1 and 2. After the first reject the later
+        messages get new numbers, and the second reject would be taken for that of the message which is 2 by then.
+        """
+        if batch.frame_bytes > self.limits.max_batch_bytes:
+            return f"the node takes {self.limits.max_batch_bytes} bytes at once"
+        size, allowed = max(map(len, batch.messages)) - wire.MESSAGE_OVERHEAD, self.limits.max_message_bytes
+        return f"a message of {size} bytes, {allowed} are allowed" if size > allowed else ""
+
     def _send_what_may(self, now: float) -> None:
         outbox = self.outbox
         if self.state is not State.PUSHING:
@@ -254,15 +265,15 @@ class Session:
             if outbox.next == len(outbox.batches) or not self._window_open():
                 break
             batch = outbox.batches[outbox.next]
-            if batch.frame_bytes <= self.limits.max_batch_bytes:
+            excess = self._excess(batch)
+            if not excess:
                 batch = outbox.number_next()
                 self._actions.append(Send(wire.push(self.client_id, self.instance, batch.first, batch.messages)))
                 outbox.sent_next()
             elif len(batch.messages) > 1:
                 outbox.cut(outbox.next, len(batch.messages) // 2)
             else:
-                # The node would disconnect this client and not answer, and do so again each time.
-                error = Refused("too_large", f"the node takes {self.limits.max_batch_bytes} bytes at once")
+                error = Refused("too_large", excess)
                 if batch.sent_before:
                     self._give_up_here(error, now)
                     return
