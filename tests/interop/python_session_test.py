@@ -489,6 +489,15 @@ class Refusals(unittest.TestCase):
             for number, text in enumerate(texts, first):
                 self.assertEqual(named.setdefault(number, text), text)
 
+    def test_lost_connections_do_not_count_as_refusals(self):
+        world = World().begin()
+        world.push("x" * 11)
+        for _ in range(10):
+            world.step(Disconnected("gone"))
+            world.tick(0.45)
+        world.meet(max_message_bytes=10, max_batch_bytes=40)
+        self.assertEqual((world.outcomes, world.ended), ({}, 0))
+
     def test_a_refused_hello_ends_it(self):
         world = World()
         world.push("a")

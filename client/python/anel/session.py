@@ -67,6 +67,7 @@ class Session:
         self._leave_requested = False
         self._failures_in_row = 0  # links in a row without an ack, or a welcome with nothing left to do
         self._hellos_in_row = 0  # hellos on this link since the last ack
+        self._final_refusals = 0  # of messages that another node may have, since the last ack
         self._pause_until = 0.0
         self._answer_deadline = 0.0
         self._progress_deadline = 0.0
@@ -380,6 +381,7 @@ class Session:
         self._actions += self.outbox.settle_acked(ack.last, Durable(ack.sequence, ack.round))
         self._failures_in_row = 0
         self._hellos_in_row = 0
+        self._final_refusals = 0
         self._no_trouble()
         self._expect_answer(now)
         self._expect_progress(now)
@@ -454,7 +456,8 @@ class Session:
 
     def _give_up_here(self, error: Error, now: float) -> None:
         """Another node may have taken the message, so its number cannot be given to another message."""
-        if self._failures_in_row >= 2 * len(self._nodes):
+        self._final_refusals += 1
+        if self._final_refusals > 2 * len(self._nodes):
             self._end(Unknown(error.code, error.text), error)
         else:
             self._fail_over(error.text, now, error.code)
