@@ -213,6 +213,23 @@ class FailingOver(unittest.TestCase):
         world.tick(0.2)
         self.assertEqual(world.opened, [0, 1])
 
+    def test_links_that_may_be_too_slow_get_more_time_until_an_ack_comes(self):
+        for size, times in ((100_000, [2, 2, 4, 8, 16, 32, 64, 64]), (100, [2] * 8)):
+            with self.subTest(size):
+                world = World(20).begin()
+                world.push("x" * size)
+                for turn, seconds in enumerate(times):
+                    self.assertEqual(world.session.next_wakeup() - world.now, seconds)
+                    if turn % 2:
+                        world.tick(seconds)
+                    else:
+                        world.step(Disconnected("no heartbeat"))
+                    world.meet()
+                self.assertEqual(world.session.link_timing.heartbeat_timeout, times[-1] / 8)
+                world.ack(1)
+                world.step(Disconnected("gone"))
+                self.assertEqual(world.session.link_timing.heartbeat_timeout, 0.25)
+
     def test_a_node_that_answers_no_hello_is_left_too(self):
         world = World()
         world.tick()

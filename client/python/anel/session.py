@@ -11,12 +11,14 @@ from typing import Any, Callable, Iterator, Sequence
 from . import wire
 from .events import Abandon, Action, CloseLink, Connected, Disconnected, Ended, Event, Leave, Opening, OpenLink
 from .events import Send, State, Tick
-from .options import Address, Options, parse_address
+from .options import Address, Options, Timing, parse_address
 from .outbox import Batch, Outbox
 from .outcome import Closed, Durable, Error, Refused, Unknown
 
 PAUSE_DOUBLINGS_MAX = 2
 HELLOS_IN_ROW_MAX = 3
+PATIENCE_DOUBLINGS_MAX = 5
+SLOW_LINK_BYTES = 16 * 1024  # even a slow link carries this much in the usual time
 BUSY = "the node takes no more messages for now"
 ADVICE = {  # what people can do about refusals that are not final
     "disk_full": "make room on the disk of the data folder",
@@ -49,6 +51,8 @@ class Session:
         self._new_instance = new_instance
         self.options = options
         self.timing = options.timing
+        self.link_timing = self.timing  # for answers and heartbeats on the present link
+        self._stalls = 0  # links since the last ack that may have been too slow for what was under way
         self._named = list(nodes)
         self._nodes = list(nodes)  # in the order in which they are tried: those, and others that live
         self._place = options.first_node % len(nodes)  # in that list
@@ -152,7 +156,7 @@ class Session:
                     self._greet(now)
             case Disconnected(why):
                 if self.state is not State.WAITING:
-                    self._fail_over(why, now)
+                    self._lose_link(why, now)
             case Leave():
                 self._leave_requested = True
                 if self._said_hello:
@@ -183,7 +187,7 @@ class Session:
                 self._expect_answer(now)
                 self._send_what_may(now)
             case State.PUSHING if self.outbox.next > 0 and now >= self._answer_deadline:
-                self._fail_over("no answer in time", now)
+                self._lose_link("no answer in time", now)
             case State.PUSHING if self.outbox.next > 0 and now >= self._progress_deadline:
                 self._fail_over("no ack in time", now)
             case State.PUSHING:
@@ -192,7 +196,19 @@ class Session:
     def _open_link(self, now: float) -> None:
         self.state = State.CONNECTING
         self._hellos_in_row = 0
+        doublings = min(max(self._stalls - 1, 0), PATIENCE_DOUBLINGS_MAX)
+        self.link_timing = Timing(self.timing.answer_timeout * 2**doublings)
         self._actions.append(OpenLink(self.node))
+
+    def _lose_link(self, why: str, now: float) -> None:
+        """The node is silent or gone. Or the link is slow, and the heartbeats wait for a frame that is on its way.
+
+        So from the second time on, each new link gets twice the time. For example, 1 MB needs 0.8 s at 10 Mbit/s. Its
+        heartbeats get 0.25 s, 0.25 s again, 0.5 s, and then 1 s.
+        """
+        if self.outbox.in_flight_bytes > SLOW_LINK_BYTES:
+            self._stalls += 1
+        self._fail_over(why, now)
 
     def _note_trouble(self, reason: str, code: str) -> None:
         """The words of a node tell more than that other nodes cannot be reached. They count until its next turn."""
@@ -229,10 +245,10 @@ class Session:
         return self._birth if self.outbox.sent > 0 else 0
 
     def _expect_answer(self, now: float) -> None:
-        self._answer_deadline = now + self.timing.answer_timeout
+        self._answer_deadline = now + self.link_timing.answer_timeout
 
     def _expect_progress(self, now: float) -> None:
-        self._progress_deadline = now + self.timing.progress_timeout
+        self._progress_deadline = now + self.link_timing.progress_timeout
 
     def _window_open(self) -> bool:
         outbox = self.outbox
@@ -382,6 +398,7 @@ class Session:
         self._failures_in_row = 0
         self._hellos_in_row = 0
         self._final_refusals = 0
+        self._stalls = 0
         self._no_trouble()
         self._expect_answer(now)
         self._expect_progress(now)
