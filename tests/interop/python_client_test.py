@@ -4,6 +4,7 @@ Usage: python_client_test.py FOLDER_OF_BINARIES [unittest arguments]
 """
 
 import asyncio
+import concurrent.futures
 import os
 import pathlib
 import re
@@ -347,6 +348,23 @@ class WithoutARing(unittest.TestCase):
             with self.assertRaises(anel.Closed):
                 await future
         asyncio.run(body())
+
+    def test_all_threads_that_wait_are_told_of_a_lost_message(self):
+        client = anel.Client(self.nodes)
+        client.push("lost")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            flush = pool.submit(client.flush, 60)
+            wait_until(lambda: client._waiters, 20, "the flush waits")
+            self.assertRaises(anel.Closed, client.close, 0)
+            self.assertRaises(anel.Closed, flush.result)
+        client.close()
+
+    def test_all_tasks_that_wait_are_told_of_a_lost_message(self):
+        async def body():
+            client = anel.aio.Client(self.nodes)
+            future = await client.push("lost")
+            return await asyncio.gather(future, client.flush(), client.flush(), client.close(0), return_exceptions=True)
+        self.assertEqual([type(one) for one in asyncio.run(body())], [anel.Closed] * 4)
 
     def test_what_cannot_be_sent_is_refused_at_once(self):
         with anel.Client(self.nodes) as client:

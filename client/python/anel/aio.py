@@ -80,8 +80,9 @@ class Client(Shell):
         @raise Error: the first outcome since the last flush that was not Durable.
         """
         check_process(self._process)
+        errors = self._errors
         await self._wait_for(lambda: self.unsettled == 0)
-        self._raise_first_error()
+        self._raise_first_error(errors)
 
     async def close(self, timeout: float | None = CLOSE_TIMEOUT, *, bye: bool = True) -> None:
         """Flushes, and says `bye`, so that the ring forgets the session. A second call does nothing.
@@ -91,6 +92,7 @@ class Client(Shell):
         @raise Error: the first outcome since the last flush that was not Durable.
         """
         check_process(self._process)
+        errors = self._errors
         try:
             async with asyncio.timeout(timeout):
                 await self._wait_for(lambda: self.unsettled == 0)
@@ -103,7 +105,7 @@ class Client(Shell):
         finally:
             self._abandon()
             self._set_timer()
-        self._raise_first_error()
+        self._raise_first_error(errors)
 
     async def __aenter__(self) -> Client:
         return self

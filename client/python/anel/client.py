@@ -122,9 +122,10 @@ class Client(Shell):
         """
         check_process(self._process)
         self._refuse_own_thread()
+        errors = self._errors
         if not self._wait_for(lambda: self.unsettled == 0, timeout):
             raise TimeoutError(f"{self.unsettled} messages without an ack; {self._excuse()}")
-        self._raise_first_error()
+        self._raise_first_error(errors)
 
     def close(self, timeout: float | None = CLOSE_TIMEOUT, *, bye: bool = True) -> None:
         """Flushes, says `bye`, so that the ring forgets the session, and ends the thread. A second call does nothing.
@@ -136,12 +137,13 @@ class Client(Shell):
         check_process(self._process)
         self._refuse_own_thread()
         begin = monotonic()
+        errors = self._errors
         if self._wait_for(lambda: self.unsettled == 0, timeout) and bye:
             self._leaving = True
             self._wait_for(lambda: self._finished, None if timeout is None else begin + timeout - monotonic())
         self._stopping = True
         self._wait_for(lambda: self._finished, None)
-        self._raise_first_error()
+        self._raise_first_error(errors)
 
     def __enter__(self) -> Client:
         return self

@@ -155,9 +155,12 @@ class Shell:
     def _with_node(self, reason: str) -> str:
         return f"{reason} (now at {self._session.node})" if reason else ""
 
-    def _raise_first_error(self) -> None:
-        if self._errors:
-            raise self._errors.pop()
+    def _raise_first_error(self, errors: list[Error]) -> None:
+        """errors: `_errors` when the caller began to wait. All that wait together have that list, and all are told."""
+        if errors:
+            if self._errors is errors:
+                self._errors = []
+            raise errors[0].again()
 
     # --- actions ----------------------------------------------------------------------------------------
     def _step(self, event: Event) -> None:
