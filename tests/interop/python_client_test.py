@@ -229,6 +229,24 @@ class OnOneRing(unittest.TestCase):
         self.assertEqual(self.told_to_a_late_hello("aio", instance)[3], "session_retired")
         self.assertEqual(self.times_in_output("aio cancelled"), 1)
 
+    def test_pushes_of_several_tasks_are_written_in_the_order_of_the_calls(self):
+        async def push(client, called):
+            for _ in range(30):
+                called.append(f"{client.client_id} {len(called)}".encode())
+                await client.push(called[-1])
+
+        async def body(window, called):
+            async with anel.aio.Client(self.ring.addresses(), options=anel.Options(window_messages=window)) as client:
+                others = asyncio.gather(*(push(client, called) for _ in range(4)))
+                await push(client, called)  # its first call lets the loop run, and then the others begin
+                await others
+                await client.flush()
+        for window in (3, 1000):
+            with self.subTest(window):
+                called = []
+                asyncio.run(asyncio.wait_for(body(window, called), 60))
+                self.assertEqual([one for one in self.ring.output().messages if one in called], called)
+
     def test_the_examples_of_its_readme_run(self):
         blocks = re.findall(r"^```python\n(.*?)^```", (PACKAGE / "README.md").read_text(encoding="utf-8"), re.M | re.S)
         self.assertEqual(len(blocks), 3)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections import deque
 from time import monotonic
 from types import TracebackType
 from typing import Callable, Iterable
@@ -39,6 +40,7 @@ class Client(Shell):
         super().__init__(nodes, client_id, key, options)
         self._loop = asyncio.get_running_loop()
         self._waiters: dict[asyncio.Future[None], None] = {}  # in the order in which they came
+        self._line: deque[asyncio.Event] = deque()  # calls that must not overtake each other
         self._turn_is_due = False
         self._timer: asyncio.TimerHandle | None = None
         self._turn_soon()
@@ -53,10 +55,8 @@ class Client(Shell):
         payload, timestamp = payload_of(text), timestamp_of(time)
         check_process(self._process)
         session = self._session
-        if self._turn_is_due:
-            await asyncio.sleep(0)  # so that a loop of pushes lets messages go out, and other tasks run
-        if not session.has_room():
-            await self._wait_for(lambda: session.has_room() or self._ended)
+        if self._line or self._turn_is_due or not session.has_room():
+            await self._wait_in_line(lambda: session.has_room() or self._ended)
         # From here on nothing is awaited, so nothing can be cancelled.
         future: asyncio.Future[Durable] = self._loop.create_future()
         session.push(timestamp, payload, future)
@@ -124,6 +124,20 @@ class Client(Shell):
                 raise
             error.add_note(f"Besides, a message was not acked: {lost}")
 
+    async def _wait_in_line(self, condition: Callable[[], bool]) -> None:
+        """Waits until all that came earlier have gone on or were cancelled, and the condition is true."""
+        news = asyncio.Event()
+        self._line.append(news)
+        try:
+            await asyncio.sleep(0)  # so that a loop of pushes lets messages go out, and other tasks run
+            while self._line[0] is not news or not condition():
+                news.clear()
+                await news.wait()
+        finally:
+            self._line.remove(news)
+            if self._line:
+                self._line[0].set()
+
     async def _wait_for(self, condition: Callable[[], bool]) -> None:
         while not condition():
             waiter = self._loop.create_future()
@@ -172,6 +186,8 @@ class Client(Shell):
                 future.set_result(outcome)
 
     def _changed_now(self) -> None:
+        for news in self._line:
+            news.set()
         for waiter in self._waiters:
             if not waiter.done():
                 waiter.set_result(None)
