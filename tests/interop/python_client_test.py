@@ -247,6 +247,31 @@ class OnOneRing(unittest.TestCase):
                 asyncio.run(asyncio.wait_for(body(window, called), 60))
                 self.assertEqual([one for one in self.ring.output().messages if one in called], called)
 
+    def test_flush_and_close_end_while_another_task_sends(self):
+        async def send(client):
+            with self.assertRaises(anel.Closed):
+                for _ in range(100):
+                    await client.send("again and again")
+
+        async def body():
+            client = anel.aio.Client(self.ring.addresses())
+            sender = asyncio.create_task(send(client))
+            await client.send("before the flush")
+            future = await client.push("flushed")
+            await client.flush()
+            self.assertEqual((future.done(), sender.done()), (True, False))
+            await client.close(None)
+            await sender
+        asyncio.run(asyncio.wait_for(body(), 60))
+
+    def test_close_waits_for_earlier_pushes_that_have_no_room_yet_and_refuses_later_ones(self):
+        async def body():
+            client = anel.aio.Client(self.ring.addresses(), options=anel.Options(window_messages=2))
+            calls = [*(client.send("early") for _ in range(3)), client.close(None), client.send("late")]
+            return await asyncio.gather(*calls, return_exceptions=True)
+        self.assertEqual([type(one) for one in asyncio.run(asyncio.wait_for(body(), 60))],
+                         [anel.Durable] * 3 + [type(None), anel.Closed])
+
     def test_the_examples_of_its_readme_run(self):
         blocks = re.findall(r"^```python\n(.*?)^```", (PACKAGE / "README.md").read_text(encoding="utf-8"), re.M | re.S)
         self.assertEqual(len(blocks), 3)

@@ -41,6 +41,8 @@ class Client(Shell):
         self._loop = asyncio.get_running_loop()
         self._waiters: dict[asyncio.Future[None], None] = {}  # in the order in which they came
         self._line: deque[asyncio.Event] = deque()  # calls that must not overtake each other
+        self._pushed = 0  # the token of a message is this count and its future
+        self._closing = False
         self._turn_is_due = False
         self._timer: asyncio.TimerHandle | None = None
         self._turn_soon()
@@ -55,11 +57,14 @@ class Client(Shell):
         payload, timestamp = payload_of(text), timestamp_of(time)
         check_process(self._process)
         session = self._session
+        if self._closing:
+            raise session.refusal.again()
         if self._line or self._turn_is_due or not session.has_room():
             await self._wait_in_line(lambda: session.has_room() or self._ended)
         # From here on nothing is awaited, so nothing can be cancelled.
         future: asyncio.Future[Durable] = self._loop.create_future()
-        session.push(timestamp, payload, future)
+        self._pushed += 1
+        session.push(timestamp, payload, (self._pushed, future))
         self._pending += 1
         if session.wants_step():
             self._turn_soon()
@@ -75,27 +80,28 @@ class Client(Shell):
         return await (await self.push(text, time))
 
     async def flush(self) -> None:
-        """Waits until the outcome of all messages is known.
+        """Waits until the outcome of all earlier pushes is known. Other tasks may go on pushing.
 
         @raise Error: the first outcome since the last flush that was not Durable.
         """
         check_process(self._process)
         errors = self._errors
-        await self._wait_for(lambda: self.unsettled == 0)
+        await self._wait_for_earlier_pushes()
         self._raise_first_error(errors)
 
     async def close(self, timeout: float | None = CLOSE_TIMEOUT, *, bye: bool = True) -> None:
         """Flushes, and says `bye`, so that the ring forgets the session. A second call does nothing.
 
         Messages without an outcome after `timeout` seconds are given up. Those that were sent are Unknown, the others
-        are Closed.
+        are Closed. A push that is called after this call raises Closed.
         @raise Error: the first outcome since the last flush that was not Durable.
         """
         check_process(self._process)
         errors = self._errors
+        self._closing = True
         try:
             async with asyncio.timeout(timeout):
-                await self._wait_for(lambda: self.unsettled == 0)
+                await self._wait_for_earlier_pushes()
                 if bye:
                     self._step(Leave())
                     self._turn_soon()
@@ -123,6 +129,12 @@ class Client(Shell):
             if error is None:
                 raise
             error.add_note(f"Besides, a message was not acked: {lost}")
+
+    async def _wait_for_earlier_pushes(self) -> None:
+        if self._line:
+            await self._wait_in_line(lambda: True)
+        outbox, last = self._session.outbox, self._pushed
+        await self._wait_for(lambda: outbox.messages == 0 or outbox.oldest_token()[0] > last)
 
     async def _wait_in_line(self, condition: Callable[[], bool]) -> None:
         """Waits until all that came earlier have gone on or were cancelled, and the condition is true."""
@@ -176,8 +188,8 @@ class Client(Shell):
         except RuntimeError:
             return  # a look-up ended after the loop was closed
 
-    def _settle(self, futures: list[asyncio.Future[Durable]], outcome: Durable | Error) -> None:
-        for future in futures:
+    def _settle(self, futures: list[tuple[int, asyncio.Future[Durable]]], outcome: Durable | Error) -> None:
+        for _, future in futures:
             if future.done():
                 continue  # cancelled
             if isinstance(outcome, Error):

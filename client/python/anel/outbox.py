@@ -105,6 +105,10 @@ class Outbox:
         self.next += 1
 
     # --- places ---------------------------------------------------------------------------------------
+    def oldest_token(self) -> Any:
+        """That of the first message without an outcome. There has to be one."""
+        return (self.batches[0] if self.batches else self.open).tokens[0]
+
     def find(self, sequence: int) -> int | None:
         """The index of the batch that has this client sequence; None: no batch has it."""
         if sequence == 0 or not self.acked < sequence <= self.assigned:
