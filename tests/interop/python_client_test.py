@@ -13,6 +13,7 @@ import sys
 import threading
 import time
 import unittest
+from unittest import mock
 
 PACKAGE = pathlib.Path(__file__).resolve().parents[2] / "client" / "python"
 sys.path.insert(0, str(PACKAGE))
@@ -271,6 +272,19 @@ class OnOneRing(unittest.TestCase):
             return await asyncio.gather(*calls, return_exceptions=True)
         self.assertEqual([type(one) for one in asyncio.run(asyncio.wait_for(body(), 60))],
                          [anel.Durable] * 3 + [type(None), anel.Closed])
+
+    def test_an_answer_that_waited_for_a_busy_loop_is_in_time(self):
+        async def body():
+            async with anel.aio.Client(self.ring.addresses(), options=anel.Options(answer_timeout=600)) as client:
+                await client.send("before the work")
+                future = await client.push("during the work")
+                with mock.patch.object(client._link, "receive", list):
+                    client._pump()  # sends, and reads nothing
+                wait_until(client._link.is_ready, 20, "the ack has come")
+                with mock.patch("anel.shell.monotonic", lambda: time.monotonic() + 601):
+                    client._pump()
+                self.assertEqual((future.done(), client.trouble), (True, ""))
+        asyncio.run(body())
 
     def test_the_examples_of_its_readme_run(self):
         blocks = re.findall(r"^```python\n(.*?)^```", (PACKAGE / "README.md").read_text(encoding="utf-8"), re.M | re.S)

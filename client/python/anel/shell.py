@@ -138,9 +138,10 @@ class Shell:
         """Does everything that can be done now without waiting."""
         try:
             self._connect()
-            self._step(Tick())
+            # Answers come before time-outs: if this program was busy, the node may have answered long ago.
             for event in self._link.receive():
                 self._step(event)
+            self._step(Tick())
         except BaseException as error:
             self._step(Abandon("closed", f"an error of the client itself: {error!r}"))  # so that nobody waits for ever
             raise
