@@ -423,6 +423,14 @@ class WithoutARing(unittest.TestCase):
             return await asyncio.gather(future, client.flush(), client.flush(), client.close(0), return_exceptions=True)
         self.assertEqual([type(one) for one in asyncio.run(body())], [anel.Closed] * 4)
 
+    def test_small_messages_leave_room_for_a_large_one(self):
+        with mock.patch.object(anel.Client, "_take_fresh"):  # as when its thread has not had its turn
+            client = anel.Client(self.nodes, options=anel.Options(window_bytes=1500))
+            for text in ["small"] * 10 + ["x" * 1000] * 2:
+                client.push(text, timeout=0)
+            self.assertRaisesRegex(anel.Refused, "would_block", client.push, "x" * 1000, timeout=0)
+            self.assertRaises(anel.Closed, client.close, 0)
+
     def test_what_cannot_be_sent_is_refused_at_once(self):
         with anel.Client(self.nodes) as client:
             for bad in (5, None, ["a"]):

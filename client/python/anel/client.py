@@ -161,9 +161,12 @@ class Client(Shell):
             error.add_note(f"Besides, a message was not acked: {lost}")
 
     def _has_room(self, size: int) -> bool:
-        """For a message of `size` bytes. Messages that the session does not have yet count as equally large."""
+        """For a message of `size` bytes. The fresh ones are added up only if as many of this size would not fit."""
         options, outbox, fresh = self._session.options, self._session.outbox, len(self._fresh)
-        return fresh + outbox.messages < options.window_messages and fresh * size + outbox.bytes < options.window_bytes
+        if fresh + outbox.messages >= options.window_messages:
+            return False
+        room = options.window_bytes - outbox.bytes
+        return fresh * size < room or sum([len(payload) for _, payload, _ in self._fresh.copy()]) < room
 
     def _is_own_thread(self) -> bool:
         return threading.current_thread() is self._thread
