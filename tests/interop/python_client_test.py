@@ -20,6 +20,7 @@ sys.path.insert(0, str(PACKAGE))
 
 import anel  # noqa: E402
 import anel.aio  # noqa: E402
+import anel.feed  # noqa: E402
 
 from ports import free_ports  # noqa: E402
 from ring import Dealer, Ring, wait_until  # noqa: E402
@@ -448,6 +449,36 @@ class WithoutARing(unittest.TestCase):
         for client_id in ("", "x" * 65, "anon:1"):
             with self.subTest(client_id), self.assertRaises(ValueError):
                 anel.Client(self.nodes, client_id)
+
+
+class WithASlowNameServer(unittest.TestCase):
+    def check(self, feed, read_briefly):
+        """Reads end while the look-up goes on, and a later one gets its answer."""
+        may_answer = threading.Event()
+        answers = ["the first answer"]
+
+        def look_up(*_, **__):
+            answer = answers.pop() if answers else "a later answer"
+            may_answer.wait(20)
+            raise OSError(answer)
+        with mock.patch("socket.getaddrinfo", look_up):
+            wait_until(lambda: read_briefly() or not answers, 60, "the look-up has begun")
+            self.assertEqual(feed.trouble, "")
+            may_answer.set()
+            wait_until(lambda: read_briefly() or feed.trouble, 20, "the feed has an answer")
+        self.assertIn("the first answer", feed.trouble)
+
+    def test_a_feed_keeps_to_its_time_out(self):
+        feed = anel.feed.Feed("slow.invalid:7000")
+        self.check(feed, lambda: feed.read(0))
+
+    def test_a_cancelled_read_does_not_lose_the_look_up(self):
+        async def read():
+            with self.assertRaises(TimeoutError):
+                await asyncio.wait_for(feed.read(), 0.01)
+        feed = anel.feed.AsyncFeed("slow.invalid:7000")
+        with asyncio.Runner() as runner:
+            self.check(feed, lambda: runner.run(read()))
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@ A place in the output is a ledger and an offset. It stays true whatever crashes.
 from __future__ import annotations
 
 import asyncio
+import math
 import os
 import selectors
 import time
@@ -22,14 +23,15 @@ import zmq
 
 from .key import KeyFile, encrypted, read_key
 from .link import GONE, why_gone
-from .options import Address, check_process, parse_nodes
+from .options import check_process, parse_nodes
 from .outcome import Told
-from .resolver import look_up
+from .resolver import Resolver
 
 VERSION = 1
 HEARTBEAT = 1.0  # s; a node that lives answers within this time
 PATIENCE = 3 * HEARTBEAT
 PAUSE = 0.5  # s, after all nodes were tried in vain
+LOOK_UP_PAUSE = 0.01  # s, between two checks whether a name has been looked up
 ANSWER_BYTES_MAX = 256 * 1024
 FINAL = ("malformed", "other_ledger", "removed")
 
@@ -125,6 +127,7 @@ class _Base:
         self._addresses = parse_nodes([one.removeprefix("tcp://") for one in texts])
         self._key = None if key is None else read_key(key)
         self._place = Place(offset, ledger)
+        self._resolver = Resolver(lambda: None, answer_lasts=math.inf)  # the next read may come at any time
         self._process = os.getpid()
         self._context: zmq.Context[Any] | None = None  # while it is used
         self._socket: zmq.Socket[Any] | None = None
@@ -160,21 +163,24 @@ class _Base:
         """To wait for. They show what comes after a receive that found nothing."""
         return [int(one.getsockopt(zmq.FD)) for one in self._sockets()]
 
-    def _connect(self, host: str) -> None:
-        """`host` is numeric, because libzmq would look a name up on its own thread, again and again."""
+    def _connect(self) -> bool:
+        """@return false while the name is being looked up. libzmq would do that on its own thread, again and again."""
+        address = self._addresses[self._at]
+        endpoint = self._resolver.endpoint(address if self._key is None else encrypted(address))
+        if endpoint is None:
+            return False
         self._context = self._context or zmq.Context()
         opened = self._socket = self._context.socket(zmq.DEALER)
         opened.setsockopt(zmq.LINGER, 0)
-        opened.setsockopt(zmq.IPV6, int(":" in host))
+        opened.setsockopt(zmq.IPV6, int("[" in endpoint))
         opened.setsockopt(zmq.HEARTBEAT_IVL, 5000)
         opened.setsockopt(zmq.HEARTBEAT_TIMEOUT, 20_000)
         opened.setsockopt(zmq.HEARTBEAT_TTL, 20_000)  # a node may forget this reader after this much silence
-        address = Address(host, self._addresses[self._at].port)
         if self._key is not None:
             self._key.encrypt(opened)
-            address = encrypted(address)
         self._monitor = opened.get_monitor_socket(GONE)
-        opened.connect(f"tcp://{address}")
+        opened.connect(endpoint)
+        return True
 
     def _ask(self) -> None:
         if self._asked is None and self._socket is not None:
@@ -224,6 +230,10 @@ class _Base:
             self._context = None
 
 
+def _at_most(seconds: float, until: float | None) -> float:
+    return seconds if until is None else max(0.0, min(seconds, until - time.monotonic()))
+
+
 class Feed(_Base):
     """Reads the output of a ring, and waits at its end for more. For one thread at a time.
 
@@ -259,18 +269,18 @@ class Feed(_Base):
     def _turn(self, until: float | None) -> None:
         check_process(self._process)
         try:
-            if self._socket is None:
-                self._connect(look_up(self._addresses[self._at].host))
+            if self._socket is None and not self._connect():
+                time.sleep(_at_most(LOOK_UP_PAUSE, until))
+                return
             self._ask()
             if not self._receive():
-                rest = HEARTBEAT if until is None else min(HEARTBEAT, until - time.monotonic())
                 with selectors.DefaultSelector() as selector:
                     for descriptor in self._descriptors():
                         selector.register(descriptor, selectors.EVENT_READ)
-                    selector.select(max(0.0, rest))
+                    selector.select(_at_most(HEARTBEAT, until))
         except (_Leave, LookupError, zmq.ZMQError) as error:
             if self._leave(str(error)):
-                time.sleep(PAUSE if until is None else max(0.0, min(PAUSE, until - time.monotonic())))
+                time.sleep(_at_most(PAUSE, until))
 
     def lines(self) -> Iterator[bytes]:
         """Whole lines, without their line feeds."""
@@ -319,9 +329,9 @@ class AsyncFeed(_Base):
     async def _turn(self) -> None:
         check_process(self._process)
         try:
-            if self._socket is None:
-                loop = asyncio.get_running_loop()
-                self._connect(await loop.run_in_executor(None, look_up, self._addresses[self._at].host))
+            if self._socket is None and not self._connect():
+                await asyncio.sleep(LOOK_UP_PAUSE)
+                return
             self._ask()
             if not self._receive():
                 await self._wait()

@@ -49,8 +49,9 @@ class Resolver:
     It belongs to one thread. `answered` is called on another thread when an answer has come.
     """
 
-    def __init__(self, answered: Callable[[], None]) -> None:
+    def __init__(self, answered: Callable[[], None], answer_lasts: float = ANSWER_LASTS) -> None:
         self._answered = answered
+        self._answer_lasts = answer_lasts
         self._lookups: dict[str, _Lookup] = {}
 
     def endpoint(self, address: Address) -> str | None:
@@ -60,7 +61,7 @@ class Resolver:
         except ValueError:
             pass  # a name
         lookup = self._lookups.pop(address.host, None)
-        if lookup is None or lookup.answer is not None and monotonic() - lookup.answered_at > ANSWER_LASTS:
+        if lookup is None or lookup.answer is not None and monotonic() - lookup.answered_at > self._answer_lasts:
             lookup = _Lookup(address.host, self._answered)
             lookup.start()
         if lookup.answer is None:
