@@ -333,9 +333,17 @@ class OnOneRing(unittest.TestCase):
                 client.send("never")
             except RuntimeError as error:
                 told.append(error)
+        # The client's thread begins late, because the callback of a future that is done would run on this thread.
+        has_callback = threading.Event()
+
+        class Late(anel.Client):
+            def _run(self):
+                has_callback.wait(60)
+                super()._run()
         # The window is as good as empty when the callback of the only message runs.
-        with anel.Client(self.ring.addresses(), options=anel.Options(window_messages=1)) as client:
+        with Late(self.ring.addresses(), options=anel.Options(window_messages=1)) as client:
             client.push("first").add_done_callback(callback)
+            has_callback.set()
             wait_until(lambda: len(told) == 2, 20, "the callback ran")
             told[0].result(20)
         self.assertIn("callback", str(told[1]))
