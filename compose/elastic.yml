@@ -7,6 +7,7 @@
 services:
   node:
     image: ${ANEL_IMAGE:-anel:local}
+    pull_policy: build
     build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
     volumes: ["shared_data:/shared_data"]
     stop_grace_period: 10s

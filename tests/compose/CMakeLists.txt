@@ -13,5 +13,8 @@ endif()
 add_test(NAME compose.kubernetes COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/kubernetes.sh)
 set_tests_properties(compose.kubernetes PROPERTIES LABELS compose TIMEOUT 400 SKIP_RETURN_CODE 77)
 
+add_test(NAME compose.files COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/files_test.py)
+set_tests_properties(compose.files PROPERTIES LABELS compose TIMEOUT 60)
+
 add_test(NAME compose_check_output COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_check_output.py)
 set_tests_properties(compose_check_output PROPERTIES LABELS compose TIMEOUT 60)
