@@ -20,6 +20,12 @@ services:
     network_mode: none
     # Root, because the engine may have made the folders. What it writes belongs to the ring's user.
     user: "0:0"
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+    mem_limit: 2g
+    pids_limit: 256
     volumes: ["${ANEL_SHARED_DATA:-../shared_data}:/shared_data", "${ANEL_KEYS:-../keys}:/keys"]
     working_dir: /keys
     command:

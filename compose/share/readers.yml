@@ -19,6 +19,11 @@ x-reader: &reader
       ANEL_DEBIAN:
   # Any user that can read the files would do. The nodes' own user always can, whatever their umask.
   user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  mem_limit: 2g
+  pids_limit: 256
   # The health check of the image is for nodes.
   healthcheck:
     disable: true
@@ -72,6 +77,7 @@ services:
   exports_owner:
     <<: *reader
     user: "0:0"
+    cap_add: [CHOWN]
     network_mode: none
     volumes:
       - ${ANEL_EXPORTS:-../exports}:/exports

@@ -16,6 +16,11 @@ x-image: &image
       GID: ${ANEL_GID:-1000}
       ANEL_DEBIAN:
   user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  mem_limit: 2g
+  pids_limit: 256
   stop_grace_period: 10s
 
 x-client: &client

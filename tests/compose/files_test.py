@@ -22,6 +22,15 @@ class Compose(unittest.TestCase):
     def test_our_image_is_never_pulled(self):
         self.assertEqual([name for name, service in self.ours.items() if service.get("pull_policy") != "build"], [])
 
+    def test_each_service_of_our_image_is_confined(self):
+        for name, service in self.ours.items():
+            with self.subTest(name):
+                self.assertEqual([service.get(key) for key in ("read_only", "cap_drop", "security_opt")],
+                                 [True, ["ALL"], ["no-new-privileges:true"]])
+                self.assertLessEqual({"mem_limit", "pids_limit"}, set(service))
+                if "cap_add" in service:
+                    self.assertEqual(service.get("network_mode"), "none")
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
