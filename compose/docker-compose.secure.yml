@@ -8,6 +8,7 @@
 #
 # ANEL_KEYS: the folder for the keys (../keys). Each client gets its own as a secret, and nobody else sees it.
 # ANEL_HOST_KEY_PORT: where clients on the host that have a key reach the first node, on 127.0.0.1 (6000; 0: any free port).
+# ANEL_HOST_KEY_FEED_PORT: the same for its feed (8000). share/readers.secure.yml gives `feed_reader` its key.
 #
 # docs/SECURITY.md tells what this defends, and what it does not.
 
@@ -33,16 +34,16 @@ services:
       - -euc
       - |
         chown ${ANEL_UID:-1000}:${ANEL_GID:-1000} . /shared_data
-        for client in client_1 client_2 client_3 client_4 client_5; do
+        for client in client_1 client_2 client_3 client_4 client_5 feed_reader; do
           if ! [ -e $$client.key_secret ] || ! [ -e /shared_data/.anel/clients/$$client.key ]; then
             rm -f $$client.key_secret
-            anel key new $$client
+            if [ $$client = feed_reader ]; then anel key new $$client --rights read; else anel key new $$client; fi
             chown ${ANEL_UID:-1000}:${ANEL_GID:-1000} $$client.key_secret
           fi
         done
 
   cluster_sync_1:
-    ports: ["127.0.0.1:${ANEL_HOST_KEY_PORT:-6000}:6000"]
+    ports: ["127.0.0.1:${ANEL_HOST_KEY_PORT:-6000}:6000", "127.0.0.1:${ANEL_HOST_KEY_FEED_PORT:-8000}:8000"]
 
   client_1: {environment: {ANEL_KEY: /run/secrets/client_1}, secrets: [client_1]}
   client_2: {environment: {ANEL_KEY: /run/secrets/client_2}, secrets: [client_2]}

@@ -31,6 +31,12 @@ class Compose(unittest.TestCase):
                 if "cap_add" in service:
                     self.assertEqual(service.get("network_mode"), "none")
 
+    def test_the_feed_can_be_read_with_a_key(self):
+        services = documents("docker-compose.secure.yml")[0]["services"]
+        self.assertIn("8000", [port.split(":")[-1] for port in services["cluster_sync_1"]["ports"]])
+        [key] = documents("share/readers.secure.yml")[0]["services"]["feed_reader"]["secrets"]
+        self.assertIn(key, services["keys"]["command"][-1])
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
