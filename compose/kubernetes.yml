@@ -101,7 +101,12 @@ spec:
     metadata: {labels: {app: anel}}
     spec:
       terminationGracePeriodSeconds: 10
-      securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch  # otherwise each start opens all files to the group, also the secret keys
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:

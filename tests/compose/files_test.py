@@ -38,5 +38,14 @@ class Compose(unittest.TestCase):
         self.assertIn(key, services["keys"]["command"][-1])
 
 
+class Kubernetes(unittest.TestCase):
+    def setUp(self):
+        self.specs = {(one["kind"], one["metadata"]["name"]): one.get("spec") for one in documents("kubernetes.yml")}
+        self.pod = self.specs["StatefulSet", "anel"]["template"]["spec"]
+
+    def test_a_restart_keeps_the_modes_of_files(self):
+        self.assertEqual(self.pod["securityContext"].get("fsGroupChangePolicy"), "OnRootMismatch")
+
+
 if __name__ == "__main__":
     unittest.main(verbosity=2)
