@@ -60,6 +60,7 @@ spec:
           args: [--config, /etc/anel/nats.conf, --name, $(POD_NAME)]
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+          resources: {requests: {cpu: 250m, memory: 512Mi}}
           readinessProbe:
             httpGet: {path: /healthz, port: 8222}
           volumeMounts:
@@ -119,6 +120,8 @@ spec:
               value: nats://anel-nats-0.anel-nats:4222,anel-nats-1.anel-nats:4222,anel-nats-2.anel-nats:4222/orders
           ports:
             - {name: clients, containerPort: 5000}
+          # A node keeps itself below 1.6 GiB. If you raise ANEL_MEMORY_BYTES, raise the limit, too.
+          resources: {requests: {cpu: 250m, memory: 512Mi}, limits: {memory: 2Gi}}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

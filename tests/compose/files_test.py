@@ -46,6 +46,9 @@ class Kubernetes(unittest.TestCase):
     def test_a_restart_keeps_the_modes_of_files(self):
         self.assertEqual(self.pod["securityContext"].get("fsGroupChangePolicy"), "OnRootMismatch")
 
+    def test_the_memory_of_a_node_is_bounded(self):
+        self.assertIn("memory", self.pod["containers"][0]["resources"]["limits"])
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
