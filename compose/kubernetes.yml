@@ -89,6 +89,7 @@ spec:
   selector: {app: anel}
   ports:
     - {name: clients, port: 5000}
+    - {name: keyed-clients, port: 6000}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -120,6 +121,7 @@ spec:
               value: nats://anel-nats-0.anel-nats:4222,anel-nats-1.anel-nats:4222,anel-nats-2.anel-nats:4222/orders
           ports:
             - {name: clients, containerPort: 5000}
+            - {name: keyed-clients, containerPort: 6000}
           # A node keeps itself below 1.6 GiB. If you raise ANEL_MEMORY_BYTES, raise the limit, too.
           resources: {requests: {cpu: 250m, memory: 512Mi}, limits: {memory: 2Gi}}
           securityContext:

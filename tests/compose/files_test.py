@@ -49,6 +49,9 @@ class Kubernetes(unittest.TestCase):
     def test_the_memory_of_a_node_is_bounded(self):
         self.assertIn("memory", self.pod["containers"][0]["resources"]["limits"])
 
+    def test_clients_reach_the_service_with_and_without_a_key(self):
+        self.assertEqual([one["port"] for one in self.specs["Service", "anel"]["ports"]], [5000, 6000])
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
