@@ -81,6 +81,20 @@ spec:
   maxUnavailable: 1  # two of three servers must be there for a message to be acked
   selector: {matchLabels: {app: anel-nats}}
 ---
+# The servers ask for no password, and a pod that reaches them can change the ledger. So only nodes may. This takes
+# effect only if the network plugin of your cluster enforces policies.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: anel-nats}
+spec:
+  podSelector: {matchLabels: {app: anel-nats}}
+  policyTypes: [Ingress]
+  ingress:
+    - from: [{podSelector: {matchLabels: {app: anel}}}]
+      ports: [{port: 4222}, {port: 8222}]
+    - from: [{podSelector: {matchLabels: {app: anel-nats}}}]
+      ports: [{port: 6222}]
+---
 # The nodes that take messages now.
 apiVersion: v1
 kind: Service

@@ -52,6 +52,12 @@ class Kubernetes(unittest.TestCase):
     def test_clients_reach_the_service_with_and_without_a_key(self):
         self.assertEqual([one["port"] for one in self.specs["Service", "anel"]["ports"]], [5000, 6000])
 
+    def test_only_nodes_and_servers_reach_the_servers(self):
+        allowed = {(source["podSelector"]["matchLabels"]["app"], port["port"])
+                   for rule in self.specs["NetworkPolicy", "anel-nats"]["ingress"]
+                   for source in rule["from"] for port in rule["ports"]}
+        self.assertEqual(allowed, {("anel", 4222), ("anel", 8222), ("anel-nats", 6222)})
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
