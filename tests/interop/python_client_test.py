@@ -440,6 +440,14 @@ class WithoutARing(unittest.TestCase):
             self.assertRaisesRegex(anel.Refused, "would_block", client.push, "x" * 1000, timeout=0)
             self.assertRaises(anel.Closed, client.close, 0)
 
+    def test_a_flush_is_told_of_a_message_that_is_just_being_given_up(self):
+        told = []
+        with mock.patch.object(anel.Client, "_take_fresh"), concurrent.futures.ThreadPoolExecutor() as pool:
+            client = anel.Client(self.nodes)
+            client.push("lost").add_done_callback(lambda _: told.append(pool.submit(client.flush, 20).exception()))
+            self.assertRaises(anel.Closed, client.close, 0)
+        self.assertIsInstance(told[0], anel.Closed)
+
     def test_what_cannot_be_sent_is_refused_at_once(self):
         with anel.Client(self.nodes) as client:
             for bad in (5, None, ["a"]):

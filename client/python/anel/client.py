@@ -236,8 +236,9 @@ class Client(Shell):
     def _refuse_fresh(self) -> None:
         """Refuses what was pushed while the thread ended. Called on any thread; each message is popped once."""
         try:
-            while True:
-                self._tell([self._fresh.popleft()[2]], self._session.refusal)
+            while self._fresh:
+                self._note(self._session.refusal)  # before a flush can find that no message is left
+                self._settle([self._fresh.popleft()[2]], self._session.refusal)
         except IndexError:
             return
 

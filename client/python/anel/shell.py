@@ -173,7 +173,8 @@ class Shell:
             case Send(frame):
                 self._link.send(frame)
             case Settled():
-                self._tell(action.tokens, action.outcome)
+                self._settle(action.tokens, action.outcome)
+                self._note(action.outcome)
                 self._pending -= len(action.tokens)
                 self._changed_now()
             case OpenLink(node):
@@ -190,8 +191,7 @@ class Shell:
             case Ended():
                 self._changed_now()
 
-    def _tell(self, futures: list[Any], outcome: Durable | Error) -> None:
-        self._settle(futures, outcome)
+    def _note(self, outcome: Durable | Error) -> None:
         if isinstance(outcome, Error) and not self._errors:
             self._errors.append(outcome.again())
 
