@@ -71,6 +71,12 @@ void Batch::append(Timestamp timestamp, std::string_view payload) {
     ++count_;
 }
 
+std::size_t Batch::largest_payload() const {
+    std::size_t largest = 0;
+    for_each([&](Timestamp, std::string_view payload) { largest = std::max(largest, payload.size()); });
+    return largest;
+}
+
 Blob Batch::frame(Instance instance, ClientSequence first) {
     Bytes fields;
     append_big_endian(fields, lead_uint64, instance.value);

@@ -25,6 +25,8 @@ public:
     [[nodiscard]] std::size_t frame_bytes() const { return bytes_->size(); }
     /// The size of the messages in it, without the head.
     [[nodiscard]] std::size_t messages_bytes() const { return bytes_->size() - head_bytes_; }
+    /// The size of the largest payload. This reads all messages.
+    [[nodiscard]] std::size_t largest_payload() const;
     /// The most bytes that append() adds to the frame for a payload of this size.
     [[nodiscard]] static std::size_t bytes_for(std::size_t payload_bytes) { return payload_bytes + 15; }
 

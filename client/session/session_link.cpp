@@ -12,6 +12,17 @@ constexpr std::size_t pause_doublings_max = 2;
 /// Even a slow link carries this much within the usual time for an answer.
 constexpr std::size_t slow_link_bytes = 16 * 1024;
 
+/// Why the batch is too large for a node; none: it is not.
+///
+/// The node must not be left to find that out. It disconnects a client whose frame is too large. And if it refuses the
+/// messages 1 and 2, the later ones get new numbers after the first reject, so the second one may name another message.
+std::optional<std::string> excess_of(const Batch& batch, const limits::ClientLimits& node) {
+    if (batch.frame_bytes() > node.batch_bytes) return fmt::format("the node takes {} bytes at once", node.batch_bytes);
+    if (batch.messages_bytes() <= node.message_bytes || batch.largest_payload() <= node.message_bytes)
+        return std::nullopt;
+    return fmt::format("a message of {} bytes, {} are allowed", batch.largest_payload(), node.message_bytes);
+}
+
 }  // namespace
 
 void Session::step(const Input& input, Instant now, Actions& actions) {
@@ -148,11 +159,9 @@ void Session::send_what_may(Instant now, Actions& actions) {
             begin_anew(now, actions);
             return;
         }
-        if (entry.batch.frame_bytes() > node_limits_.batch_bytes) {
+        if (const auto excess = excess_of(entry.batch, node_limits_)) {
             if (entry.batch.count() == 1) {
-                // The node would disconnect this client and not answer, and do so again each time.
-                const auto text = fmt::format("the node takes {} bytes at once", node_limits_.batch_bytes);
-                if (!refuse_next(Reject{{}, entry.first, RejectCode::too_large, text}, now, actions)) return;
+                if (!refuse_next(Reject{{}, entry.first, RejectCode::too_large, *excess}, now, actions)) return;
                 continue;
             }
             const auto half = entry.batch.count() / 2;

@@ -309,6 +309,20 @@ BOOST_AUTO_TEST_CASE(of_two_refused_messages_the_one_behind_is_looked_at_under_i
     BOOST_TEST(world.outcomes.size() == 3U);
 }
 
+BOOST_AUTO_TEST_CASE(messages_from_before_the_welcome_get_no_number_if_the_node_would_refuse_them) {
+    World world;
+    for (const auto* payload : {"a", "12345", "1234", "c", "54321", "d"}) world.push(payload);
+    world.tick();
+    world.step(Connected{});
+    world.welcome(0, {.message_bytes = 4});
+    world.ack(3);
+    std::vector<std::string> sent;
+    for (const auto& push : world.pushes) sent.insert(sent.end(), push.payloads.begin(), push.payloads.end());
+    BOOST_TEST((sent == std::vector<std::string>{"a", "1234", "c", "d"}));
+    BOOST_TEST(is_refused(world, 2));
+    BOOST_TEST(is_refused(world, 5));
+}
+
 BOOST_AUTO_TEST_CASE(a_batch_refused_as_a_whole_is_halved_until_the_bad_one_is_found) {
     World world;
     world.begin();
