@@ -23,14 +23,14 @@ struct Ending {
         case ErrorCode::disk_full: return 12;
         case ErrorCode::address_in_use: return 13;
         case ErrorCode::id_taken: return 14;
+        case ErrorCode::unreachable: return 15;
         case ErrorCode::bad_configuration: return 2;
         case ErrorCode::malformed:
         case ErrorCode::too_large:
         case ErrorCode::unsupported: return 11;
         case ErrorCode::fenced:
         case ErrorCode::newer_epoch:
-        case ErrorCode::output_full:
-        case ErrorCode::unreachable: return 12;
+        case ErrorCode::output_full: return 12;
     }
     return 12;
 }

@@ -28,6 +28,11 @@ class Operations(unittest.TestCase):
         rows = set(re.findall(r"^\| .*?\| (\d+) \|", self.section("## 8. Exit codes"), re.MULTILINE))
         self.assertLessEqual(codes, rows)
 
+    def test_systemd_starts_a_node_again_whose_servers_were_late(self):
+        code = re.search(r"ErrorCode::unreachable:.*?return (\d+);", read("common", "ending.hpp"), re.DOTALL).group(1)
+        final = re.search(r"RestartPreventExitStatus=(.*)", read("ring", "package", "debian", "aneld@.service")).group(1)
+        self.assertNotIn(code, final.split())
+
     def test_each_reject_code_is_told(self):
         kinds = re.search(r"enum class RejectCode \{(.*?)\};", read("common", "client_protocol.hpp"), re.DOTALL).group(1)
         codes = re.findall(r"^ +(\w+),", kinds, re.MULTILINE)

@@ -61,10 +61,11 @@ check_fields() {
     [[ $(field Depends) == *"libzmq5 (>= "* ]] || fail "Depends: $(field Depends)"
 }
 
-# Each code that a node ends with by its own decision is one after which it is not started again.
+# Each code that a node ends with by its own decision is one after which it is not started again, but for 15:
+# servers that are late may still come.
 check_exit_codes() {
     local told unit
-    told=$(sed -n '/^\.SH EXIT STATUS/,/^\.TE/s/^\([0-9]*\)|.*/\1/p' "$root/docs/manual/aneld.8.prose" | grep -vx 0 | xargs)
+    told=$(sed -n '/^\.SH EXIT STATUS/,/^\.TE/s/^\([0-9]*\)|.*/\1/p' "$root/docs/manual/aneld.8.prose" | grep -vxE "0|15" | xargs)
     unit=$(sed -n 's/^RestartPreventExitStatus=//p' "$root/ring/package/debian/aneld@.service")
     [ "$told" = "$unit" ] || fail "RestartPreventExitStatus is '$unit', aneld(8) has '$told'"
 }
