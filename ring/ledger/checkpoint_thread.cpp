@@ -189,8 +189,9 @@ Result<void> CheckpointThread::trim(const CheckpointMark& mark) {
 }
 
 Result<void> CheckpointThread::make_output_durable(const Walk& walk, const std::optional<CheckpointMark>& previous) {
-    ANEL_TRY(output_.make_durable(previous ? previous->output_end : 0));
-    output_.evict_old_text(previous ? previous->output_end : 0, walk.position.output_end);
+    const std::uint64_t durable = previous ? previous->output_end : 0;
+    ANEL_TRY(output_.make_durable(durable));
+    output_.evict_old_text(durable, walk.position.output_end);
     for (const auto& front : walk.fronts) {
         ANEL_TRY(write_series_front(view_.files, view_.folders.anel.get(), front));
     }
