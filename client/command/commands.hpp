@@ -23,6 +23,7 @@ void add_export(CommandLine& app);
 void add_verify(CommandLine& app);
 void add_repair(CommandLine& app);
 void add_backup(CommandLine& app);
+void add_migrate(CommandLine& app);
 void add_doctor(CommandLine& app);
 void add_key(CommandLine& app);
 

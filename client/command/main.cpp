@@ -20,6 +20,7 @@ int main(int argc, char** argv) {
     add_verify(line);
     add_repair(line);
     add_backup(line);
+    add_migrate(line);
     add_doctor(line);
     add_key(line);
     add_completion(line);

@@ -9,6 +9,7 @@
 
 #include "ring/inspect/opened_ledger.hpp"
 #include "ring/ledger/disk/bytes.hpp"
+#include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/key_files.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 
@@ -80,7 +81,7 @@ Result<void> copy_whole(FileSystem& files, int from, int folder, const std::stri
     return copy_bytes(files, reader_of(from, name), status.bytes, {}, folder, name);
 }
 
-Result<Folders> make_target(FileSystem& files, const std::filesystem::path& target) {
+Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& target) {
     std::error_code problem;
     const bool made = std::filesystem::create_directory(target, problem);
     // A new ext4 file system has this folder.
@@ -95,6 +96,11 @@ Result<Folders> make_target(FileSystem& files, const std::filesystem::path& targ
         const auto parent = ANEL_TRY(open_folder_to_read(target / ".."));
         ANEL_TRY(fsync_folder(files, parent.data.get(), "the name of the copy"));
     }
+    return {};
+}
+
+Result<Folders> make_target(FileSystem& files, const std::filesystem::path& target) {
+    ANEL_TRY(make_empty_folder(files, target));
     auto folders = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(make_inner_folders(files, folders));
     return folders;
@@ -188,6 +194,22 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
                         .check = std::move(check)};
     if (moment.kept.mark) {
         report.checkpoint = moment.kept.mark->round;
+    }
+    return report;
+}
+
+Result<BackupReport> migrate(const std::filesystem::path& folder, const std::vector<std::filesystem::path>& targets) {
+    FileSystem files;
+    const auto locked = ANEL_TRY(open_folder_to_read(folder));
+    ANEL_TRY(take_folder_lock_alone(locked.data.get(), locked));
+    for (const auto& target : targets) ANEL_TRY(make_empty_folder(files, target));
+    BackupReport report;
+    for (const auto& target : targets) {
+        report = ANEL_TRY(backup(folder, target));
+        if (report.sound()) continue;
+        return failure(ErrorCode::modified_externally,
+                       fmt::format("output.txt differs from the ledger, so the copy does: anel verify {} says where",
+                                   folder.string()));
     }
     return report;
 }

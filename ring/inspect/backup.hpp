@@ -25,4 +25,9 @@ struct BackupReport {
 /// that an unfinished copy is not taken for a ledger. Before a ring can use the copy, it needs `anel repair --adopt`.
 [[nodiscard]] Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target);
 
+/// Makes equal backups of a ring that has stopped, and keeps nodes from starting meanwhile. Nothing is copied if a node
+/// lives (`folder_unusable`) or a target is not empty (`bad_configuration`). `modified_externally`: a copy is not sound.
+[[nodiscard]] Result<BackupReport> migrate(const std::filesystem::path& folder,
+                                           const std::vector<std::filesystem::path>& targets);
+
 }  // namespace anel

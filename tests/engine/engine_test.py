@@ -88,12 +88,17 @@ class EngineTest(unittest.TestCase):
             load.start_everywhere([0, 1, 2])
             load.wait_acks()
             load.finish()
-            self.assertEqual(old.stop(), [0, 0, 0])
             ring = EngineRing(BINARIES)
-            for node in ring.nodes:
-                os.rmdir(ring.data_of(node.id))
-                copied = old.anel("backup", old.data, ring.data_of(node.id))
-                self.assertEqual(copied.returncode, 0, copied.stderr)
+            copies = [os.path.join(old.folder, f"for-{node.id}") for node in ring.nodes]
+            early = old.anel("migrate", old.data, *copies)
+            self.assertEqual(early.returncode, 2)
+            self.assertIn("stop all nodes first", early.stderr)
+            self.assertEqual(old.stop(), [0, 0, 0])
+            self.assertEqual(old.anel("migrate", old.data, *copies, old.folder).returncode, 2)  # which is not empty
+            copied = old.anel("migrate", old.data, *copies)
+            self.assertEqual(copied.returncode, 0, copied.stderr)
+            for node, copy in zip(ring.nodes, copies):
+                subprocess.run(["cp", "-aT", copy, ring.data_of(node.id)], check=True)
             clients = load.pushers
         with ring, Load(ring) as load:
             for before in clients:

@@ -18,7 +18,7 @@ from common import BINARIES, Ring, free_ports, free_rows, main, push_text, unitt
 
 ANEL = os.path.join(BINARIES, "anel")
 OPERATIONS = pathlib.Path(__file__).resolve().parent.parent.parent / "docs" / "OPERATIONS.md"
-PRINT_NO_DATA = {"completion", "demo"}
+PRINT_NO_DATA = {"migrate", "completion", "demo"}
 
 
 def help_of(*words):

@@ -44,7 +44,7 @@ std::string told(int fd) {
 Result<void> share_folder_lock(int fd, const Folders& folders) {
     if (::flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
         return failure(ErrorCode::folder_unusable,
-                       fmt::format("anel repair is at work in {} ({}): start again when it has ended",
+                       fmt::format("anel repair or migrate is at work in {} ({}): start again when it has ended",
                                    folders.path.string(), told(fd)));
     }
     return {};  // on a file system without locks, a repair refuses to run
@@ -54,10 +54,11 @@ Result<void> take_folder_lock_alone(int fd, const Folders& folders) {
     if (::flock(fd, LOCK_EX | LOCK_NB) == 0) return {};
     const std::string where = folders.path.string();
     if (errno == EWOULDBLOCK) {
-        return failure(ErrorCode::folder_unusable,
-                       fmt::format("a node or another repair is at work in {} ({}): stop all nodes first, also those "
-                                   "that are paused",
-                                   where, told(fd)));
+        return failure(
+            ErrorCode::folder_unusable,
+            fmt::format("a node, a repair or a migration is at work in {} ({}): stop all nodes first, also those "
+                        "that are paused",
+                        where, told(fd)));
     }
     return failure(ErrorCode::folder_unusable,
                    fmt::format("cannot tell whether a node lives in {}: lock it: {}", where, std::strerror(errno)));
