@@ -22,7 +22,7 @@ struct LogEntry {
     Round round;                ///< of a part: its round. Otherwise the last round that its writer had read
     std::uint64_t hash = 0;     ///< of the record of the round before, or of that last round (record.hpp)
     bool begins_file = false;   ///< the round begins a new file of the output
-    bool exact = false;         ///< of a mark: its writer had read everything before it
+    bool exact = false;         ///< of a mark: its writer had read everything before it, and no round was half there
     bool compressed = false;    ///< `bytes` is a frame of Zstandard
     std::uint32_t part = 0;     ///< from 0
     std::uint32_t parts = 0;

@@ -188,8 +188,13 @@ Result<void> LogLedger::take_part(const LogEntry& part) {
         epoch_ = part.epoch;
         granted_ = part.granted;
     }
+    const Round next = copy_.end().round.next();
+    if (part.epoch == epoch_ && part.round > next) {
+        return failure(ErrorCode::ledger_damaged, fmt::format("round {} of the replicated log is missing, {} came: {}",
+                                                              next.value, part.round.value, another_machine));
+    }
     // Of a holder that was fenced, or here already: appends are sent again, and some copies come late.
-    if (part.epoch < epoch_ || part.round != copy_.end().round.next() || part.part != next_part_) return {};
+    if (part.epoch < epoch_ || part.round != next || part.part != next_part_) return {};
     if (part.part == 0) pieces_.clear();
     if (!own_) ANEL_TRY(add_piece(part, pieces_));
     next_part_ = part.part + 1;
@@ -311,7 +316,7 @@ Result<void> LogLedger::catch_up(Lock& lock) {
     next_mark_ = std::chrono::steady_clock::now() + marks_apart;
     // In a quiet ring it stands right after what was read here, and nothing is left to read.
     auto exact = entry(LogEntry::Kind::mark);
-    exact.exact = true;
+    exact.exact = next_part_ == 0;  // a node that began to read inside a round would miss that round
     if (ANEL_TRY(try_append(lock, encode(exact)))) return {};
     const auto mark = encode(entry(LogEntry::Kind::mark));
     std::optional<std::uint64_t> end;

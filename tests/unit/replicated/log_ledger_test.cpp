@@ -301,6 +301,30 @@ BOOST_FIXTURE_TEST_CASE(a_mark_may_stand_between_the_parts_of_a_round, TwoMachin
     BOOST_TEST((two.folder.output() == texts(1, two_parts)));
 }
 
+/// The entries before the round decide where the halving of the log meets it.
+BOOST_AUTO_TEST_CASE(a_node_that_starts_does_not_begin_at_a_mark_inside_a_round) {
+    for (int more_entries = 0; more_entries < 4; ++more_entries) {
+        TwoMachines ring;
+        ring.one.lead();
+        for (int count = 0; count < more_entries; ++count) static_cast<void>(ring.one.tip());
+        ring.one.log->before_append = [&, appends = 0]() mutable {
+            if (++appends != 2) return;
+            for (int count = 0; count < 6; ++count) static_cast<void>(ring.two.tip());
+            ring.two.stop();
+        };
+        ring.one.must_write(1'500'000);
+        ring.two.must_start();
+        BOOST_TEST(ring.two.tip().round.value == 1U);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_round_that_is_missing_ends_the_node, TwoMachines) {
+    one.lead();
+    const LogEntry second{.kind = LogEntry::Kind::part, .epoch = {1}, .round = {2}, .parts = 1};
+    BOOST_REQUIRE(engine.append(encode(second)).has_value());
+    BOOST_TEST(why(two.ledger->read({})).find("round 1 of the replicated log is missing") != std::string::npos);
+}
+
 BOOST_FIXTURE_TEST_CASE(a_part_without_the_one_before_counts_for_nobody, TwoMachines) {
     one.lead();
     const LogEntry second{.kind = LogEntry::Kind::part, .epoch = one.tip().epoch, .round = {1}, .part = 1, .parts = 2};

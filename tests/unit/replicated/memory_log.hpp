@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <functional>
 #include <mutex>
 #include <random>
 #include <thread>
@@ -63,6 +64,7 @@ class MemoryLog final : public ReplicatedLog {
 public:
     explicit MemoryLog(MemoryEngine& engine) : engine_{engine} {}
     void begin_append(const Blob& entry, std::uint64_t position) override {
+        if (before_append) before_append();
         answers_.push_back(engine_.append(entry, position));
     }
     [[nodiscard]] std::size_t finish_appends() override {
@@ -92,6 +94,7 @@ public:
         return std::nullopt;
     }
 
+    std::function<void()> before_append;
     std::atomic<bool> deaf = false;  ///< next() finds nothing, until this node appends
 
 private:
