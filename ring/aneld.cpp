@@ -292,7 +292,9 @@ Result<Ending> run(Settings settings) {
                   {.status = [&](const Report& report) { return status_json(report, life, steady_now()); },
                    .figures = [&](const Report& report) { return figures_json(report, life, steady_now()); }}};
     auto ending = daemon.run();
-    if (ending.exit_code == 0) spdlog::info("left the ring");
+    if (ending.exit_code != 0) return ending;
+    ANEL_TRY(ledger->finish(node.status().tip.round));
+    spdlog::info("left the ring");
     return ending;
 }
 

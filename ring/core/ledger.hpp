@@ -163,6 +163,9 @@ public:
 
     [[nodiscard]] virtual Result<SegmentState> segment_state(SegmentNumber segment) = 0;
 
+    /// The node has left the ring in good order. If its folder follows other machines, this completes it up to the
+    /// round `applied`, as far as those answer. May be called while another call runs.
+    [[nodiscard]] virtual Result<void> finish(Round /*applied*/) { return {}; }
     /// The node ends. A call that waits for other machines returns `fenced`. May be called while another call runs.
     virtual void stop() {}
 };

@@ -67,6 +67,12 @@ public:
         OutputFill fill;
     };
     [[nodiscard]] Result<End> end();
+    /// As sync(), but it waits.
+    [[nodiscard]] Result<void> make_durable(SegmentNumber segment, Round round) {
+        return sync_->wait_durable(segment, round);
+    }
+    /// The error of a sync or a checkpoint, if there was one. Any thread may ask.
+    [[nodiscard]] Result<void> check() const { return sync_->check(); }
 
     /// Waits until no checkpoint is under way (tests).
     void wait_for_checkpoint() { checkpoints_->wait_idle(); }

@@ -42,13 +42,19 @@ void CopyThread::add(LoggedRound round) {
 Result<void> CopyThread::check() const {
     const Lock lock{mutex_};
     if (error_) return tl::unexpected{*error_};
-    return {};
+    return copy_->check();
 }
 
 CopyThread::Lock CopyThread::wait_idle() {
     Lock lock{mutex_};
     changed_.wait(lock, [this] { return waiting_bytes_ == 0 || error_; });
     return lock;
+}
+
+Result<void> CopyThread::make_durable() {
+    const auto lock = wait_idle();
+    if (error_) return tl::unexpected{*error_};
+    return copy_->make_durable();
 }
 
 Result<History> CopyThread::read(Round applied) {

@@ -31,7 +31,8 @@ public:
     [[nodiscard]] const OutputFill& fill() const { return end_.fill; }
     [[nodiscard]] Result<void> check() const;
 
-    // As in Ledger. Both wait until all that was added is written.
+    // These wait until all that was added is written, and then ask the copy.
+    [[nodiscard]] Result<void> make_durable();
     [[nodiscard]] Result<History> read(Round applied);
     [[nodiscard]] bool has_room(std::size_t bytes);
 

@@ -18,6 +18,8 @@ constexpr std::chrono::milliseconds again_after{20};
 constexpr std::chrono::milliseconds again_at_most{250};
 
 constexpr std::chrono::milliseconds marks_apart{10};
+/// A node that ends waits so long for rounds that it knows of and has not read. Otherwise its next life reads them.
+constexpr std::chrono::seconds finish_patience{2};
 constexpr int read_tries = 5;
 
 constexpr auto another_machine = "copy the folder of another machine (anel backup), and start this node on the copy";
@@ -39,6 +41,15 @@ LogLedger::LogLedger(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCo
 LogLedger::~LogLedger() {
     stop();
     if (follower_.joinable()) follower_.join();
+}
+
+Result<void> LogLedger::finish(Round applied) {
+    Lock lock{mutex_};
+    moved_.wait_for(lock, finish_patience, [&] { return copy_.end().round >= applied || !check(); });
+    ANEL_TRY(check());
+    stopped_ = true;
+    moved_.notify_all();
+    return copy_.make_durable();
 }
 
 void LogLedger::stop() {
@@ -144,6 +155,7 @@ void LogLedger::follow() {
         lock.unlock();
         const auto entry = log_->next(look_every);
         lock.lock();
+        if (stopped_) return;
         auto taken = copy_.check();
         // An entry of this node may have been taken already, when the engine said yes.
         if (taken && entry && entry->position > position_) taken = take(*entry);

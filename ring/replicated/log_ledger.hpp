@@ -32,6 +32,7 @@ public:
                                                                  std::unique_ptr<LocalCopy> copy, const LogStart& start,
                                                                  Options options);
     ~LogLedger() override;
+    [[nodiscard]] Result<void> finish(Round applied) override;
     void stop() override;
 
     [[nodiscard]] LedgerId id() const override { return start_.id; }

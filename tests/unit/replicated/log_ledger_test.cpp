@@ -405,6 +405,26 @@ BOOST_FIXTURE_TEST_CASE(a_copy_that_cannot_be_written_ends_an_idle_node_too, Two
     BOOST_TEST((two.ledger->read({}).error().code == ErrorCode::modified_externally));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_node_that_ends_completes_its_copy, TwoMachines) {
+    one.lead();
+    two.log->deaf = true;
+    for (int count = 0; count < 30; ++count) one.must_write();
+    two.log->deaf = false;
+    BOOST_REQUIRE(two.ledger->finish({30}).has_value());
+    BOOST_TEST(two.folder.output() == texts(30));
+}
+
+BOOST_AUTO_TEST_CASE(a_node_that_ends_tells_of_a_failed_write_or_sync) {
+    for (const auto* fault : {"record.write=error:EIO", "segment.sync=error:EIO"}) {
+        TwoMachines ring;
+        ring.two.stop();
+        ring.one.lead();
+        const test::Armed armed{fault};
+        static_cast<void>(ring.one.write());  // which may hear of it already
+        BOOST_TEST(why(ring.one.ledger->finish({1})).find("Input/output error") != std::string::npos);
+    }
+}
+
 /// Three machines, and an engine that loses appends and answers, and delivers some a second time, late. Whoever is
 /// next leads, writes a few rounds and is stopped or not. Whatever was acked is in each output, once.
 BOOST_AUTO_TEST_CASE(an_engine_that_answers_late_twice_or_never_loses_nothing) {
