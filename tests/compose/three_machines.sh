@@ -34,6 +34,8 @@ send node_3 three
 ring start nats_1 node_2 >/dev/null 2>&1 || fail "start"
 wait_until "$healthy_within" "not all nodes are healthy again" healthy node_1 node_2 node_3
 send node_2 four
+has_four() { [[ "$(text_of node_1)" == *"Mensagem: four"* ]]; }
+wait_until 30 "the last message is not in the output" has_four
 wait_until 30 "the machines have different outputs" same
 [ "$(text_of node_1 | grep -c '^Mensagem: ')" -eq 4 ] || { text_of node_1; fail "output"; }
 down

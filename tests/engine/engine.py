@@ -131,7 +131,10 @@ class EngineRing(Ring):
         """The servers elect two leaders before any node can begin, which takes 20 s on a busy machine."""
         super().wait_healthy(nodes, seconds)
 
-    def wait_same(self, seconds=20):
-        """Until all machines have the same output."""
-        wait_until(lambda: len({output_bytes(self.data_of(node.id)) for node in self.nodes}) == 1, seconds,
-                   "all machines have the same output")
+    def wait_same(self, messages, seconds=20):
+        """Until all machines have the same output, with at least so many messages. An ack may come before any has it."""
+        def same():
+            first, *others = {output_bytes(self.data_of(node.id)) or b"" for node in self.nodes}
+            return not others and first.count(b"\n" if first.startswith(b"{") else b"\nMensagem: ") >= messages
+
+        wait_until(same, seconds, "all machines have the same output")

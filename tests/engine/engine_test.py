@@ -113,7 +113,7 @@ class EngineTest(unittest.TestCase):
         with EngineRing(BINARIES) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "one")
-            ring.wait_same()
+            ring.wait_same(1)
             ring.nodes[2].kill()
             shutil.rmtree(ring.data_of(2))
             os.makedirs(ring.data_of(2))
@@ -140,7 +140,7 @@ class EngineTest(unittest.TestCase):
             ring.wait_healthy()
             for number in range(40):
                 push_text(ring, number % 3, f"message {number}")
-            ring.wait_same()
+            ring.wait_same(40)
             files = [{name: open_bytes(os.path.join(ring.data_of(node.id), name))
                       for name in os.listdir(ring.data_of(node.id)) if name.startswith("output")} for node in ring.nodes]
             self.assertGreater(len(files[0]), 2)
