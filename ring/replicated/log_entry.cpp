@@ -6,7 +6,6 @@
 namespace anel {
 namespace {
 
-constexpr std::uint8_t entry_format = 2;
 constexpr std::size_t head_bytes = 2 + 5 * sizeof(std::uint64_t) + 1 + 3 * sizeof(std::uint32_t);
 
 }  // namespace

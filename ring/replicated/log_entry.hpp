@@ -9,6 +9,9 @@
 
 namespace anel {
 
+/// The version of the layout. A log has entries of one version only.
+inline constexpr std::uint8_t entry_format = 2;
+
 struct LogEntry {
     enum class Kind : std::uint8_t {
         grant = 1,  ///< begins an epoch. Rounds of earlier epochs do not count after it

@@ -9,6 +9,7 @@
 #include "ring/ledger/disk/random_number.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/replicated/engine.hpp"
+#include "ring/replicated/log_entry.hpp"
 #include "ring/replicated/nats/nats_check.hpp"
 #include "ring/replicated/nats/nats_log.hpp"
 #include "ring/replicated/nats/nats_register.hpp"
@@ -64,17 +65,18 @@ struct About {
     OutputFormat format = OutputFormat::classic;
 };
 std::string to_text(const About& about) {
-    return fmt::format("anel ledger {:016x} {} after round {} {:016x}", about.start.id.value,
+    return fmt::format("anel ledger {:016x} {} after round {} {:016x} layout {}", about.start.id.value,
                        about.format == OutputFormat::classic ? "classic" : "jsonl", about.start.round.value,
-                       about.start.hash);
+                       about.start.hash, entry_format);
 }
 std::optional<About> parse_about(const char* text) {
     std::istringstream words{text == nullptr ? "" : text};
     About about;
-    std::string anel, ledger, format, after, round;
+    std::string anel, ledger, format, after, round, layout;
+    unsigned version = 0;
     words >> anel >> ledger >> std::hex >> about.start.id.value >> format >> after >> round >> std::dec >>
-        about.start.round.value >> std::hex >> about.start.hash;
-    if (!words || anel != "anel") return std::nullopt;
+        about.start.round.value >> std::hex >> about.start.hash >> layout >> std::dec >> version;
+    if (!words || anel != "anel" || version != entry_format) return std::nullopt;
     if (format == "jsonl") about.format = OutputFormat::jsonl;
     return about;
 }
@@ -134,7 +136,8 @@ Result<Engine> open_engine(const EngineAddress& address, const std::optional<Log
     if (!about) {
         return failure(
             ErrorCode::bad_configuration,
-            fmt::format("ledger (ANEL_LEDGER): the stream {} is not of Anel; allowed is another name", stream));
+            fmt::format("ledger (ANEL_LEDGER): the stream {} is not of this version of Anel; allowed is another name",
+                        stream));
     }
     if (about->format != format) {
         return failure(ErrorCode::bad_configuration,
