@@ -82,11 +82,15 @@ void Daemon::take_turn() {
 
 void Daemon::look_who_has_keys() {
     const auto keys = parts_.read_keys();
-    look_for_keys_.reset();
-    if (!keys.certain) look_for_keys_ = steady_now() + std::chrono::seconds{1};
+    std::string trouble;
     for (const auto& told : {parts_.transport.clients_are(keys), parts_.tell_feed(keys)}) {
-        if (!told) spdlog::error("clients with keys cannot be served here: {}", told.error().text);
+        if (!told) trouble += (trouble.empty() ? "" : "; ") + told.error().text;
     }
+    if (!trouble.empty() && trouble != keys_trouble_)
+        spdlog::error("clients with keys cannot be served here: {}", trouble);
+    keys_trouble_ = trouble;
+    look_for_keys_.reset();
+    if (!keys.certain || !trouble.empty()) look_for_keys_ = steady_now() + std::chrono::seconds{1};
 }
 
 void Daemon::look_who_lives() {

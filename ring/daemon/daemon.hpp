@@ -115,6 +115,7 @@ private:
     Texts texts_;
     Observer observer_;
     std::optional<Instant> look_for_keys_;  ///< when to look who has a key, if nobody tells
+    std::string keys_trouble_;              ///< why a port for keys could not be opened the last time
     std::vector<Connection> status_asked_;
     std::set<Connection> listeners_;  ///< clients that are told when other nodes live than before
     std::size_t listeners_max_ = 1024;

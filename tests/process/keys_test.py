@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import socket
 import sys
 import time
 import unittest
@@ -67,6 +68,16 @@ class Keys(unittest.TestCase):
             payloads = ring.output().messages
             self.assertEqual([payloads.count(one) for one in (b"by the command", b"by the library", b"late", b"never")],
                              [1, 1, 0, 0])
+
+    def test_a_port_for_keys_that_was_taken_is_opened_when_it_is_free(self):
+        with RingWithKeys(nodes=1) as ring:
+            ring.wait_healthy()
+            with socket.create_server(("127.0.0.1", ring.nodes[0].port + 1000)):
+                ring.anel_key("new", "alice")
+                wait_until(lambda: "cannot be served here" in ring.log_tail(0), 30, "the node finds the port taken")
+                wait_until(lambda: ring.text(0).startswith("ERR key_needed"), 30, "the node needs keys")
+            with anel.Client(ring.addresses(), key=ring.key("alice")) as client:
+                client.push("at last").result(30)
 
     def test_one_key_cannot_take_all_connections_from_many_addresses(self):
         self.bob_is_served_beside(lambda number: ("alice", f"127.0.1.{number + 1}"))
