@@ -27,13 +27,16 @@ def fail_at_random(test, ring, more=()):
     faults = list(more)
     for victim in ring.nodes + ring.engine.servers:
         faults += [(victim.kill, victim.start), (victim.pause, victim.resume)]
-    with Load(ring) as load:
+    with Load(ring) as load, Load(ring, on_demand=True) as large_load:
         ring.wait_healthy()
         load.start_everywhere([0, 1, 2])
+        large = large_load.start("large", [0, 1, 2], filler=700_000)  # each batch is a round of three parts
         for _ in range(turns):
+            large.limit += large.batch
             load.wait_acks(seconds=90)
             begin, end = chance.choice(faults)
             begin()
             load.wait_acks(chance.choice([0, 5]), seconds=90)
             end()
+        load.pushers.append(large)
         finish(test, ring, load)
