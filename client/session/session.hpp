@@ -215,8 +215,11 @@ private:
     void on(const Ticked&, Instant now, Actions& actions);
     void on(const LeaveRequested&, Instant now, Actions& actions);
     void open_link(Instant now, Actions& actions);
+    void close_link(Actions& actions);
     void fail_over(const std::string& why, Instant now, Actions& actions);
     void lose_link(const std::string& why, Instant now, Actions& actions);
+    [[nodiscard]] bool has_more_time() const { return link_timing_.answer_timeout > options_.timing.answer_timeout; }
+    [[nodiscard]] bool proves_fast(Instant now);
     void greet(Instant now, Actions& actions);
     /// The birth that a hello has to name, because something was pushed in that session; 0: none.
     [[nodiscard]] Round birth_to_name() const { return sent_.value == 0 ? Round{} : birth_; }
@@ -260,6 +263,9 @@ private:
     std::size_t final_refusals_ = 0;  ///< of messages that another node may have, since the last ack
     std::size_t stalls_ = 0;          ///< links since the last ack that may have been too slow for their first frame
     Timing link_timing_;              ///< how long the node may be silent on this link
+    ClientSequence timed_{0};         ///< its ack tells how fast this link is
+    Instant timed_since_{};
+    Instant slow_until_{};
     bool leave_requested_ = false;
     bool bye_sent_ = false;
     limits::ClientLimits node_limits_;

@@ -47,6 +47,7 @@ bool Session::wants_step() const {
 }
 
 bool Session::sends_alone() const {
+    if (has_more_time()) return false;  // the ack may lead to a new link
     return state_ == LinkState::pushing && numbering_ == Numbering::open && outbox_.empty() && !open_.empty() &&
            open_.frame_bytes() <= node_limits_.batch_bytes && !options_.has_outbox && !leave_requested_;
 }
@@ -73,9 +74,21 @@ void Session::open_link(Instant now, Actions& actions) {
     hellos_in_row_ = 0;
     looked_up_.clear();
     answer_deadline_ = now + options_.timing.connect_timeout();
+    timed_ = {};
     link_timing_ = options_.timing;
     if (stalls_ > 1) link_timing_.answer_timeout *= 1 << (stalls_ - 1);
     actions.emplace_back(OpenLink{nodes_[node_], link_timing_.heartbeat_timeout()});
+}
+
+void Session::close_link(Actions& actions) {
+    actions.emplace_back(CloseLink{});
+    for (auto& entry : outbox_) {
+        if (entry.first.value == 0) break;
+        entry.sent_before = true;
+    }
+    next_ = 0;
+    skipped_ = 0;
+    in_flight_bytes_ = 0;
 }
 
 /// The next batch is one message that this node can only refuse. @return false: another node may have the message, so
@@ -97,14 +110,7 @@ bool Session::refuse_next(const Reject& reject, Instant now, Actions& actions) {
 void Session::fail_over(const std::string& why, Instant now, Actions& actions) {
     trouble_ = why;
     if (node_said_ && failures_in_row_ >= said_at_ + nodes_.size()) node_said_.reset();
-    actions.emplace_back(CloseLink{});
-    for (auto& entry : outbox_) {
-        if (entry.first.value == 0) break;
-        entry.sent_before = true;
-    }
-    next_ = 0;
-    skipped_ = 0;
-    in_flight_bytes_ = 0;
+    close_link(actions);
     node_ = (node_ + 1) % nodes_.size();
     ++failures_in_row_;
     state_ = LinkState::waiting;
@@ -121,6 +127,14 @@ void Session::fail_over(const std::string& why, Instant now, Actions& actions) {
 void Session::lose_link(const std::string& why, Instant now, Actions& actions) {
     if (skipped_ < next_ && outbox_[skipped_].batch.frame_bytes() > slow_link_bytes << stalls_) ++stalls_;
     fail_over(why, now, actions);
+}
+
+/// Whether a link that got more time can do without: all that was under way at one moment was acked within the usual
+/// time for a heartbeat. Small messages are quick on a slow link too, so a late ack counts for a while.
+bool Session::proves_fast(Instant now) {
+    if (!has_more_time() || state_ != LinkState::pushing || acked_ < timed_) return false;
+    if (now - timed_since_ > options_.timing.heartbeat_timeout()) slow_until_ = now + link_timing_.progress_timeout();
+    return now >= slow_until_;
 }
 
 void Session::greet(Instant now, Actions& actions) {
@@ -174,6 +188,10 @@ void Session::send_what_may(Instant now, Actions& actions) {
         send_entry(entry, actions);
         in_flight_bytes_ += entry.batch.frame_bytes();
         ++next_;
+    }
+    if (timed_ <= acked_) {
+        timed_ = assigned_;
+        timed_since_ = now;
     }
     leave_if_asked(now, actions);
 }

@@ -124,6 +124,11 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     stalls_ = 0;
     final_refusals_ = 0;
     trouble_.clear();
+    if (proves_fast(now)) {  // only a new socket can have another time for heartbeats
+        close_link(actions);
+        open_link(now, actions);
+        return;
+    }
     expect_answer(now);
     progress_deadline_ = now + link_timing_.progress_timeout();
     send_what_may(now, actions);

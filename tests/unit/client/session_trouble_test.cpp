@@ -614,9 +614,43 @@ BOOST_AUTO_TEST_CASE(only_a_large_frame_that_fails_repeatedly_gets_more_time) {
     };
     world.push(std::string(900'000, 'x'));
     for (const auto time : {2s, 2s, 4s, 8s, 16s, 32s, 64s, 64s}) fails_after(time, 0);
+    world.tick(40s);
     world.ack(1);
     world.push("small");
     for (const auto time : {64s, 2s, 2s, 2s}) fails_after(time, 1);
+}
+
+BOOST_AUTO_TEST_CASE(a_link_that_proves_fast_gets_the_usual_times_again) {
+    for (const bool was_slow : {false, true}) {
+        World world;
+        world.begin();
+        world.push("small");
+        world.push(std::string(900'000, 'x'));
+        world.ack(1);
+        world.push_many(4);
+        for (int lost = 0; lost < 2; ++lost) {
+            world.step(Disconnected{"dropped"});
+            world.meet(1);
+        }
+        world.ack(2);  // a part of what is under way proves nothing
+        std::uint64_t last = 6;
+        if (was_slow) {
+            world.tick(300ms);
+            world.ack(last++);
+            world.push("quick, but too soon");
+            world.ack(last++);
+            world.tick(16s);
+            BOOST_REQUIRE(push(world.session, 1, "quick"));
+            BOOST_TEST(!world.session.sends_alone());
+            world.tick();
+        }
+        BOOST_TEST(world.opened.size() == 3U);
+        world.ack(last);
+        BOOST_REQUIRE((world.opened == std::vector<std::size_t>{0, 1, 2, 2}));
+        world.meet(last);
+        world.push("more");
+        BOOST_TEST((world.session.next_wakeup() == world.now + 2s));
+    }
 }
 
 BOOST_AUTO_TEST_CASE(heartbeats_that_wait_for_a_large_frame_get_more_time_too) {
