@@ -214,7 +214,7 @@ class FailingOver(unittest.TestCase):
         self.assertEqual(world.opened, [0, 1])
 
     def test_links_that_may_be_too_slow_get_more_time_until_an_ack_comes(self):
-        for size, times in ((100_000, [2, 2, 4, 8, 16, 32, 64, 64]), (100, [2] * 8)):
+        for size, times in ((900_000, [2, 2, 4, 8, 16, 32, 64, 64]), (100_000, [2, 2, 4, 8, 8]), (100, [2] * 8)):
             with self.subTest(size):
                 world = World(20).begin()
                 world.push("x" * size)
@@ -228,6 +228,27 @@ class FailingOver(unittest.TestCase):
                 self.assertEqual(world.session.link_timing.heartbeat_timeout, times[-1] / 8)
                 world.ack(1)
                 world.step(Disconnected("gone"))
+                self.assertEqual(world.session.link_timing.heartbeat_timeout, 0.25)
+
+    def test_a_link_that_proves_fast_gets_the_usual_times_again(self):
+        for was_slow in (False, True):
+            with self.subTest(was_slow):
+                world = World().begin()
+                world.push("small", "x" * 100_000)
+                for _ in range(2):
+                    world.step(Disconnected("gone"))
+                    world.meet()
+                world.ack(1)  # a part of what is under way proves nothing
+                if was_slow:
+                    world.tick(0.3)
+                    world.ack(2)
+                    world.push("quick, but too soon")
+                    world.ack(3)
+                    world.tick(16)
+                    world.push("quick")
+                self.assertEqual(world.opened, [0, 1, 2])
+                world.ack(4 if was_slow else 2)
+                self.assertEqual(world.opened, [0, 1, 2, 2])
                 self.assertEqual(world.session.link_timing.heartbeat_timeout, 0.25)
 
     def test_a_node_that_answers_no_hello_is_left_too(self):

@@ -53,6 +53,9 @@ class Session:
         self.timing = options.timing
         self.link_timing = self.timing  # for answers and heartbeats on the present link
         self._stalls = 0  # links since the last ack that may have been too slow for what was under way
+        self._timed = 0  # the client sequence whose ack tells how fast this link is
+        self._timed_since = 0.0
+        self._slow_until = 0.0
         self._named = list(nodes)
         self._nodes = list(nodes)  # in the order in which they are tried: those, and others that live
         self._place = options.first_node % len(nodes)  # in that list
@@ -196,6 +199,7 @@ class Session:
     def _open_link(self, now: float) -> None:
         self.state = State.CONNECTING
         self._hellos_in_row = 0
+        self._timed = 0
         doublings = min(max(self._stalls - 1, 0), PATIENCE_DOUBLINGS_MAX)
         self.link_timing = Timing(self.timing.answer_timeout * 2**doublings)
         self._actions.append(OpenLink(self.node))
@@ -204,11 +208,23 @@ class Session:
         """The node is silent or gone. Or the link is slow, and the heartbeats wait for a frame that is on its way.
 
         So from the second time on, each new link gets twice the time. For example, 1 MB needs 0.8 s at 10 Mbit/s. Its
-        heartbeats get 0.25 s, 0.25 s again, 0.5 s, and then 1 s.
+        heartbeats get 0.25 s, 0.25 s again, 0.5 s, and then 1 s. The time grows only as far as the size can explain it.
         """
-        if self.outbox.in_flight_bytes > SLOW_LINK_BYTES:
+        if self.outbox.in_flight_bytes > SLOW_LINK_BYTES << self._stalls:
             self._stalls += 1
         self._fail_over(why, now)
+
+    def _proves_fast(self, now: float) -> bool:
+        """Whether a link that got more time can do without it.
+
+        It can if all that was under way at one moment was acked within the usual time for a heartbeat. Small messages
+        are quick on a slow link too, so a late ack counts for a while.
+        """
+        if self.link_timing == self.timing or self.state is not State.PUSHING or self.outbox.acked < self._timed:
+            return False
+        if now - self._timed_since > self.timing.heartbeat_timeout:
+            self._slow_until = now + self.link_timing.progress_timeout
+        return now >= self._slow_until
 
     def _note_trouble(self, reason: str, code: str) -> None:
         """The words of a node tell more than that other nodes cannot be reached. They count until its next turn."""
@@ -295,6 +311,8 @@ class Session:
                     self._give_up_here(error, now)
                     return
                 self._actions += outbox.refuse(outbox.next, error)
+        if self._timed <= outbox.acked:
+            self._timed, self._timed_since = outbox.assigned, now
         if self._leave_requested and outbox.messages == 0:
             self.state = State.LEAVING
             self._expect_answer(now)
@@ -400,6 +418,11 @@ class Session:
         self._final_refusals = 0
         self._stalls = 0
         self._no_trouble()
+        if self._proves_fast(now):  # only a new socket can have another time for heartbeats
+            self._actions.append(CloseLink("the link is not slow"))
+            self.outbox.leave_link()
+            self._open_link(now)
+            return
         self._expect_answer(now)
         self._expect_progress(now)
         self._send_what_may(now)
