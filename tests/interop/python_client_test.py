@@ -466,6 +466,22 @@ class WithoutARing(unittest.TestCase):
             with self.subTest(client_id), self.assertRaises(ValueError):
                 anel.Client(self.nodes, client_id)
 
+    def test_waiting_pushes_are_cancelled_as_cheaply_from_the_end_as_from_the_front(self):
+        async def cost(order):
+            client = anel.aio.Client("127.0.0.1:1", options=anel.Options(window_messages=1))
+            (await client.push("fills the window")).cancel()
+            pushes = [asyncio.create_task(client.push("waits")) for _ in range(30_000)]
+            for _ in range(2):  # turns of the loop until all of them wait
+                await asyncio.sleep(0)
+            begun = time.thread_time()
+            for push in order(pushes):
+                push.cancel()
+            await asyncio.wait(pushes)
+            with self.assertRaises(anel.Closed):
+                await client.close(0)
+            return time.thread_time() - begun
+        self.assertLess(asyncio.run(cost(reversed)), 5 * asyncio.run(cost(iter)))
+
 
 class WithASlowNameServer(unittest.TestCase):
     def check(self, feed, read_briefly):

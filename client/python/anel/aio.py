@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections import deque
+from collections import OrderedDict
 from time import monotonic
 from types import TracebackType
 from typing import Callable, Iterable
@@ -40,7 +40,7 @@ class Client(Shell):
         super().__init__(nodes, client_id, key, options)
         self._loop = asyncio.get_running_loop()
         self._waiters: dict[asyncio.Future[None], None] = {}  # in the order in which they came
-        self._line: deque[asyncio.Event] = deque()  # calls that must not overtake each other
+        self._line: OrderedDict[asyncio.Event, None] = OrderedDict()  # calls that must not overtake each other
         self._pushed = 0  # the token of a message is this count and its future
         self._closing = False
         self._turn_is_due = False
@@ -139,16 +139,19 @@ class Client(Shell):
     async def _wait_in_line(self, condition: Callable[[], bool]) -> None:
         """Waits until all that came earlier have gone on or were cancelled, and the condition is true."""
         news = asyncio.Event()
-        self._line.append(news)
+        self._line[news] = None
         try:
             await asyncio.sleep(0)  # so that a loop of pushes lets messages go out, and other tasks run
-            while self._line[0] is not news or not condition():
+            while next(iter(self._line)) is not news or not condition():
                 news.clear()
                 await news.wait()
         finally:
-            self._line.remove(news)
-            if self._line:
-                self._line[0].set()
+            del self._line[news]
+            self._wake_first_in_line()
+
+    def _wake_first_in_line(self) -> None:
+        if self._line:
+            next(iter(self._line)).set()
 
     async def _wait_for(self, condition: Callable[[], bool]) -> None:
         while not condition():
@@ -198,8 +201,7 @@ class Client(Shell):
                 future.set_result(outcome)
 
     def _changed_now(self) -> None:
-        for news in self._line:
-            news.set()
+        self._wake_first_in_line()
         for waiter in self._waiters:
             if not waiter.done():
                 waiter.set_result(None)
