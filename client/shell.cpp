@@ -164,7 +164,7 @@ bool Client::Shell::send_alone(std::optional<Ordinal> awaited) {
     {
         const std::lock_guard lock{mutex_};
         if (!session_.sends_alone()) return false;
-        session_.step(Ticked{}, now(), actions);
+        session_.step(Ticked{}, session_time(), actions);
         // The ack must not lead to a callback of the user: those are called on the client's own thread.
         if (options_.on_settled || session_.unsettled_messages() > 1 || awaited != session_.last_ordinal())
             awaited.reset();
@@ -254,11 +254,14 @@ void Client::Shell::wake() {
 
 // --- the client's own thread ---------------------------------------------------------------------
 
+/// The session's clock stops during callbacks. Nothing is sent or read then, and that is not the fault of the node.
+Instant Client::Shell::session_time() const { return now() - in_callbacks_; }
+
 int Client::Shell::poll_milliseconds() {
     const std::lock_guard lock{mutex_};
     if (stopping_ || session_.wants_step()) return 0;
     // A message that is sent on a user's thread does not wake this one, which has to be awake when its answer is due.
-    const auto time = now();
+    const auto time = session_time();
     const auto due = std::min(session_.next_wakeup().value_or(Instant::max()), time + options_.timing.answer_timeout);
     const auto wait = std::chrono::ceil<std::chrono::milliseconds>(due - time).count();
     return static_cast<int>(std::clamp<std::int64_t>(wait, 0, 60'000));
@@ -306,7 +309,7 @@ void Client::Shell::run() {
 /// @param lock  of `mutex_`; it is given up before the actions are performed
 void Client::Shell::step(const Input& input, std::unique_lock<std::mutex> lock) {
     auto actions = std::exchange(spare_, {});
-    session_.step(input, now(), actions);
+    session_.step(input, session_time(), actions);
     perform_all(actions, std::move(lock));
     actions.clear();
     spare_ = std::move(actions);
@@ -475,10 +478,12 @@ void Client::Shell::tell(const Settled& run) {
         }
         while (!callbacks_.empty() && !callbacks_.front().callback) callbacks_.pop_front();
     }
+    const auto begun = now();
     if (options_.on_settled) options_.on_settled(run);
     for (const auto& callback : due) {
         if (callback) callback(run.outcome);
     }
+    in_callbacks_ += now() - begun;
 }
 
 }  // namespace anel::client

@@ -74,6 +74,7 @@ private:
     void end_if_outbox_failed();
     void wake();
     int poll_milliseconds();
+    [[nodiscard]] Instant session_time() const;
 
     Options options_;
     /// The client's own thread holds it, except while it sleeps. It guards all that the other mutex does not. Threads of
@@ -86,6 +87,7 @@ private:
     Resolver resolver_;
     std::optional<Endpoint> wanted_node_;  ///< the node to connect to, while its name is being looked up
     Duration heartbeat_timeout_{};         ///< for the link to that node
+    Duration in_callbacks_{};              ///< how long all callbacks have taken
     std::optional<Input> link_news_;      ///< what connect() or await_ack() found out, for the session's next step
     Actions spare_;                       ///< empty between two steps; keeps its room
 

@@ -131,6 +131,19 @@ BOOST_AUTO_TEST_CASE(a_push_of_a_callback_is_synced_when_it_returns) {
     BOOST_TEST(on_disk.get_future().get());
 }
 
+BOOST_AUTO_TEST_CASE(a_slow_callback_does_not_count_against_the_node) {
+    wanted.timing = {};
+    Client client{wanted};
+    BOOST_REQUIRE(
+        client.push("a", 1, [&](const Outcome&) { std::this_thread::sleep_for(wanted.timing.answer_timeout); }));
+    node.welcome();
+    BOOST_REQUIRE(client.post("b", 1));
+    node.ack(1);
+    node.await<PushRequest>();
+    node.ack(2);
+    BOOST_TEST(client.flush(20s));
+}
+
 BOOST_AUTO_TEST_CASE(pushes_that_race_with_close_are_synced) {
     wanted.sync_outbox = true;
     for (int turn = 0; turn < 20; ++turn) {
