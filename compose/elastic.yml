@@ -1,7 +1,7 @@
 # A ring of as many nodes as you like. Change the number while it runs:
 #
 #   docker compose -f compose/elastic.yml up -d --build --scale node=3
-#   docker compose -f compose/elastic.yml up -d --scale node=9
+#   docker compose -f compose/elastic.yml up -d --no-build --scale node=9
 #
 # Nodes find each other by the volume that they share. Any number from 1 to 64 works.
 services:

@@ -22,6 +22,10 @@ class Compose(unittest.TestCase):
     def test_our_image_is_never_pulled(self):
         self.assertEqual([name for name, service in self.ours.items() if service.get("pull_policy") != "build"], [])
 
+    def test_a_running_ring_is_scaled_without_a_build(self):
+        for name in ("elastic.yml", "README.md"):
+            self.assertTrue("up -d --no-build --scale" in (FOLDER / name).read_text(encoding="utf-8"), name)
+
     def test_each_service_of_our_image_is_confined(self):
         for name, service in self.ours.items():
             with self.subTest(name):

@@ -71,7 +71,7 @@ anel_in_node() { ring exec -T node anel "$@" --nodes 127.0.0.1:5000; }
 members='import json, sys; print(len(json.load(sys.stdin)["nodes"][0]["status"]["members"]))'
 has_members() { [ "$(anel_in_node status --json 2>/dev/null | /usr/bin/python3 -c "$members" 2>/dev/null)" = "$1" ]; }
 scale_to() {
-    up --scale "node=$1"
+    up --no-build --scale "node=$1"
     wait_until "$healthy_within" "the ring does not have $1 nodes" has_members "$1"
 }
 
