@@ -8,7 +8,7 @@
 #
 # ANEL_KEYS: the folder for the keys (../keys). Each client gets its own as a secret, and nobody else sees it.
 # ANEL_HOST_KEY_PORT: where clients on the host that have a key reach the first node, on 127.0.0.1 (6000; 0: any free port).
-# ANEL_HOST_KEY_FEED_PORT: the same for its feed (8000). share/readers.secure.yml gives `feed_reader` its key.
+# share/readers.secure.yml publishes its feed too, and gives `feed_reader` its key.
 #
 # docs/SECURITY.md tells what this defends, and what it does not.
 
@@ -43,7 +43,7 @@ services:
         done
 
   cluster_sync_1:
-    ports: ["127.0.0.1:${ANEL_HOST_KEY_PORT:-6000}:6000", "127.0.0.1:${ANEL_HOST_KEY_FEED_PORT:-8000}:8000"]
+    ports: ["127.0.0.1:${ANEL_HOST_KEY_PORT:-6000}:6000"]
 
   client_1: {environment: {ANEL_KEY: /run/secrets/client_1}, secrets: [client_1]}
   client_2: {environment: {ANEL_KEY: /run/secrets/client_2}, secrets: [client_2]}

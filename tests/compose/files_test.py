@@ -37,8 +37,10 @@ class Compose(unittest.TestCase):
 
     def test_the_feed_can_be_read_with_a_key(self):
         services = documents("docker-compose.secure.yml")[0]["services"]
-        self.assertIn("8000", [port.split(":")[-1] for port in services["cluster_sync_1"]["ports"]])
-        [key] = documents("share/readers.secure.yml")[0]["services"]["feed_reader"]["secrets"]
+        readers = documents("share/readers.secure.yml")[0]["services"]
+        for file, published in ((services, ["6000"]), (readers, ["8000"])):
+            self.assertEqual([port.split(":")[-1] for port in file["cluster_sync_1"]["ports"]], published)
+        [key] = readers["feed_reader"]["secrets"]
         self.assertIn(key, services["keys"]["command"][-1])
 
 

@@ -14,7 +14,7 @@ anel=$1/anel
 
 build_image "$1"
 files+=(-f "$stage/compose/docker-compose.secure.yml")
-export ANEL_KEYS=$stage/keys ANEL_HOST_KEY_PORT=0 ANEL_HOST_KEY_FEED_PORT=0
+export ANEL_KEYS=$stage/keys ANEL_HOST_KEY_PORT=0
 mkdir "$ANEL_KEYS"
 ring run --rm keys >"$stage/keys.log" 2>&1 || { cat "$stage/keys.log"; fail "keys"; }
 up
