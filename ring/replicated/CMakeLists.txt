@@ -14,7 +14,7 @@ else()
 endif()
 # Records are compressed on their way (docs/decisions/0021).
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
-add_library(ring_replicated STATIC copy_thread.cpp local_copy.cpp log_entry.cpp log_ledger.cpp round_parts.cpp ${engines})
+add_library(ring_replicated STATIC copy_thread.cpp find_start.cpp local_copy.cpp log_entry.cpp log_ledger.cpp round_parts.cpp ${engines})
 target_link_libraries(ring_replicated PUBLIC common ring_core ring_engine_servers ring_ledger ring_transport
                                       PRIVATE ring_inspect PkgConfig::zstd fmt::fmt nlohmann_json::nlohmann_json)
 if(NATS_LIBRARY)

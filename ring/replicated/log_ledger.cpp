@@ -10,8 +10,6 @@
 namespace anel {
 namespace {
 
-using namespace std::chrono_literals;
-
 constexpr std::chrono::milliseconds look_every{200};  ///< whether the node ends, or its copy has failed
 /// An append without an answer is tried again after this, and each time later, up to `again_at_most`.
 constexpr std::chrono::milliseconds again_after{20};
@@ -20,27 +18,31 @@ constexpr std::chrono::milliseconds again_at_most{250};
 constexpr std::chrono::milliseconds marks_apart{10};
 /// A node that ends waits so long for rounds that it knows of and has not read. Otherwise its next life reads them.
 constexpr std::chrono::seconds finish_patience{2};
-constexpr int read_tries = 5;
-
-constexpr auto another_machine = "copy the folder of another machine (anel backup), and start this node on the copy";
 
 }  // namespace
 
 Result<std::unique_ptr<LogLedger>> LogLedger::open(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy,
                                                    const LogStart& start, Options options) {
-    std::unique_ptr<LogLedger> ledger{new LogLedger{std::move(log), std::move(copy), start, std::move(options)}};
-    ANEL_TRY(ledger->find_start());
-    ledger->follower_ = std::thread{[one = ledger.get()] { one->follow(); }};
-    return ledger;
+    const auto from = ANEL_TRY(find_start(*log, start, copy->end().position));
+    log->follow_from(from.after + 1);
+    return std::unique_ptr<LogLedger>{
+        new LogLedger{std::move(log), std::move(copy), start.id, from, std::move(options)}};
 }
 
-LogLedger::LogLedger(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy, const LogStart& start,
-                     Options options)
-    : log_{std::move(log)}, start_{start}, options_{std::move(options)}, copy_{std::move(copy)} {}
+LogLedger::LogLedger(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy, LedgerId id,
+                     const StartInLog& from, Options options)
+    : log_{std::move(log)},
+      id_{id},
+      options_{std::move(options)},
+      copy_{std::move(copy)},
+      position_{from.after},
+      epoch_{from.epoch},
+      granted_{from.granted},
+      follower_{[this] { follow(); }} {}
 
 LogLedger::~LogLedger() {
     stop();
-    if (follower_.joinable()) follower_.join();
+    follower_.join();
 }
 
 Result<void> LogLedger::finish(Round applied) {
@@ -62,93 +64,6 @@ void LogLedger::stop() {
 
 // --- reading the log -----------------------------------------------------------------------------
 
-std::optional<ReplicatedLog::Entry> LogLedger::read_entry(std::uint64_t position) {
-    for (int missed = 0; missed < read_tries;) {
-        if (auto entry = log_->read(position)) return entry;
-        // Either the engine does not answer now, or it has removed the entry, or has lost it.
-        const auto range = log_->range();
-        if (range && position < range->first) return std::nullopt;
-        if (range) ++missed;
-        std::this_thread::sleep_for(again_after);
-    }
-    return std::nullopt;
-}
-
-std::optional<ReplicatedLog::Entry> LogLedger::next_entry(std::uint64_t position) {
-    for (int missed = 0; missed < read_tries; ++missed) {
-        if (auto entry = log_->next(look_every); entry && entry->position == position) return entry;
-    }
-    return read_entry(position);
-}
-
-/// The first entry from `position` on that says exactly which round the log had reached there. Most marks do, unless
-/// the ring was busy and their writers were behind. Moves `position` to it, or to `end` if there is none.
-std::optional<LogEntry> LogLedger::first_exact(std::uint64_t& position, std::uint64_t end) {
-    const auto long_row = position + 16;  // of other marks: from there they are not asked for one by one
-    for (; position < end; ++position) {
-        if (position == long_row) log_->follow_from(position);
-        const auto entry = position < long_row ? read_entry(position) : next_entry(position);
-        auto decoded = entry ? decode_log_entry(entry->bytes.bytes()) : std::nullopt;
-        if (!decoded || decoded->part != 0 || (decoded->kind == LogEntry::Kind::mark && !decoded->exact)) continue;
-        decoded->bytes = {};
-        return decoded;
-    }
-    return std::nullopt;
-}
-
-/// The rounds of entries never go down, so halving finds the place in some 30 reads.
-Result<void> LogLedger::find_start() {
-    // Only an append shows where the log really ends: a server that is cut off may not know.
-    auto end = log_->append(encode(entry(LogEntry::Kind::mark)));
-    auto range = log_->range();
-    while (!end || !range) {
-        std::this_thread::sleep_for(again_after);
-        if (!end) end = log_->append(encode(entry(LogEntry::Kind::mark)));
-        range = log_->range();
-    }
-    const Round have = copy_.end().round;
-    const auto misfit = [&](std::string_view why) {
-        return unusable(fmt::format("this node's folder has {} rounds, and {}: {}", have.value, why, another_machine));
-    };
-    std::uint64_t low = range->first;
-    std::uint64_t high = *end;
-    std::optional<LogEntry> next;    // at `high`
-    std::optional<LogEntry> before;  // at `low` - 1, or before the marks there
-    while (low < high) {
-        std::uint64_t at = low + (high - low) / 2;
-        const std::uint64_t middle = at;
-        const auto found = first_exact(at, high);
-        if (!found) {
-            high = middle;
-        } else if (found->round > have) {
-            high = middle;
-            next = found;
-        } else {
-            low = at + 1;
-            before = found;
-        }
-    }
-    if (next && !(next->kind == LogEntry::Kind::part && next->round == have.next())) {
-        return misfit("the log does not reach back so far");
-    }
-    if (!next && before && before->round < have) {
-        return misfit(fmt::format("the replicated log ends with round {}", before->round.value));
-    }
-    if (!before && !next && (have != start_.round || copy_.end().hash != start_.hash)) {
-        return misfit(fmt::format("the replicated log begins after round {} of another folder", start_.round.value));
-    }
-    position_ = low - 1;
-    for (std::uint64_t at = position_; at >= range->first && epoch_.value == 0; --at) {
-        std::uint64_t here = at;
-        if (const auto last = first_exact(here, at + 1)) {
-            epoch_ = last->epoch;
-            granted_ = last->kind == LogEntry::Kind::grant ? at : last->granted;
-        }
-    }
-    log_->follow_from(low);
-    return {};
-}
-
 void LogLedger::follow() {
     Lock lock{mutex_};
     while (check()) {
@@ -168,7 +83,7 @@ Result<void> LogLedger::take(const ReplicatedLog::Entry& entry) {
     if (entry.position != position_ + 1) {
         return failure(ErrorCode::ledger_damaged,
                        fmt::format("position {} of the replicated log is missing, {} came: {}", position_ + 1,
-                                   entry.position, another_machine));
+                                   entry.position, copy_another_machine));
     }
     const auto decoded = decode_log_entry(entry.bytes.bytes());
     if (!decoded) {
@@ -192,18 +107,14 @@ Result<void> LogLedger::take_grant(const LogEntry& grant) {
     writer_ = grant.writer;
     if (grant.round == copy_.end().round && grant.hash == copy_.end().hash) return {};
     return unusable(fmt::format("this node's folder has {} rounds, and the replicated log goes on after {} others: {}",
-                                copy_.end().round.value, grant.round.value, another_machine));
+                                copy_.end().round.value, grant.round.value, copy_another_machine));
 }
 
 Result<void> LogLedger::take_part(const LogEntry& part) {
-    if (part.epoch > epoch_) {  // this node began to read after the grant
-        epoch_ = part.epoch;
-        granted_ = part.granted;
-    }
     const Round next = copy_.end().round.next();
     if (part.epoch == epoch_ && part.round > next) {
         return failure(ErrorCode::ledger_damaged, fmt::format("round {} of the replicated log is missing, {} came: {}",
-                                                              next.value, part.round.value, another_machine));
+                                                              next.value, part.round.value, copy_another_machine));
     }
     // Of a holder that was fenced, or here already: appends are sent again, and some copies come late.
     if (part.epoch < epoch_ || part.round != next || part.part != next_part_) return {};

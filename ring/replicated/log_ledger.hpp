@@ -15,7 +15,7 @@
 #include <thread>
 
 #include "ring/replicated/copy_thread.hpp"
-#include "ring/replicated/engine.hpp"
+#include "ring/replicated/find_start.hpp"
 #include "ring/replicated/log_entry.hpp"
 
 namespace anel {
@@ -27,7 +27,7 @@ public:
         OutputRotation rotation;
         DurableCallback durable;  ///< called with the error if the copy cannot follow the log any more
     };
-    /// Goes on where the copy ends. `folder_unusable` if the copy is not a part of this log, or too old for it.
+    /// Goes on where the copy ends. The errors are those of find_start().
     [[nodiscard]] static Result<std::unique_ptr<LogLedger>> open(std::unique_ptr<ReplicatedLog> log,
                                                                  std::unique_ptr<LocalCopy> copy, const LogStart& start,
                                                                  Options options);
@@ -35,7 +35,7 @@ public:
     [[nodiscard]] Result<void> finish(Round applied) override;
     void stop() override;
 
-    [[nodiscard]] LedgerId id() const override { return start_.id; }
+    [[nodiscard]] LedgerId id() const override { return id_; }
     [[nodiscard]] Result<History> read(Round applied) override;
     [[nodiscard]] Result<Grant> grant(Epoch highest_named) override;
     /// There are no segments in the log. Each machine's copy has its own.
@@ -52,15 +52,8 @@ public:
 
 private:
     using Lock = std::unique_lock<std::mutex>;
-    LogLedger(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy, const LogStart& start,
+    LogLedger(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy, LedgerId id, const StartInLog& from,
               Options options);
-    /// Finds the position where the first round after the copy begins.
-    [[nodiscard]] Result<void> find_start();
-    [[nodiscard]] std::optional<LogEntry> first_exact(std::uint64_t& position, std::uint64_t end);
-    /// None: it is not there any more.
-    [[nodiscard]] std::optional<ReplicatedLog::Entry> read_entry(std::uint64_t position);
-    /// The same after follow_from(), for many entries in a row.
-    [[nodiscard]] std::optional<ReplicatedLog::Entry> next_entry(std::uint64_t position);
     void follow();
     /// Takes the next entry into the copy.
     [[nodiscard]] Result<void> take(const ReplicatedLog::Entry& entry);
@@ -82,7 +75,7 @@ private:
     [[nodiscard]] LogEntry entry(LogEntry::Kind kind) const;
 
     std::unique_ptr<ReplicatedLog> log_;
-    LogStart start_;
+    LedgerId id_;
     Options options_;
     std::mutex mutex_;  ///< guards all that follows
     std::condition_variable moved_;

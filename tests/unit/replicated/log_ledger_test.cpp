@@ -263,6 +263,46 @@ BOOST_AUTO_TEST_CASE(a_copy_with_more_rounds_than_the_log_is_refused) {
     BOOST_TEST(again.error().text.find("has 5 rounds, and the replicated log ends with round 3") != std::string::npos);
 }
 
+/// For example, the copy was started once without ANEL_LEDGER. Its first grant would end all other nodes.
+BOOST_AUTO_TEST_CASE(a_copy_with_other_rounds_is_refused_whatever_the_log_ends_with) {
+    for (const std::string last : {"that round", "mark", "grant", "next round"}) {
+        TwoMachines ring;
+        TwoMachines other;
+        ring.one.lead();
+        ring.one.must_write();
+        if (last == "mark") static_cast<void>(ring.one.tip());
+        if (last == "grant") ring.one.lead();
+        if (last == "next round") ring.one.must_write();
+        other.one.lead();
+        other.one.must_write(5);
+        other.one.stop();
+        other.one.engine = &ring.engine;
+        BOOST_TEST(why(other.one.start()).find("the replicated log has other ones") != std::string::npos, last);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_copy_is_refused_if_the_log_has_only_half_of_its_last_round, TwoMachines) {
+    two.stop();
+    one.lead();
+    one.must_write(1'500'000);
+    one.stop();
+    engine.entries.pop_back();
+    BOOST_TEST(why(one.start()).find("the replicated log has other ones") != std::string::npos);
+}
+
+BOOST_FIXTURE_TEST_CASE(an_empty_copy_does_not_take_a_log_for_new_whose_rounds_it_cannot_see, TwoMachines) {
+    two.stop();
+    one.lead();
+    one.must_write();
+    static_cast<void>(one.tip());
+    one.stop();
+    engine.unreadable = engine.first = engine.entries.size();
+    BOOST_TEST(why(two.start()).find("of the replicated log cannot be read") != std::string::npos);
+    two.stop();
+    ++engine.first;
+    BOOST_TEST(why(two.start()).find("the log does not reach back so far") != std::string::npos);
+}
+
 BOOST_AUTO_TEST_CASE(text_that_a_power_cut_tore_is_written_again_at_the_same_place) {
     MemoryEngine engine{1};
     Machine one{engine};

@@ -23,6 +23,7 @@ public:
     std::uint64_t first = 1;           ///< entries below were trimmed
     double faults = 0;                 ///< how likely something becomes of an append
     std::uint64_t mark_at = 0;         ///< another node's entry is first at this position
+    std::uint64_t unreadable = 0;      ///< this position cannot be read alone
     std::mutex mutex;
 
     [[nodiscard]] bool append(const Blob& entry, std::uint64_t position) {
@@ -79,6 +80,7 @@ public:
     }
     [[nodiscard]] std::optional<Entry> read(std::uint64_t position) override {
         const std::lock_guard lock{engine_.mutex};
+        if (position < engine_.first || position == engine_.unreadable) return std::nullopt;
         return Entry{position, engine_.entries.at(position - 1)};
     }
     void follow_from(std::uint64_t position) override { next_ = position; }
