@@ -19,5 +19,5 @@ target_link_libraries(ring_replicated PUBLIC common ring_core ring_engine_server
                                       PRIVATE ring_inspect PkgConfig::zstd fmt::fmt nlohmann_json::nlohmann_json)
 if(NATS_LIBRARY)
   target_include_directories(ring_replicated SYSTEM PRIVATE ${NATS_INCLUDE_DIR})
-  target_link_libraries(ring_replicated PRIVATE ${NATS_LIBRARY})
+  target_link_libraries(ring_replicated PRIVATE ${NATS_LIBRARY} spdlog::spdlog)
 endif()

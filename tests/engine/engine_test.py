@@ -19,6 +19,11 @@ from judge import fail_at_random, finish  # noqa: E402
 from parts.load import Load, Pusher  # noqa: E402
 
 
+def ask_doctor(environment):
+    return subprocess.run([os.path.join(BINARIES, "anel"), "doctor"], env=environment, capture_output=True, text=True,
+                          timeout=60, check=False).stdout
+
+
 class EngineTest(unittest.TestCase):
     def epoch(self, ring):
         return max(answer["epoch"] for answer in (ring.status(node.id) for node in ring.nodes) if answer)
@@ -176,10 +181,36 @@ class EngineTest(unittest.TestCase):
                 environment = dict(os.environ, ANEL_DATA=folder, ANEL_LEDGER=engine.address + "/orders")
                 ended = subprocess.run([os.path.join(BINARIES, "aneld")], env=environment, capture_output=True, text=True,
                                        timeout=60, check=False)
+                self.assertRegex(ask_doctor(environment), r"(?m)^fail +ledger .*set sync_interval: always")
             finally:
                 engine.stop()
         self.assertEqual(ended.returncode, 2, ended.stderr)
         self.assertIn("set sync_interval: always", ended.stderr)
+
+    def test_a_ledger_on_one_disk_is_refused_unless_it_is_wanted(self):
+        with EngineRing(BINARIES, nodes=1) as ring:
+            ring.wait_healthy()
+            node = ring.nodes[0]
+            node.kill()
+            shutil.rmtree(ring.data)
+            os.mkdir(ring.data)
+
+            def refusal(address):
+                ended = subprocess.run(node.command, env=dict(node.environment, ANEL_LEDGER=address), capture_output=True,
+                                       text=True, timeout=90, check=False)
+                self.assertEqual(ended.returncode, 2, ended.stderr)
+                return ended.stderr
+
+            one_server = f"nats://{ring.engine.hosts[0]}:4222/small"
+            self.assertIn("name 3 servers at least", refusal(one_server))
+            node.environment["ANEL_LEDGER"] = one_server + "?unchecked"
+            node.start()
+            ring.wait_healthy()
+            node.kill()
+            self.assertIn("has too few replicas, 1", refusal(ring.engine.address + "/small"))
+            ring.engine.servers[2].kill()
+            self.assertRegex(ask_doctor(dict(node.environment, ANEL_LEDGER=ring.engine.address + "/small")),
+                             rf"(?m)^warn +ledger .*sync each write: {ring.engine.hosts[2]}:4222$")
 
     def test_everything_fails_at_random(self):
         """A short slice of `./dev chaos --engine`."""

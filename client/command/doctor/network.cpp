@@ -212,8 +212,11 @@ Findings check_network(const Settings& settings, const NetworkOptions& options) 
 }
 
 Finding check_ledger(const std::string& address) {
-    const auto fit = check_nats_servers(parse_engine_address(address)->servers);
-    if (!fit) return {Level::fail, "ledger", hide_passwords(address), fit.error().text};
+    const auto engine = *parse_engine_address(address);
+    const auto silent = check_nats_servers(engine.servers);
+    if (!silent)
+        return {engine.unchecked ? Level::warn : Level::fail, "ledger", hide_passwords(address), silent.error().text};
+    if (!silent->empty()) return {Level::warn, "ledger", hide_passwords(address), *silent};
     return {Level::ok, "ledger", hide_passwords(address), "the servers are new enough, and sync what they ack"};
 }
 

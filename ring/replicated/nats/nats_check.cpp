@@ -46,8 +46,8 @@ nlohmann::json ask(httplib::Client& client) {
 
 }  // namespace
 
-Result<void> check_nats_servers(const std::vector<std::string>& servers) {
-    bool told = false;
+Result<std::string> check_nats_servers(const std::vector<std::string>& servers) {
+    std::vector<std::string> silent;
     for (const auto& server : servers) {
         const auto endpoint = endpoint_of(server);
         if (!endpoint) {
@@ -58,8 +58,10 @@ Result<void> check_nats_servers(const std::vector<std::string>& servers) {
         client.set_connection_timeout(1);
         client.set_read_timeout(2);
         const auto about = ask(client);
-        if (!about.is_object()) continue;
-        told = true;
+        if (!about.is_object()) {
+            silent.push_back(to_text(*endpoint));
+            continue;
+        }
         const auto version = about.value("version", std::string{});
         std::pair<int, int> number{};
         std::sscanf(version.c_str(), "%d.%d", &number.first, &number.second);
@@ -75,11 +77,18 @@ Result<void> check_nats_servers(const std::vector<std::string>& servers) {
                             hide_passwords(server), unless));
         }
     }
-    if (told) return {};
-    return wrong(
-        fmt::format("no server says whether it syncs each write: let them have their monitoring page 4000 ports "
-                    "above the port for clients (http: 8222), {}",
-                    unless));
+    if (silent.size() == servers.size()) {
+        return wrong(
+            fmt::format("no server says whether it syncs each write: let them have their monitoring page 4000 ports "
+                        "above the port for clients (http: 8222), {}",
+                        unless));
+    }
+    if (servers.size() < nats_servers_least) {
+        return wrong(
+            fmt::format("the ledger would be on one disk: name {} servers at least, {}", nats_servers_least, unless));
+    }
+    if (silent.empty()) return std::string{};
+    return fmt::format("no monitoring page says whether these servers sync each write: {}", fmt::join(silent, ", "));
 }
 
 }  // namespace anel

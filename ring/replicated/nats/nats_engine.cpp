@@ -1,9 +1,11 @@
 // Connects to NATS, and finds or makes the stream of a ledger.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <spdlog/spdlog.h>
 
 #include <sstream>
 #include <thread>
+#include <utility>
 
 #include "common/try.hpp"
 #include "ring/ledger/disk/random_number.hpp"
@@ -115,9 +117,8 @@ Result<Engine> open_engine(const EngineAddress& address, const std::optional<Log
     };
     auto connection = keep_trying([&] { return connect(address.servers); });
     if (!connection) return unreachable("no server answers");
-    if (!address.unchecked) {
-        ANEL_TRY(check_nats_servers(address.servers));
-    }
+    std::string silent;
+    if (!address.unchecked) silent = ANEL_TRY(check_nats_servers(address.servers));
     jsCtx* context = nullptr;
     natsConnection_JetStream(&context, connection.get(), nullptr);
     JetStream jetstream{context};
@@ -144,6 +145,14 @@ Result<Engine> open_engine(const EngineAddress& address, const std::optional<Log
                        fmt::format("format (ANEL_FORMAT): allowed is the one that the replicated ledger has: {}",
                                    about->format == OutputFormat::classic ? "classic" : "jsonl"));
     }
+    if (!address.unchecked && std::cmp_less(info->Config->Replicas, nats_servers_least)) {
+        return failure(
+            ErrorCode::bad_configuration,
+            fmt::format("ledger (ANEL_LEDGER): the stream {} has too few replicas, {}: allowed are {} at least", stream,
+                        info->Config->Replicas, nats_servers_least));
+    }
+    if (!silent.empty()) silent = ANEL_TRY(check_nats_servers(address.servers));  // they may have started since
+    if (!silent.empty()) spdlog::warn("ledger (ANEL_LEDGER): {}", silent);
     // The register has a connection of its own: it must be heard while the log sends megabytes.
     auto second = keep_trying([&] { return connect(address.servers); });
     if (!second) return unreachable("no server answers");
