@@ -3,6 +3,7 @@
     /usr/bin/python3 engine_test.py FOLDER_OF_BINARIES [unittest arguments]
 """
 
+import glob
 import os
 import shutil
 import subprocess
@@ -65,6 +66,7 @@ class EngineTest(unittest.TestCase):
             load.wait_acks(seconds=60)
             leader.resume()
             load.wait_acks(seconds=60)
+            self.assertTrue(any("ledger_away" in pusher.rejects for pusher in load.pushers))
             finish(self, ring, load)
 
     def test_a_machine_is_replaced(self):
@@ -87,12 +89,11 @@ class EngineTest(unittest.TestCase):
             finish(self, ring, load)
 
     def test_a_ring_moves_from_one_machine_to_three(self):
-        """Its folder is copied, and its clients go on with the same sessions."""
+        """It is stopped under load. Its clients go on with the same sessions, and send again what was not acked."""
         with Ring(BINARIES, nodes=3) as old, Load(old) as load:
             old.wait_healthy()
             load.start_everywhere([0, 1, 2])
             load.wait_acks()
-            load.finish()
             ring = EngineRing(BINARIES)
             copies = [os.path.join(old.folder, f"for-{node.id}") for node in ring.nodes]
             early = old.anel("migrate", old.data, *copies)
@@ -159,6 +160,12 @@ class EngineTest(unittest.TestCase):
                     target = [os.path.join(ring.folder, f"rows_{node.id}")] if command == "export" else []
                     done = ring.anel(command, ring.data_of(node.id), *target)
                     self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+                copied = ring.anel("backup", ring.data_of(node.id), os.path.join(ring.folder, f"backup_{node.id}"))
+                self.assertEqual(copied.returncode, 0, copied.stderr)
+            rows = [[open_bytes(path) for path in sorted(glob.glob(os.path.join(ring.folder, f"rows_{node.id}", "*")))]
+                    for node in ring.nodes]
+            self.assertGreater(len(rows[0]), 1)
+            self.assertEqual(rows, [rows[0]] * 3)
 
     def test_nodes_without_an_id_agree_who_has_which(self):
         ring = EngineRing(BINARIES)

@@ -124,10 +124,10 @@ class PowerCuts(unittest.TestCase):
         with CutRing(BINARIES) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2])
-            for turn in range(int(os.environ.get("ANEL_TURNS", "2"))):
+            for turn in range(int(os.environ.get("ANEL_TURNS", "3"))):
                 load.wait_acks(chance.choice([1, 10, 50]), seconds=120)
-                # The first cut takes one machine, and the second one all.
-                ring.cut(chance.sample([0, 1, 2], [1, 3][turn] if turn < 2 else chance.choice([1, 2, 3])))
+                # The first cuts take one, two and three machines.
+                ring.cut(chance.sample([0, 1, 2], turn + 1 if turn < 3 else chance.choice([1, 2, 3])))
             finish(self, ring, load, 120)
 
 
