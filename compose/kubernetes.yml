@@ -136,7 +136,7 @@ spec:
           ports:
             - {name: clients, containerPort: 5000}
             - {name: keyed-clients, containerPort: 6000}
-          # A node keeps itself below 1.6 GiB. If you raise ANEL_MEMORY_BYTES, raise the limit, too.
+          # A node keeps itself below 1.9 GiB. If you raise ANEL_MEMORY_BYTES, raise the limit, too.
           resources: {requests: {cpu: 250m, memory: 512Mi}, limits: {memory: 2Gi}}
           securityContext:
             allowPrivilegeEscalation: false

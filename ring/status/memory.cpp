@@ -16,6 +16,8 @@ constexpr std::uint64_t connection_bytes = std::uint64_t{64} << 10U;
 /// The token that came, the token that goes on, and the text of its round, which can be six times as long as the
 /// payloads.
 constexpr std::uint64_t times_round = 8;
+/// With a remote ledger: entries that were received and not read, rounds that wait for the copy, and one being appended.
+constexpr std::uint64_t replicated_bytes = std::uint64_t{256 + 16 + 48} << 20U;
 
 /// Files that the node needs for the ledger, for other nodes, and for client connections that are about to be closed.
 constexpr std::size_t own_files = 448;
@@ -27,7 +29,8 @@ std::uint64_t memory_bytes_max(const Settings& settings) {
     const auto& node = settings.node;
     return idle_bytes + node.sessions * session_bytes + node.clients * client_bytes +
            settings.connections * connection_bytes + settings.memory_bytes +
-           (node.token_bytes + node.client_limits.batch_bytes) * times_round;
+           (node.token_bytes + node.client_limits.batch_bytes) * times_round +
+           (node.remote_ledger ? replicated_bytes : 0);
 }
 
 Result<std::size_t> connections_that_fit() {
