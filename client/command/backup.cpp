@@ -1,4 +1,5 @@
 // `anel backup`: copies a whole ledger. Its ring may run meanwhile.
+// `anel migrate`: makes such copies of a ring that has stopped, one for each machine that it moves to.
 #include <fmt/format.h>
 
 #include "client/command/commands.hpp"
@@ -9,6 +10,11 @@ namespace anel::command {
 namespace {
 
 constexpr int exit_unsound = 1;
+
+int fail_to_copy(const char* command, const Error& error) {
+    const bool usage = error.code == ErrorCode::bad_configuration || error.code == ErrorCode::folder_unusable;
+    return fail(command, error.text, usage ? exit_usage : exit_unsound);
+}
 
 struct BackupFlags {
     std::string folder;
@@ -38,18 +44,24 @@ void tell(const BackupReport& report, const BackupFlags& flags) {
 
 int run(const BackupFlags& flags) {
     const auto report = backup(flags.folder, flags.target);
-    if (!report) {
-        const auto code = report.error().code;
-        const bool usage = code == ErrorCode::bad_configuration || code == ErrorCode::folder_unusable;
-        return fail("backup", report.error().text, usage ? exit_usage : exit_unsound);
-    }
+    if (!report) return fail_to_copy("backup", report.error());
     tell(*report, flags);
-    if (!report->sound()) {
-        return fail("backup",
-                    fmt::format("output.txt differs from the ledger, so the copy does: anel verify {} says where",
-                                flags.folder),
-                    exit_unsound);
-    }
+    if (!report->sound()) return fail_to_copy("backup", unsound_copy_of(flags.folder).value());
+    return exit_success;
+}
+
+struct MigrateFlags {
+    std::string folder;
+    std::vector<std::string> targets;
+};
+
+int run(const MigrateFlags& flags) {
+    const auto copied = migrate(flags.folder, {flags.targets.begin(), flags.targets.end()});
+    if (!copied) return fail_to_copy("migrate", copied.error());
+    fmt::print(
+        "copied and read back: {} rounds, {} messages, {} bytes of output\n"
+        "Give each machine a copy, and start its node there with ANEL_LEDGER. Do not start a node on {} any more.\n",
+        copied->last_round.value, copied->last_sequence.value, copied->output_bytes, flags.folder);
     return exit_success;
 }
 
@@ -66,6 +78,18 @@ void add_backup(CommandLine& app) {
         "Exit code: 0 copied, 1 it could not be copied whole, 2 usage: no ledger there, or TARGET is not empty.\n\n"
         "Example:\n  anel backup shared_data /backups/monday\n"
         "  anel repair --adopt /backups/monday    # makes the copy a ledger of its own; then start a ring on it");
+    command.runs([flags] { return run(*flags); });
+}
+
+void add_migrate(CommandLine& app) {
+    auto flags = std::make_shared<MigrateFlags>();
+    auto& command = app.add("migrate", "Move a stopped ring from one folder to several machines");
+    command.option("folder", &flags->folder, "The data folder").value("FOLDER").required();
+    command.option("targets", &flags->targets, "An empty or new folder for each machine").value("TARGET").required();
+    command.footer(
+        "No node may run, so every copy has all that was ever acked. Sequences, sessions and keys go on.\n"
+        "Exit code: 0 copied, 1 it could not be copied whole, 2 usage: a node runs, or a TARGET is not empty.\n\n"
+        "Example:\n  anel migrate shared_data for-a for-b for-c");
     command.runs([flags] { return run(*flags); });
 }
 

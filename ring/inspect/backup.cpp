@@ -198,6 +198,12 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
     return report;
 }
 
+tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder) {
+    return failure(ErrorCode::modified_externally,
+                   fmt::format("output.txt differs from the ledger, so the copy does: anel verify {} says where",
+                               folder.string()));
+}
+
 Result<BackupReport> migrate(const std::filesystem::path& folder, const std::vector<std::filesystem::path>& targets) {
     FileSystem files;
     const auto locked = ANEL_TRY(open_folder_to_read(folder));
@@ -206,10 +212,7 @@ Result<BackupReport> migrate(const std::filesystem::path& folder, const std::vec
     BackupReport report;
     for (const auto& target : targets) {
         report = ANEL_TRY(backup(folder, target));
-        if (report.sound()) continue;
-        return failure(ErrorCode::modified_externally,
-                       fmt::format("output.txt differs from the ledger, so the copy does: anel verify {} says where",
-                                   folder.string()));
+        if (!report.sound()) return unsound_copy_of(folder);
     }
     return report;
 }

@@ -21,6 +21,9 @@ struct BackupReport {
     }
 };
 
+/// The error for a copy of this folder that is not sound: `modified_externally`.
+[[nodiscard]] tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder);
+
 /// Copies what the ring has decided by now into `target`, a new or an empty folder. `.anel/ledger` is copied last, so
 /// that an unfinished copy is not taken for a ledger. Before a ring can use the copy, it needs `anel repair --adopt`.
 [[nodiscard]] Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target);
