@@ -1,8 +1,7 @@
 // How fast the engine itself is, without a ring. For speed.py.
 //
-//   engine_append nats://host:port,.../name BYTES SECONDS [FOLLOWERS]
-//       One writer that names the position of each append, as a node does. FOLLOWERS read the log meanwhile, as the
-//       nodes of a ring do.
+//   engine_append nats://host:port,.../name BYTES SECONDS
+//       One writer that names the position of each append, as a node does.
 //   engine_append nats://host:port,.../name BYTES SECONDS clients COUNT
 //       So many clients that each append one entry and wait for its ack.
 //
@@ -11,7 +10,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <atomic>
 #include <chrono>
 #include <iostream>
 #include <mutex>
@@ -53,22 +51,22 @@ std::vector<double> time_appends(Clock::time_point until, Append append) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    const auto address = argc >= 4 ? anel::parse_engine_address(argv[1]) : std::nullopt;
+    const auto address = argc == 4 || argc == 6 ? anel::parse_engine_address(argv[1]) : std::nullopt;
     if (!address) return 2;
     std::string text(std::stoul(argv[2]), '\0');
     if (!std::cin.read(text.data(), std::ssize(text))) return 2;
     const auto entry = anel::Blob::copy(text);
     const std::chrono::duration<double> time{std::stod(argv[3])};
     const bool clients = argc == 6;
-    const std::size_t others = clients ? std::stoul(argv[5]) : argc == 5 ? std::stoul(argv[4]) : 0;
+    const std::size_t writers = clients ? std::stoul(argv[5]) : 1;
 
     std::vector<std::unique_ptr<ReplicatedLog>> logs;
-    for (std::size_t count = 0; count < others + (clients ? 0 : 1); ++count) logs.push_back(open_log(*address));
+    for (std::size_t count = 0; count < writers; ++count) logs.push_back(open_log(*address));
     const auto begin = Clock::now();
     const auto until = begin + std::chrono::duration_cast<Clock::duration>(time);
     std::vector<double> took;
-    std::vector<std::thread> threads;
     if (clients) {
+        std::vector<std::thread> threads;
         std::mutex mutex;
         for (const auto& log : logs) {
             threads.emplace_back([&, one = log.get()] {
@@ -80,20 +78,11 @@ int main(int argc, char** argv) {
         for (auto& thread : threads) thread.join();
     } else {
         auto position = append_anywhere(*logs.front(), entry);
-        std::atomic<bool> done = false;
-        for (std::size_t follower = 1; follower < logs.size(); ++follower) {
-            logs[follower]->follow_from(position + 1);
-            threads.emplace_back([&, one = logs[follower].get()] {
-                while (!done) (void)one->next(std::chrono::milliseconds{100});
-            });
-        }
         took = time_appends(until, [&] {
             logs.front()->begin_append(entry, position);
             if (logs.front()->finish_appends() == 1) ++position;
             else position = append_anywhere(*logs.front(), entry);
         });
-        done = true;
-        for (auto& thread : threads) thread.join();
     }
     const std::chrono::duration<double> all = Clock::now() - begin;
     const auto middle = took.begin() + static_cast<std::ptrdiff_t>(took.size() / 2);
