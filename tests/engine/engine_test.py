@@ -20,9 +20,9 @@ from judge import fail_at_random, finish  # noqa: E402
 from parts.load import Load, Pusher  # noqa: E402
 
 
-def ask_doctor(environment):
-    return subprocess.run([os.path.join(BINARIES, "anel"), "doctor"], env=environment, capture_output=True, text=True,
-                          timeout=60, check=False).stdout
+def ask_doctor(environment, *arguments):
+    return subprocess.run([os.path.join(BINARIES, "anel"), "doctor", *arguments], env=environment, capture_output=True,
+                          text=True, timeout=60, check=False).stdout
 
 
 class EngineTest(unittest.TestCase):
@@ -176,9 +176,8 @@ class EngineTest(unittest.TestCase):
                 answers = [ring.status(node.id) for node in ring.nodes]
                 return sorted(answer["node"] for answer in answers if answer and len(answer["members"]) == 3)
             wait_until(lambda: ids() == [0, 1, 2], 30, "one ring of nodes 0, 1 and 2")
-            doctor = subprocess.run([os.path.join(BINARIES, "anel"), "doctor", ring.data_of(0)], capture_output=True,
-                                    env=ring.nodes[0].environment, text=True, timeout=60, check=False)
-            self.assertRegex(doctor.stdout, r"(?m)^ok +ledger .*sync what they ack$")
+            doctor = ask_doctor(ring.nodes[0].environment, ring.data_of(0))
+            self.assertRegex(doctor, r"(?m)^ok +ledger .*sync what they ack$")
 
     def test_a_server_that_does_not_sync_is_refused(self):
         with tempfile.TemporaryDirectory(prefix="anel-engine-") as folder:
