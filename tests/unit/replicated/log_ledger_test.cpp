@@ -59,6 +59,11 @@ struct Machine {
         BOOST_REQUIRE_MESSAGE(history.has_value(), why(history));
         return history->tip;
     }
+    /// All of its output, once it has read the log to the end. A round is in the folder some time after it was decided.
+    [[nodiscard]] std::string output() const {
+        static_cast<void>(tip());
+        return test::output_of(folder.path());
+    }
     [[nodiscard]] Result<void> write(std::size_t filler = 0) {
         auto done = ledger->commit(segment, make_round(round + 1, "a", filler));
         if (done) ++round;
@@ -128,8 +133,8 @@ BOOST_FIXTURE_TEST_CASE(every_machine_has_the_same_output, TwoMachines) {
     two.lead();
     two.must_write();
     BOOST_TEST(one.tip().round.value == 4U);
-    BOOST_TEST(one.folder.output() == texts(4));
-    BOOST_TEST(two.folder.output() == texts(4));
+    BOOST_TEST(one.output() == texts(4));
+    BOOST_TEST(two.output() == texts(4));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_holder_of_an_older_epoch_is_refused, TwoMachines) {
@@ -140,7 +145,7 @@ BOOST_FIXTURE_TEST_CASE(a_holder_of_an_older_epoch_is_refused, TwoMachines) {
     BOOST_TEST((one.ledger->grant({1}).error().code == ErrorCode::newer_epoch));
     two.must_write();
     BOOST_TEST(one.tip().round.value == 2U);
-    BOOST_TEST(one.folder.output() == texts(2));
+    BOOST_TEST(one.output() == texts(2));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_large_round_is_cut_into_parts, TwoMachines) {
@@ -148,7 +153,7 @@ BOOST_FIXTURE_TEST_CASE(a_large_round_is_cut_into_parts, TwoMachines) {
     one.must_write(1'300'000);
     BOOST_TEST(decode_log_entry(engine.entries.back().bytes())->parts == 2U);
     BOOST_TEST(two.tip().round.value == 1U);
-    BOOST_TEST((two.folder.output() == texts(1, 1'300'000)));
+    BOOST_TEST((two.output() == texts(1, 1'300'000)));
 }
 
 BOOST_AUTO_TEST_CASE(new_files_of_the_output_begin_at_the_same_byte) {
@@ -170,7 +175,7 @@ BOOST_AUTO_TEST_CASE(new_files_of_the_output_begin_at_the_same_byte) {
         BOOST_TEST(std::filesystem::file_size(entry.path()) == std::filesystem::file_size(two.folder.path() / name));
     }
     BOOST_TEST(files > 2U);
-    BOOST_TEST(test::output_of(two.folder.path()) == texts(12));
+    BOOST_TEST(two.output() == texts(12));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_node_that_was_away_goes_on_where_its_copy_ends, TwoMachines) {
@@ -181,7 +186,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_was_away_goes_on_where_its_copy_ends, TwoMac
     for (int count = 0; count < 50; ++count) one.must_write();
     two.must_start();
     BOOST_TEST((two.tip() == one.tip()));
-    BOOST_TEST(two.folder.output() == texts(55));
+    BOOST_TEST(two.output() == texts(55));
     two.lead();
     two.must_write();
     BOOST_TEST(one.tip().round.value == 56U);
@@ -338,7 +343,7 @@ BOOST_FIXTURE_TEST_CASE(a_mark_may_stand_between_the_parts_of_a_round, TwoMachin
     one.must_write(two_parts);
     BOOST_TEST(engine.entries.size() == before + 3);  // no part is there twice
     BOOST_TEST(two.tip().round.value == 1U);
-    BOOST_TEST((two.folder.output() == texts(1, two_parts)));
+    BOOST_TEST((two.output() == texts(1, two_parts)));
 }
 
 /// The entries before the round decide where the halving of the log meets it.
@@ -371,7 +376,7 @@ BOOST_FIXTURE_TEST_CASE(a_part_without_the_one_before_counts_for_nobody, TwoMach
     BOOST_REQUIRE(engine.append(encode(second)).has_value());
     one.must_write();
     BOOST_TEST(two.tip().round.value == 1U);
-    BOOST_TEST(two.folder.output() == texts(1));
+    BOOST_TEST(two.output() == texts(1));
 }
 
 BOOST_FIXTURE_TEST_CASE(parts_that_got_in_after_a_refused_one_are_sent_again, TwoMachines) {
@@ -382,7 +387,7 @@ BOOST_FIXTURE_TEST_CASE(parts_that_got_in_after_a_refused_one_are_sent_again, Tw
     one.must_write(four_parts);
     BOOST_TEST(engine.entries.size() == before + 7);  // 0, the mark, 2, 3, and then 1, 2, 3
     BOOST_TEST(two.tip().round.value == 1U);
-    BOOST_TEST((two.folder.output() == texts(1, four_parts)));
+    BOOST_TEST((two.output() == texts(1, four_parts)));
 }
 
 BOOST_FIXTURE_TEST_CASE(parts_of_a_fenced_holder_that_got_in_after_the_grant_count_for_nobody, TwoMachines) {
@@ -396,7 +401,7 @@ BOOST_FIXTURE_TEST_CASE(parts_of_a_fenced_holder_that_got_in_after_the_grant_cou
     two.must_write(1'600'000);
     for (const auto* machine : {&one, &two}) {
         BOOST_TEST(machine->tip().round.value == 1U);
-        BOOST_TEST((machine->folder.output() == texts(1, 1'600'000)));
+        BOOST_TEST((machine->output() == texts(1, 1'600'000)));
     }
 }
 
@@ -492,10 +497,10 @@ BOOST_AUTO_TEST_CASE(an_engine_that_answers_late_twice_or_never_loses_nothing) {
         engine.faults = 0;
         const auto expected = machines.front()->tip();
         BOOST_TEST(expected.round.value == last);
-        const auto text = machines.front()->folder.output();
+        const auto text = machines.front()->output();
         for (auto& machine : machines) {
             BOOST_TEST((machine->tip() == expected));
-            BOOST_TEST((machine->folder.output() == text));
+            BOOST_TEST((machine->output() == text));
             BOOST_TEST(machine->failed.empty());
         }
         std::size_t at = 0;

@@ -83,7 +83,10 @@ public:
         if (position < engine_.first || position == engine_.unreadable) return std::nullopt;
         return Entry{position, engine_.entries.at(position - 1)};
     }
-    void follow_from(std::uint64_t position) override { next_ = position; }
+    void follow_from(std::uint64_t position) override {
+        const std::lock_guard lock{engine_.mutex};
+        next_ = position;
+    }
     [[nodiscard]] std::optional<Entry> next(std::chrono::milliseconds patience) override {
         const auto until = std::chrono::steady_clock::now() + patience;
         do {
