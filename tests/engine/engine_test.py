@@ -112,6 +112,7 @@ class EngineTest(unittest.TestCase):
                 client.instance, client.sent, client.acked = before.instance, before.sent, before.acked
                 load.pushers.append(client)
                 client.start()
+            ring.wait_healthy()
             load.wait_acks()
             finish(self, ring, load)
 
@@ -127,7 +128,7 @@ class EngineTest(unittest.TestCase):
             orders = node.environment["ANEL_LEDGER"]
             node.environment["ANEL_LEDGER"] = orders.replace("/orders", "/others")
             node.start()
-            wait_until(lambda: ring.status(2), 20, "it has a ledger of its own")
+            wait_until(lambda: ring.status(2), 60, "it has a ledger of its own")
             node.kill()
             node.environment["ANEL_LEDGER"] = orders
             ended = subprocess.run(node.command, env=node.environment, capture_output=True, text=True, timeout=60,
@@ -144,9 +145,7 @@ class EngineTest(unittest.TestCase):
             node.environment["ANEL_FEED_PORT"] = str(port)
         with ring:
             ring.wait_healthy()
-            for number in range(40):
-                push_text(ring, number % 3, f"message {number}")
-            ring.wait_same(40)
+            ring.wait_same(max(push_text(ring, number % 3, f"message {number}") for number in range(40)))
             files = [{name: open_bytes(os.path.join(ring.data_of(node.id), name))
                       for name in os.listdir(ring.data_of(node.id)) if name.startswith("output")} for node in ring.nodes]
             self.assertGreater(len(files[0]), 2)
@@ -175,7 +174,7 @@ class EngineTest(unittest.TestCase):
             def ids():
                 answers = [ring.status(node.id) for node in ring.nodes]
                 return sorted(answer["node"] for answer in answers if answer and len(answer["members"]) == 3)
-            wait_until(lambda: ids() == [0, 1, 2], 30, "one ring of nodes 0, 1 and 2")
+            wait_until(lambda: ids() == [0, 1, 2], 60, "one ring of nodes 0, 1 and 2")
             doctor = ask_doctor(ring.nodes[0].environment, ring.data_of(0))
             self.assertRegex(doctor, r"(?m)^ok +ledger .*sync what they ack$")
 

@@ -12,7 +12,7 @@ def finish(test, ring, load, seconds=60):
     load.finish(seconds)
     ring.wait_healthy(seconds=seconds)
     acked = sum(pusher.acked for pusher in load.pushers)
-    ring.wait_same(acked)
+    ring.wait_same(acked, seconds)
     for node in ring.nodes:
         ring.data = ring.data_of(node.id)
         check(test, ring, load)

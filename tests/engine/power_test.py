@@ -4,7 +4,7 @@
 
 Each disk is an ext4 in a file. A cut kills both processes and shuts the file system down without writing its journal.
 By the boot id of its machine a node sees that there was a cut, so each machine has one of its own. Only root can do all
-that. ANEL_TURNS: how many cuts (2), ANEL_SEED.
+that. ANEL_TURNS: how many cuts (3), ANEL_SEED.
 """
 
 import fcntl
@@ -20,7 +20,7 @@ import uuid
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from engine import EngineRing, find_server  # noqa: E402
-from common import BINARIES, main  # noqa: E402
+from common import BINARIES, main, open_bytes, wait_until  # noqa: E402
 from judge import finish  # noqa: E402
 from parts.load import Load  # noqa: E402
 
@@ -100,6 +100,9 @@ class CutRing(EngineRing):
         for number in machines:
             self.engine.servers[number].start()
             self.nodes[number].start()
+        # Until a node has let go of the other disks, they cannot be cut.
+        wait_until(lambda: all(open_bytes(f"/proc/{node.pid}/comm") == b"aneld\n" for node in self.nodes), 30,
+                   "each node has its own disk alone")
 
 
 def have_mounts_alone():
