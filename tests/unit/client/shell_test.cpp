@@ -132,7 +132,7 @@ BOOST_AUTO_TEST_CASE(a_push_of_a_callback_is_synced_when_it_returns) {
 }
 
 BOOST_AUTO_TEST_CASE(a_slow_callback_does_not_count_against_the_node) {
-    wanted.timing = {};
+    wanted.timing.answer_timeout = 8s;  // the played node gets an eighth of it to answer a heartbeat
     Client client{wanted};
     BOOST_REQUIRE(
         client.push("a", 1, [&](const Outcome&) { std::this_thread::sleep_for(wanted.timing.answer_timeout); }));
@@ -146,6 +146,7 @@ BOOST_AUTO_TEST_CASE(a_slow_callback_does_not_count_against_the_node) {
 
 BOOST_AUTO_TEST_CASE(pushes_that_race_with_close_are_synced) {
     wanted.sync_outbox = true;
+    wanted.window_messages = 100'000'000;  // nothing is acked, and no push may wait for room
     for (int turn = 0; turn < 20; ++turn) {
         Client client{wanted};
         const auto post_all = [&] {
