@@ -13,8 +13,8 @@ namespace anel {
 
 enum class OutputFormat { classic, jsonl };
 
-/// All times of the protocol. They follow from one, the token time-out. A time that runs out starts a view change, or
-/// sends something again. It never decides what is written.
+/// The times of the protocol. They follow from the token time-out, as do the few that are computed where they are used.
+/// A time that runs out starts a view change, or sends something again. It never decides what is written.
 ///
 /// For example, with the default time-out of 300 ms a hop that is not acked is sent again after 50 ms, a wake after 20
 /// ms, and a node that is in no ring refuses its clients after 900 ms.
@@ -23,7 +23,7 @@ struct Timing {
     Duration hop_resend;     ///< after it, a hop without an ack is sent again to the same successor
     Duration keep_token;     ///< without work for so long, a holder sends the token round that it kept
     Duration wake_resend;    ///< after it, a wake without an answer is sent again, to all members
-    Duration link_hello_resend;
+    Duration link_hello_resend;  ///< while a view is entered: how often link hello, view and ready are repeated
     Duration call_stagger;       ///< the k-th node in line to call waits k times this long
     Duration late_answers;       ///< after most living nodes have answered a call: the wait for the others
     Duration call_again;         ///< after it, a call that too few have answered is repeated

@@ -1,5 +1,5 @@
 // Inputs and actions: what goes into the core, and what it wants done. The program around the core (the daemon, or the
-// simulator) performs the actions one by one, in their order.
+// simulator) performs the actions one by one, in their order: Daemon::step(). Inputs go to handle() in node.cpp.
 #pragma once
 
 #include <set>
@@ -89,7 +89,7 @@ struct RoomFound {};
 /// Who lives, as the ledger's register says. Comes soon after LookWhoLives, and by itself when another node signs on.
 struct LivingNodes {
     std::set<NodeId> nodes;   ///< a frozen node lives, a node that is still reading the ledger does not yet
-    std::uint64_t beats = 0;  ///< another number with every Beat, of whichever node
+    std::uint64_t beats = 0;  ///< changes whenever any node performs a Beat
 };
 
 // Outcomes. Each is the answer to one action, and they come in the order of those actions. A ledger of files answers
@@ -177,8 +177,8 @@ struct DecideRound {
     SegmentNumber segment;
     RoundRecord record;
 };
-/// Ledger::sync. BecameDurable follows, perhaps much later, or this node ends because the sync failed. It may be put
-/// off until the next message over a link or the end of a turn, so that one sync serves several rounds.
+/// Ledger::sync. BecameDurable follows, perhaps much later, or this node ends because the sync failed. The daemon
+/// starts the sync before it next sends over a link or waits for input, so that one sync serves several rounds.
 struct MakeDurable {
     SegmentNumber segment;
     Round round;

@@ -1,5 +1,6 @@
-// What the core knows of the shared ledger: the values that it exchanges with it, and the interface. There are two
-// implementations: files on the shared volume (ring/ledger), and the simulator's memory.
+// What the core knows of the shared ledger: the values that it exchanges with it, and the interface. FileLedger
+// (ring/ledger) implements it on the shared folder, LogLedger (ring/replicated) on several machines, and the simulator
+// in memory.
 #pragma once
 
 #include <algorithm>
@@ -109,7 +110,7 @@ struct Grant {
     SegmentNumber segment;
 };
 
-/// What the words of a segment say, as rounds.
+/// What the two counters in the first page of a segment (its "words") say, as round numbers.
 struct SegmentState {
     bool sealed = false;
     Round decided;  ///< the last round that was decided in it or before it

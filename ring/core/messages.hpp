@@ -15,7 +15,7 @@ namespace anel {
 struct Member {
     NodeId id;
     Incarnation incarnation;
-    std::string link_address;  ///< where its predecessor connects to, as numbers
+    std::string link_address;  ///< what its predecessor connects to: numeric address and public key (Links::bind)
     friend bool operator==(const Member&, const Member&) = default;
 };
 
@@ -42,7 +42,7 @@ struct BidEntry {
 
 /// Candidate to all living nodes: who answers?
 struct Call {
-    CallId call;             ///< a random number, by which the candidate knows the answers
+    CallId call;             ///< a random number; each answer repeats it
     Epoch highest;           ///< the highest epoch the candidate knows
     bool disk_full = false;  ///< its last grant found no space
     friend bool operator==(const Call&, const Call&) = default;
@@ -76,6 +76,7 @@ struct Ready {
     friend bool operator==(const Ready&, const Ready&) = default;
 };
 
+/// `fenced` also stands for a token that this node cannot use: a result or a vote is missing on it.
 enum class SuspectReason { link_dropped, token_overdue, join, leave, fenced, link_failed, start_overdue, bid_lost };
 
 /// Member to members: this epoch has to end, and why.
@@ -105,8 +106,7 @@ struct WakeAck {
 struct DurableNotice {
     Round round;
     Epoch epoch;
-    /// If the sender keeps the token: the rounds that it has decided meanwhile, as far as the receiver was not told
-    /// them.
+    /// If the sender still holds the token: the results on it that the sender has not told this receiver yet.
     std::vector<RoundResult> results;
     friend bool operator==(const DurableNotice&, const DurableNotice&) = default;
 };
@@ -162,7 +162,7 @@ struct Bid {
     friend bool operator==(const Bid&, const Bid&) = default;
 };
 
-/// The round that gathers bids. Its name is the hop at which it was opened.
+/// The round that gathers bids. It has no number before it is decided, so `opened`, a hop, serves as its name.
 struct OpenRound {
     Hop opened;
     NodeId opener;
@@ -184,6 +184,7 @@ struct ClosedRound {
     friend bool operator==(const ClosedRound&, const ClosedRound&) = default;
 };
 
+/// The one message that goes round the ring. It gathers bids in `open`, and brings results in `closed`.
 struct Token {
     Epoch epoch;
     Hop hop;

@@ -62,12 +62,12 @@ public:
             if (clients_.refusing_with() == RejectCode::ledger_away && !ledger_is_away()) clients_.accept_all();
         }
         std::visit([&](const auto& kind) { handle(kind); }, input);
-        // What a remote ledger has decided is durable, so nobody has to wait for another word, or to ask.
+        // What a remote ledger has decided is durable, so no member has to wait for a DurableNotice.
         if (context_.config.remote_ledger) raise_durable(context_.tip.round);
         finish_step();
         if (context_.config.remote_ledger) context_.ledger_wait.asked(context_.actions, context_.now.steady);
         due_ = next_wakeup();
-        // What is overdue is due now, so one sleep is noticed once.
+        // A deadline in the past counts as now. Otherwise the next step would notice the same sleep again.
         if (due_) due_ = std::max(*due_, context_.now.steady);
         return std::exchange(context_.actions, {});
     }
@@ -225,6 +225,8 @@ private:
     void handle(const OutputFull& full) { token_handler_.output_full(full.record); }
     void handle(const Rotated& rotated) { token_handler_.rotated(rotated.segment); }
     void handle(const RotationFenced&) { token_handler_.rotation_fenced(); }
+    /// This is also how a node learns at the start of an epoch what is durable. The grant has synced all earlier
+    /// rounds, and the new segment says so. Then the acks go out that a dead holder had left open.
     void handle(const SegmentStateRead& read) {
         looks_ = false;
         if (!operational()) return;
@@ -357,8 +359,9 @@ private:
     Clients clients_;
     TokenHandler token_handler_;
     Membership membership_;
-    /// There is work, and more may wait at the sockets. One round can take it all, so nothing is done about it in this
-    /// step, but in the next one that brings no work. That is a Ticked, which is due at once, or comes before it.
+    /// This step brought work, and more may wait at the sockets. So that one round takes it all, the node calls
+    /// TokenHandler::work_came() only in the next step that brings none. It asks for a Ticked at once to have one.
+    /// For example, 50 pushes wait where the token rests: 50 steps queue them, and step 51 closes one round.
     bool work_waits_ = false;
     bool looks_ = false;  ///< it has asked for the state of the segment, and has no answer yet
     std::optional<Instant> leave_until_;

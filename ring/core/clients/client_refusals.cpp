@@ -29,8 +29,8 @@ void Clients::refuse_hello(Client& client, const Session* session) {
     if (session && session->instance != client.instance) {
         reject(client, {}, RejectCode::conflict, another_instance(*session));
     } else if (has_pushed) {
-        // Its session has ended. If its instance has a session all the same, a hello made that which had slept in some
-        // node meanwhile. That session does not know what this client pushed.
+        // Its session has ended. If its instance has a session all the same, that one was made by an old hello that
+        // had waited in a paused node, and it does not know what this client pushed.
         reject(client, {}, RejectCode::session_retired, no_session);
     } else if (context_.sessions.size() < context_.config.sessions) {
         reject(client, {}, RejectCode::hello_first, session_changed);  // its session was made, and has ended again

@@ -34,7 +34,7 @@ void Clients::handle_request(const Connection& connection, const Blob& frame, co
                    [&](const HelloRequest& hello) { handle_hello(connection, hello); },
                    [&](const PushRequest& push) { handle_push(connection, frame, push, rate); },
                    [&](const ByeRequest& bye) { handle_bye(connection, bye); },
-                   [&](const StatusRequest&) {},  // the shell answers these two
+                   [&](const StatusRequest&) {},  // Daemon::answer_question() answers these two
                    [&](const NodesRequest&) {},
                },
                *request);
@@ -48,7 +48,7 @@ void Clients::handle_push(const Connection& connection, const Blob& frame, const
     clients_.splice(clients_.end(), clients_, client->self);
     const auto* session = session_of(*client);
     if (session) client->accepted = std::max(client->accepted, session->last);
-    // It was refused and told where to go on. What it had sent before it read that is dropped in silence.
+    // The client was refused and told where to go on. Batches that were already on their way get no answer.
     if (client->dropping && push.first > client->accepted.next()) return;
     if (session && push.first > session->inherited && push.last() <= session->last) {
         // All of it is written, so it is acked again, at once if it is durable.

@@ -64,12 +64,12 @@ std::optional<Bid> Clients::make_bid(std::size_t room, bool token_is_empty, bool
     return bid;
 }
 
-/// Gives each client the same share of the bytes, by self-clocked fair queuing (Golestani, 1994). The turn of a request is
+/// Gives each client the same share of the bytes, by self-clocked fair queuing (Golestani, 1994). A request's turn is
 /// its size plus the turn of the client's request before it. A client that had nothing waiting begins at `turn_`.
 ///
-/// For example, `turn_` is 0 and "bulk" pushes eighty batches of 100,000 bytes: their turns are 100,000 to 8,000,000. A bid
-/// takes five and stops at the sixth, at turn 600,000. Now "tea" pushes 100 bytes. Its turn is 600,100, so it is the second
-/// in the next bid, and does not wait for fifteen rounds.
+/// For example, `turn_` is 0 and "bulk" pushes eighty batches of 100,000 bytes: their turns are 100,000 to 8,000,000. A
+/// bid takes five and stops at the sixth, at turn 600,000. Now "tea" pushes 100 bytes. Its turn is 600,100, so it is
+/// the second in the next bid, and does not wait for fifteen rounds.
 void Clients::order_by_turns() {
     const auto earlier = [](const Pending& left, const Pending& right) { return left.turn < right.turn; };
     const auto newcomers = std::is_sorted_until(queue_.begin(), queue_.end(), earlier);
@@ -93,7 +93,7 @@ void Clients::add_copies(Wake& wake) const {
         frames.insert(frames.end(), pending.frame.bytes().begin(), pending.frame.bytes().end());
     }
     wake.frames = Blob::of(std::move(frames));
-    // A hello needs a table that is fresh. While the holder keeps the token and decides on, this one never is.
+    // A waiting hello needs the token, too: while the holder keeps it and decides more rounds, this table lags behind.
     wake.all = !wake.entries.empty() && wake.entries.size() == queue_.size() && to_judge_.empty();
 }
 
@@ -120,7 +120,7 @@ void Clients::bid_again() {
     ANEL_ASSERT(in_bid_ == 0);
     drop_waiting([this](const Pending& pending) { return answer_if_decided(pending); });
     segment_state_due_ = true;
-    recheck_at_ = context_.now.steady;
+    recheck_at_ = context_.now.steady;  // no DurableNotice may come for rounds of the last epoch, so this node looks
     serve_own_client();
 }
 

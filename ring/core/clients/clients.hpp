@@ -19,13 +19,13 @@ namespace anel {
 /// Takes the requests of clients, makes bids of them, and answers when their round is durable.
 ///
 /// How a push becomes an ack. Client "tea" pushes its messages 4 and 5 at node 1:
-/// 1. arrived() checks the batch and puts it into the queue.
-/// 2. make_bid() puts it into the open round when the token comes. It stays in the queue, too.
+/// 1. arrived() checks the batch and puts it into the queue. (Daemon::take_clients() has read it from the socket.)
+/// 2. make_bid() puts it into the open round when the token comes (token_handler.hpp). It stays in the queue, too.
 /// 3. The holder decides round 9 with both messages. Its result comes to node 1 with the token, and apply_round()
-///    changes the session table: "tea" has written up to 5 now. That is where an ack comes from, and the only place:
+///    changes the session table: "tea" has written up to 5 now. Every ack is made from that table. So
 ///    node 1 owes "tea" an ack for 5, which covers all before it.
 /// 4. bid_round_closed() takes the batch out of the queue, because the table covers it.
-/// 5. Round 9 becomes durable, and durable_raised() sends what is owed for it.
+/// 5. The holder's sync returns, it sends node 1 a DurableNotice for round 9, and durable_raised() sends the ack.
 ///
 /// If the token rests when the push comes, steps 2 to 4 are different: add_copies() sends a copy with the wake, the
 /// holder puts the copy into its round and tells the result with the notice that the round is durable, and
@@ -41,7 +41,7 @@ class Clients {
 public:
     explicit Clients(Context& context) : context_{context}, own_client_{context, rates_} {}
 
-    /// One frame of a client. It is refused at once, or answered when that is earned, with a welcome or an ack.
+    /// One frame of a client. It is refused at once, or answered when what the answer says is durable.
     void arrived(const Connection& connection, const Blob& frame, const Rate& rate = {});
 
     /// Something waits that is in no bid.
@@ -49,7 +49,7 @@ public:
     /// Something is in a bid whose round is not closed.
     [[nodiscard]] bool has_bid() const { return in_bid_ > 0; }
 
-    /// Makes a bid of the frames that wait: at least one, and more up to `bid_bytes`. If not all fit, clients take turns.
+    /// Makes a bid of waiting frames: at least one, and more up to `bid_bytes`. If not all fit, clients take turns.
     /// @param room  bytes that are left on the token. An empty token takes a first frame of any size.
     /// @param is_opener  the limit is opener_bid_bytes() instead
     /// @return none if nothing waits or nothing fits: the vote is "none".
@@ -72,12 +72,12 @@ public:
     /// `context.durable` was raised: sends the answers that waited for it.
     void durable_raised();
 
-    /// A client waits for a look at the segment's words: its hello needs a table that is known to be fresh, or its ack
-    /// has waited for so long that the notice of durability must be lost.
+    /// Whether this node should read from the segment how many rounds are decided and durable (a "look"). A hello needs
+    /// that to know that the session table is up to date. An ack needs it if no DurableNotice has come in time.
     [[nodiscard]] bool wants_segment_state() const;
-    /// This node looks at the words now. What it will see says nothing about hellos that come later.
+    /// This node looks now. A hello that comes later has to wait for the next look.
     void segment_state_asked();
-    /// @param fresh  when it looked, the segment was not sealed. The table has every round that was decided by then.
+    /// @param fresh  the segment was not sealed, and the table has every round that was decided at the look
     void segment_state_read(bool fresh);
     /// Answers have waited for a whole token time-out, and nothing became durable. The writer may have been frozen
     /// before its sync. Then any member may sync instead (docs/decisions/0010).

@@ -31,7 +31,7 @@ void Calling::again(Duration wait) {
 void Calling::look() {
     context_.act(LookWhoLives{});
     looks_ = true;
-    look_at_ = answers_until_ = context_.now.steady + context_.config.timing.call_again;  // should no answer come
+    look_at_ = answers_until_ = context_.now.steady + context_.config.timing.call_again;  // if no LivingNodes comes
 }
 
 void Calling::ticked() {
@@ -80,6 +80,7 @@ std::set<NodeId> Calling::expected() const {
     return nodes;
 }
 
+/// The candidate first binds a link for itself. When that has its address, link_bound() sends the calls.
 void Calling::call() {
     phase_ = Phase::calling;
     first_ = false;

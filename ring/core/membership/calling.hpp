@@ -46,7 +46,7 @@ public:
     void ring_lives() { silent_since_ = context_.now.steady; }
 
     void living_nodes(const LivingNodes& found);
-    /// In no epoch: goes on by what living_nodes() has told.
+    /// Takes the next step now that this node knows who lives: waits for its turn, calls, or ends the wait for answers.
     void go_on();
     /// Another candidate calls, and this node is in no epoch.
     void call_arrived(NodeId from, const Call& call);
@@ -105,7 +105,7 @@ private:
     Exclusions& excluded_;
     Phase phase_ = Phase::seeking;
     std::set<NodeId> living_;     ///< when this node looked last, and who was heard of since
-    std::uint64_t beats_ = 0;     ///< what rings had said in the ledger by then
+    std::uint64_t beats_ = 0;     ///< LivingNodes::beats at that look; a change means that some ring works
     Instant silent_since_;        ///< no other ring has given a sign of life since then
     Instant not_before_;          ///< when the turns begin
     Instant look_at_;             ///< seeking: when to look next who lives

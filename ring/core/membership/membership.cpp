@@ -34,8 +34,8 @@ void Membership::leave_epoch() {
 /// Leaves the epoch, if there is one, and seeks the next one.
 ///
 /// The links stay open until the next view is entered: to a neighbour, a link that closes is the news that this node
-/// died. For example, node 1 suspects the token and leaves the epoch. If it closed its links now, node 2 would suspect
-/// node 1 itself, and the next candidate would not wait for its answer.
+/// died. For example, node 1 suspects the token and leaves the epoch. If it closed its links now, node 2 might see that
+/// before it hears node 1's `suspect`, and would name node 1 to all members as the cause.
 void Membership::seek() {
     if (in_epoch()) leave_epoch();
     go(Phase::seeking);

@@ -21,12 +21,13 @@ namespace anel {
 /// 1. The links of nodes 1 and 2 to node 0 drop: link_dropped(). Each tells the other with `suspect`, leaves the epoch
 ///    and seeks the next one (Calling).
 /// 2. Node 1 has the lowest id of those that live, so it calls. Node 2 answers, and the ledger grants epoch 5 to node 1
-///    alone: granted().
+///    alone: granted(). The grant also syncs and writes what node 0 had decided (ring/ledger/grant.cpp).
 /// 3. Nodes 1 and 2 enter the view {1, 2}, read what was decided since, and say hello over the new links: enter(),
 ///    caught_up().
 /// 4. Node 2 says that it is ready. Node 1 coordinates, and starts the token: start_if_all_ready().
 ///
-/// A node that leaves or enters an epoch tells its TokenHandler and its Clients here.
+/// Clients of nodes 1 and 2 lose nothing: their messages stay in the queue, and those that node 0 had not decided are
+/// bid again (Clients::bid_again()). Clients of node 0 send theirs again, to another node.
 class Membership {
 public:
     Membership(Context& context, Clients& clients, TokenHandler& token_handler);
@@ -53,6 +54,7 @@ public:
     void grant_refused(const GrantRefused& refused) {
         if (calling_.takes_answer()) calling_.grant_refused(refused);
     }
+    /// This node has read the ledger. It asks to join a ring if it read for that, or goes on entering its view.
     void caught_up();
 
     /// The epoch cannot go on: tells all members, leaves it and seeks the next one.
@@ -61,7 +63,7 @@ public:
     void token_came();
     /// The token is known to be alive. Nodes that called while that was not clear are told that this ring works.
     void answer_callers();
-    /// Nodes that are not in this ring may have taken the next epoch. @return whether to look into the ledger; once.
+    /// True once after each Beat: nodes outside this ring may have a newer epoch, so see whether the segment is sealed.
     [[nodiscard]] bool may_be_over() { return std::exchange(may_be_over_, false); }
     /// This process did not run for a while.
     void was_asleep();
@@ -114,7 +116,7 @@ private:
     TokenHandler& token_handler_;
     Exclusions excluded_;
     Calling calling_;
-    Phase phase_ = Phase::seeking;  ///< while it is that, `calling_` knows more
+    Phase phase_ = Phase::seeking;  ///< never calling or granting: `calling_` has those, see phase()
     Instant since_;                 ///< when this phase began
     Instant without_ring_since_;
     std::optional<NodeId> coordinator_to_join_;  ///< to be asked for admission, once this node has read the ledger
@@ -136,7 +138,7 @@ private:
     Instant repeat_at_;                ///< when to send link hello, ready and view again
     std::optional<Instant> admit_at_;  ///< when this coordinator ends the epoch to let `joiner_` in
     NodeId joiner_;                    ///< the first that asked. Others may have done so since
-    Instant tell_missing_at_;          ///< when to tell them that there is this ring
+    Instant tell_missing_at_;          ///< when to send RingWorks again to living nodes outside this ring
     bool may_be_over_ = false;
     std::optional<Instant> beat_at_;  ///< some living nodes are not in this ring: when to say again that it works
     std::set<NodeId> callers_;        ///< nodes that called while it was not clear whether the token is alive

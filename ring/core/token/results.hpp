@@ -1,8 +1,8 @@
 // One result for several rounds, so that a token stays small however long its holder keeps it.
 //
 // For example, "tea" writes its message 4 in round 7 and 5 in round 9, and "milk" its message 2 in round 8. The merged
-// result says: after the three rounds up to 9, "milk" is at 2 and "tea" at 5. That brings a member to round 9 from round
-// 6, and also from 7 or 8, because a change says what a session is now, and not what was added to it.
+// result says: after the three rounds up to 9, "milk" is at 2 and "tea" at 5. That brings a member to round 9 from
+// round 6, and also from 7 or 8, because a change says what a session is now, and not what was added to it.
 #pragma once
 
 #include "ring/core/ledger.hpp"
@@ -13,7 +13,7 @@ namespace anel {
 /// by itself, or the result would become large.
 [[nodiscard]] bool merge(RoundResult& result, const RoundResult& next);
 
-/// Drops the changes that a member has seen which has applied all rounds up to `applied`. They would look like news.
+/// Drops the changes of rounds up to `applied`. This member has applied them already, and would take them for new.
 [[nodiscard]] RoundResult without_applied_changes(RoundResult result, Round applied);
 
 }  // namespace anel

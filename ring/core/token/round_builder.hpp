@@ -24,8 +24,8 @@ namespace anel {
 ///
 /// What is not taken leaves no trace. Its bidder sees that the session table does not cover it, and tells its client
 /// why.
-/// @param bids   of all members that had one   @param view  ends the sessions of the own clients of earlier
-/// incarnations
+/// @param view  if a member has restarted, the round ends the session of its earlier own client (own_client.hpp)
+/// @param bids  of all members that had one
 /// @return none if nothing in the bids is new. Such a round is not decided.
 [[nodiscard]] std::optional<RoundRecord> build_round(const Context& context, const View& view, std::vector<Bid> bids);
 

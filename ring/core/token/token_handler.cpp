@@ -309,7 +309,7 @@ ClosedRound TokenHandler::closed_round() const {
     return {held_->open->opened, context_.config.self, segment_, false, std::nullopt};
 }
 
-/// Rounds that were decided while the token was kept have the same name, and most of them need no entry of their own.
+/// Rounds that were decided while the token was kept share one `opened`. Most of them merge into one entry.
 void TokenHandler::add_to_token(ClosedRound closed) {
     if (!held_->closed.empty()) {
         auto& last = held_->closed.back();
@@ -352,7 +352,7 @@ void TokenHandler::finish_round(ClosedRound closed) {
 }
 
 /// Whether the token may stay although it has results for the others. It may not if a member has work that was not
-/// copied, nor after a round of copies in which nothing was new: who sent them has missed a result.
+/// copied. Nor may it after a round of copies in which nothing was new: the member that sent them has missed a result.
 bool TokenHandler::may_keep(const OpenRound& open) const {
     if (solo()) return held_->closed.back().result.has_value();
     if (context_.config.linger > Duration::zero()) return false;
@@ -367,6 +367,8 @@ bool TokenHandler::may_keep(const OpenRound& open) const {
     return changes < kept_changes_max && rounds < kept_rounds_max;
 }
 
+/// Keeps the token here after a round, and leaves the round open: the others' votes count for the next one, too.
+///
 /// For example, a client at node 0 pushes one message after the other, each when the last one is acked. Node 0 decides
 /// each in a round of its own, and the token does not leave. When the client pauses for 3 ms, or after 1024 rounds, one
 /// lap tells all results and asks for new votes.
@@ -425,7 +427,7 @@ void TokenHandler::hop_acked(const HopAck& ack) {
 void TokenHandler::wake_arrived(NodeId from, const Wake& wake) {
     reported_.add(from, wake);
     if (!held_) return;
-    // If all its work is here, the member soon hears that it is done.
+    // A member whose wake held all its work needs no WakeAck, because it soon gets a DurableNotice.
     if (stays_here() && !wake.all && !context_.may_be_cut_off()) context_.tell(from, WakeAck{view_.epoch});
 }
 
@@ -475,7 +477,7 @@ void TokenHandler::ticked() {
 }
 
 void TokenHandler::became_durable(Round round) {
-    // Clients have waited for the disk until now, so that was no pause of theirs.
+    // The wait for more work begins anew: until now the clients were silent only because they waited for their acks.
     keep_until_ = context_.now.steady + context_.config.timing.keep_token;
     std::uint64_t waiting = 0;
     while (!undurable_.empty() && undurable_.front().first <= round) {

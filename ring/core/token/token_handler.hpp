@@ -31,12 +31,14 @@ struct Trouble {
 /// 1. Node 0 holds the token and opens a round: open_round(), forward().
 /// 2. Nodes 1 and 2 each vote, node 1 with a bid: token_arrived(), serve(), vote(), forward().
 /// 3. The token is back at node 0 with all votes: close_round() puts the messages in order and decide() asks the ledger
-///    for the next slot. The answer is round_written(), or round_refused().
+///    for the next slot (build_round(), FileLedger::commit()). The answer is round_written(), or round_refused().
 /// 4. finish_round() puts the round's result on the token and forwards it. Node 1, which was waiting with more work,
 ///    opens the next round. So one lap tells the result and gathers the next bids.
 /// 5. If no other member had a bid on the token, node 0 keeps it: keep(). The others have voted "none", and those votes
 ///    stand for its next rounds, too. A member that gets work sends a copy to node 0, and is told the result there:
 ///    wake_arrived(), became_durable(), results_told().
+///
+/// If the token is overdue or a step is fenced, this class only notes it: take_trouble(). Membership ends the epoch.
 class TokenHandler {
 public:
     TokenHandler(Context& context, Clients& clients)
@@ -53,8 +55,8 @@ public:
     void hop_acked(const HopAck& ack);
     void wake_arrived(NodeId from, const Wake& wake);
     void wake_acked() { wait_.wake_acked(); }
-    /// Called after every step that brought no new work: what clients gave before, here or with wakes, may go into a
-    /// round.
+    /// Acts on the work that earlier steps brought: a holder closes or opens a round, another member wakes the holder.
+    /// Called after every step that brought no new work itself (see `work_waits_` in node.cpp).
     void work_came();
     void ticked();
     /// There is a reason to doubt that the token's holder still runs: asks it for a sign of life.
@@ -111,7 +113,9 @@ private:
         parked,     ///< nobody has work; if the token has an open round, every other member has voted "none" in it
     };
 
-    /// @param handed_over  the token came because this node had work, and others have done that work since
+    /// Does what the token needs here: closes this node's round, votes, opens a round, parks the token, or forwards it.
+    /// @param handed_over  this node waited for the token, and its work is written by now. It opens a round all the
+    ///                     same, so that the token comes to rest here
     void serve(bool handed_over);
     void serve_own_round();
     void park();
