@@ -211,7 +211,8 @@ Result<StatusPage> start_status_page(const Settings& settings, const Life& life,
     return page;
 }
 
-/// An error: the node could not start.
+/// Opens and reads the ledger, builds the node, and runs its loop. A start after a crash or a power cut takes the same
+/// way (docs/RECOVERY.md). An error: the node could not start.
 Result<Ending> run(Settings settings) {
     keep_freed_memory();
     Signals signals;  // before any thread

@@ -112,7 +112,7 @@ void Daemon::tell_clients() {
     listeners_max_ = 2 * listeners_.size() + 1024;
 }
 
-/// Looks again, and makes sure that the others see this node, too.
+/// Signs on in the register, which is how other nodes first see a node that starts, and then reads who lives.
 LivingNodes Daemon::living_nodes() {
     if (const auto signed_on = parts_.nodes.sign_on(parts_.transport.registration()); !signed_on)
         end(signed_on.error());

@@ -69,6 +69,7 @@ private:
         bool nodes = false;
         bool keys = false;
     };
+    /// One turn of the loop: waits, takes inputs from the ledger, the ring and the clients, and then starts the sync.
     void take_turn();
     void take_clients();
     /// Whether a message does not come from a node that lives and shares this folder.
@@ -103,7 +104,8 @@ private:
     void perform(const BindLink& action);
     void perform(SendLink& action);
     void perform(const auto& action) { parts_.transport.perform(action); }
-    /// Has the ledger sync the rounds of this turn. @param is_idle  nobody waits for the token
+    /// Starts the sync that MakeDurable asked for. BecameDurable comes back through `Parts::answers`.
+    /// @param is_idle  the turn is over and nothing waits to be sent, so this thread may do a short sync itself
     void sync(bool is_idle);
     void ask_ledger(LedgerAction action);
     void end(const Error& error);
@@ -114,7 +116,7 @@ private:
     limits::ClientLimits limits_;
     Texts texts_;
     Observer observer_;
-    std::optional<Instant> look_for_keys_;  ///< when to look who has a key, if nobody tells
+    std::optional<Instant> look_for_keys_;  ///< when to read the keys again, after an error or if no watch tells
     std::string keys_trouble_;              ///< why a port for keys could not be opened the last time
     std::vector<Connection> status_asked_;
     std::set<Connection> listeners_;  ///< clients that are told when other nodes live than before

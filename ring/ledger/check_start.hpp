@@ -20,12 +20,10 @@ namespace anel {
 /// Which file must have output.txt's name while `file` is the newest.
 [[nodiscard]] const FileIdentity& output_of(const LedgerIdentity& identity, const OutputFile& file);
 
-/// Checks the same, that output.txt and `.anel/blocks` were not shortened, and that the end of output.txt was not
-/// changed.
+/// Checks that the files are no copies, that output.txt and `.anel/blocks` were not shortened, and that the end of
+/// output.txt was not changed. `modified_externally`, `ledger_damaged`.
 /// @param mark  of the newest checkpoint, read before `output` was opened: since then a running ring may have gone on
-///      in a
-///              new file and made a checkpoint there
-/// `modified_externally`, `ledger_damaged`.
+///              in a new file and made a checkpoint there
 [[nodiscard]] Result<void> check_start(FileSystem& files, const Folders& folders, const LedgerFile& file,
                                        const std::optional<CheckpointMark>& mark, const Output& output);
 

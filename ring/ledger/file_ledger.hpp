@@ -61,7 +61,7 @@ public:
     /// Writes the round that was decided last to output.txt, at its offset. `fenced`: there is no room for it.
     [[nodiscard]] Result<void> write_output(Round round);
 
-    /// Where the last decided round ends, and what the newest file of the output holds by then. An epoch was granted.
+    /// Where the last decided round ends, and what the newest file of the output holds by then. Only after a grant.
     struct End {
         Position position;
         OutputFill fill;
@@ -117,6 +117,7 @@ private:
     /// `next` begins a new file of the output. If the machine was restarted since, the file before may be torn: this
     /// makes it whole, before it gets its final name.
     [[nodiscard]] Result<void> finish_output(const Segment& next);
+    /// Completes the sealed segment: makes it durable and calls recover_output(). Returns the header of the next one.
     [[nodiscard]] Result<SegmentHeader> next_header(const PreparedSegment& prepared, Epoch epoch);
 
     // read.cpp
@@ -126,6 +127,8 @@ private:
     /// False: the journal was trimmed meanwhile.
     [[nodiscard]] Result<bool> read_rounds(Round applied, SegmentNumber from, History& history);
     [[nodiscard]] Result<void> read_segment(Segment& segment, Round applied, History& history);
+
+    // file_ledger.cpp
     /// Checks that nobody removed segment or ledger, and that the segment has at least `bytes`. `modified_externally`,
     /// `fenced`.
     [[nodiscard]] Result<void> check_names(const Segment& segment, std::uint64_t bytes) const;

@@ -1,4 +1,5 @@
-// Finds the newest segment, however long this node was paused and whatever was trimmed meanwhile.
+// Finds the newest segment, however long this node was paused and whatever was trimmed meanwhile. (The journal
+// is trimmed when a checkpoint deletes the segments that it covers.)
 #include <fmt/format.h>
 
 #include <limits>
@@ -24,7 +25,7 @@ Result<void> FileLedger::follow() {
 Result<void> FileLedger::follow_segments() {
     while (newest() != nullptr) {
         if (!newest()->sealed() && !newest()->from_earlier_boot()) return {};
-        const SegmentNumber named = file_.named_segment();  // read before the search, so that must find it
+        const SegmentNumber named = file_.named_segment();  // read first, so the search below has to find it
         auto next = ANEL_TRY(view().open_segment(newest()->number().next(), Access::write));
         if (next) {
             ANEL_TRY(switch_to(std::move(next), false));
@@ -89,6 +90,8 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
     // the file before has to be written again first, which a grant does.
     auto entered = segment->from_earlier_boot() ? Result<void>{} : enter_output(*segment);
     if (!entered && entered.error().code != ErrorCode::disk_full) return entered;
+    // Records that are older than `own` are written again before its first sync counts (sync_thread.hpp). For example,
+    // with 7 slots decided that is up to slot 8, whose record may be written and not decided yet.
     std::uint64_t to_write_again = 0;
     if (!made_here) {
         const std::uint64_t slots = own->word() & ~Segment::sealed_bit;

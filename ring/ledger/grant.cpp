@@ -43,7 +43,7 @@ Result<Grant> FileLedger::grant(Epoch highest_named) {
     fail_points::pass("grant.sealed");
     const Epoch epoch = highest_named.next();
     auto number = make_next(std::move(prepared), epoch);
-    output_.forget_finished();  // it may have opened them to write them again
+    output_.forget_finished();  // recovery may have opened finished files of the output to write them again
     if (!number) return forward_error(number);
     return Grant{.epoch = epoch, .segment = *number};
 }

@@ -30,7 +30,7 @@ public:
     ClientPort(zmq::context_t& context, const Endpoint& at, std::size_t frame_bytes_max, ClientBounds bounds,
                const std::optional<KeyPair>& own = std::nullopt);
 
-    /// These clients have keys. Whom this port must not serve any more is refused, or cut off.
+    /// These clients have keys. A client that this port may no longer serve is refused, or cut off.
     void clients_are(const ClientKeys& keys);
     [[nodiscard]] bool keys_needed() const { return keys_needed_; }
 

@@ -47,8 +47,8 @@ public:
         admission_.nodes_are(nodes);
         peers_.nodes_are(nodes);
     }
-    /// Somebody wants to connect as a node, and may be one that has started since the last nodes_are(), which it waits
-    /// for.
+    /// Somebody with an unknown key wants to connect as a node. It may have started since the register was read, so it
+    /// gets its answer after the next nodes_are().
     [[nodiscard]] bool newcomer_waits() const { return admission_.waits_for_register(); }
 
     /// These clients have keys. If there are any, opens the port for them. `address_in_use`, `bad_configuration`.

@@ -134,14 +134,14 @@ void SyncThread::answer(std::unique_lock<std::mutex>& lock) {
 
 Result<Round> SyncThread::sync(Watched& watched) {
     Segment& segment = *watched.segment;
-    const std::uint64_t slots = segment.word() & ~Segment::sealed_bit;  // read before the call
+    const std::uint64_t slots = segment.word() & ~Segment::sealed_bit;  // read before the sync, so it covers them
     const Round last{segment.base_round().value + slots};
     if (slots <= segment.durable()) {
         return last;  // another node has synced it, or we have
     }
     ANEL_TRY(write_again(watched, slots));
     const auto name = fmt::format(".anel/journal/{}", segment.number().value);
-    // The records of all these slots are before it.
+    // The records of all these slots lie before the present end of the file.
     const auto end = static_cast<off_t>(ANEL_TRY(status_of(segment.fd(), name)).bytes);
     if (!watched.records || watched.records->end() < end) {
         watched.records = ANEL_TRY(MappedTail::map(segment.fd(), Segment::records_begin, 2 * end, name));
