@@ -42,7 +42,7 @@ struct Context {
 
     LedgerWait ledger_wait{};
     /// This node has waited for a remote ledger for longer than an engine needs to elect a leader. So it may be cut off
-    /// from the ledger alone, and the others should go on without it.
+    /// from the ledger alone, or the disk of its folder hangs, and the others should go on without it.
     [[nodiscard]] bool may_be_cut_off() const {
         const auto since = ledger_wait.since();
         return since && now.steady >= *since + config.timing.token_timeout * 30;

@@ -71,6 +71,8 @@ void Membership::call_arrived(NodeId from, Incarnation incarnation, const Call& 
     } else if (excluded(context_.config.self)) {
         return;  // links with this node do not work, and the others can do without it
     }
+    // A node that cannot read the ledger would never be ready, so no view with it would get a token.
+    if (context_.may_be_cut_off()) return;
     context_.highest = std::max(context_.highest, call.highest);
     calling_.call_arrived(from, call);
 }

@@ -3,6 +3,31 @@
 #include "tests/unit/core/world/ring_checks.hpp"
 
 namespace anel::testing {
+namespace {
+
+/// Three nodes. Each has a client that has written its first message, "c0" to "c2".
+struct RemoteRing {
+    RemoteRing() {
+        ring.boot_all();
+        ring.run(std::chrono::seconds{2});
+        check_service(ring, "c");
+    }
+    static NodeConfig config() {
+        NodeConfig remote;
+        remote.remote_ledger = true;
+        return remote;
+    }
+    /// The client of this node pushes its next message.
+    void push_at(std::uint64_t id) { ring.say(id, "c", push("c" + std::to_string(id), 7, ++pushed.at(id), {"x"})); }
+    [[nodiscard]] bool all_acked_at(std::uint64_t id) {
+        return ring.told<Ack>(id, "c").back().last.value == pushed.at(id);
+    }
+
+    SmallRing ring{3, config()};
+    std::array<std::uint64_t, 3> pushed{1, 1, 1};
+};
+
+}  // namespace
 
 BOOST_AUTO_TEST_SUITE(remote_ledger)
 
@@ -66,9 +91,29 @@ BOOST_AUTO_TEST_CASE(clients_are_told_while_the_ledger_is_away) {
     BOOST_TEST((node.status().readiness == Readiness::ready));
 }
 
+/// For example, the disk of its folder hangs. Its main loop goes on, and could answer every call.
+BOOST_AUTO_TEST_CASE(the_others_go_on_without_a_node_whose_ledger_never_answers) {
+    for (std::uint64_t hung = 0; hung < 3; ++hung) {
+        RemoteRing world;
+        world.ring.unanswered.insert({hung});
+        const auto other = (hung + 1) % 3;
+        for (int turn = 0; turn < 10; ++turn) {  // the token comes to rest at the node that has all work
+            world.push_at(hung);
+            world.ring.run(std::chrono::milliseconds{10});
+        }
+        world.push_at(other);
+        world.ring.run(std::chrono::seconds{12});
+        BOOST_REQUIRE_EQUAL(world.ring.running(), 2U);
+        const auto view = world.ring.status(other).view;
+        world.ring.say(other, "new", hello("tea", 7));
+        world.ring.run(std::chrono::seconds{10});
+        BOOST_TEST(world.ring.told<Welcome>(other, "new").size() == 1U);
+        BOOST_TEST((world.ring.status(other).view == view));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(busy_members_take_turns_at_the_larger_bid_of_the_opener) {
-    NodeConfig config;
-    config.remote_ledger = true;
+    auto config = RemoteRing::config();
     config.bid_bytes = 2000;  // one of the pushes below
     SmallRing ring{3, config};
     ring.boot_all();

@@ -76,6 +76,9 @@ struct SmallRing {
     std::deque<Mail> mail;
     std::deque<Mail> unread;                      ///< by frozen nodes
     Duration link_delay{0};                       ///< of each message over a link
+    Duration ledger_delay{0};                     ///< of each answer of a remote ledger
+    Duration look_delay{0};                       ///< instead, of the state of a segment; that is read on arrival
+    std::set<NodeId> unanswered;                  ///< their remote ledger does what they ask, and never says so
     std::multimap<Instant, Mail> late;            ///< under way for so long
     std::set<NodeId> cut;                         ///< no control or link message to or from these
     std::set<std::pair<NodeId, NodeId>> apart;    ///< nor between these, the lower id first
@@ -172,11 +175,18 @@ struct SmallRing {
             for (std::size_t index = 0; index < actions.size(); ++index) {
                 auto outcome = perform(id, host, actions[index]);
                 if (!host.node) return;
-                if (!outcome) continue;
+                if (!outcome || answers_late(id, *outcome)) continue;
                 if (index + 1 != actions.size()) outcome_not_last = true;
                 next = std::move(outcome);
             }
         }
+    }
+
+    bool answers_late(NodeId id, const Input& outcome) {
+        if (std::holds_alternative<LinkBound>(outcome)) return false;
+        if (unanswered.contains(id)) return true;
+        if (ledger_delay > Duration{0}) late.emplace(now + ledger_delay, Mail{id, hosts[id].incarnation, outcome});
+        return ledger_delay > Duration{0};
     }
 
     std::optional<Input> perform(NodeId id, Host& host, const Action& action) {
@@ -285,8 +295,13 @@ struct SmallRing {
         if (!ledger.disk_full) post(id, RoomFound{});
         return {};
     }
-    std::optional<Input> act(NodeId, Host&, const ReadSegmentState& ask) {
-        return SegmentStateRead{ask.segment, {!ledger.writable(ask.segment), ledger.tip().round, ledger.durable}};
+    std::optional<Input> act(NodeId id, Host& host, const ReadSegmentState& ask) {
+        if (look_delay == Duration{0}) return state_of(ask.segment);
+        late.emplace(now + look_delay, Mail{id, host.incarnation, SegmentStateRead{ask.segment, {}}});
+        return {};
+    }
+    SegmentStateRead state_of(SegmentNumber segment) const {
+        return {segment, {!ledger.writable(segment), ledger.tip().round, ledger.durable}};
     }
     std::optional<Input> act(NodeId, Host& host, const Stop&) {
         host.stopped = true;
@@ -296,8 +311,9 @@ struct SmallRing {
     void deliver() {
         for (std::size_t count = 0; !mail.empty(); ++count) {
             BOOST_REQUIRE_MESSAGE(count < 200'000, "the ring talks without end and no time passes");
-            const auto next = std::move(mail.front());
+            auto next = std::move(mail.front());
             mail.pop_front();
+            if (auto* read = std::get_if<SegmentStateRead>(&next.input)) *read = state_of(read->segment);
             if (frozen.contains(next.to)) unread.push_back(next);
             else if (hosts[next.to].incarnation == next.incarnation) step(next.to, next.input);
         }
