@@ -240,7 +240,10 @@ private:
         if (read.state.sealed) token_handler_.found_sealed();
         clients_.segment_state_read(!read.state.sealed && read.state.decided <= context_.tip.round);
         // The holder keeps the token, and a client waits here for what was decided meanwhile.
-        if (read.state.decided > context_.tip.round) token_handler_.probe();
+        if (read.state.decided > context_.tip.round) {
+            token_handler_.probe();
+            if (!read.state.sealed) fresh_at_ = read.state.decided;
+        }
         sync_for_the_writer(read);
         // If all clients wait for acks, nobody has work, so nobody would miss a token whose holder is frozen. So this
         // node asks for a sign of life.
@@ -276,6 +279,11 @@ private:
 
     /// Does what any input may make necessary for the node as a whole.
     void finish_step() {
+        if (!operational()) fresh_at_.reset();
+        if (fresh_at_ && context_.tip.round >= *fresh_at_ && !awaits_outcome()) {
+            fresh_at_.reset();
+            clients_.segment_state_read(true);
+        }
         if (operational()) {
             if (!work_waits_) token_handler_.work_came();
             if (const auto trouble = token_handler_.take_trouble()) membership_.suspect(*trouble);
@@ -285,8 +293,10 @@ private:
             if (leave_until_) leave_if_done();
             look_for_room();
             const bool may_be_over = membership_.may_be_over();
-            if (operational() && !looks_ && (clients_.wants_segment_state() || may_be_over)) {
+            const bool for_clients = fresh_at_ ? clients_.recheck_is_due() : clients_.wants_segment_state();
+            if (operational() && !looks_ && (for_clients || may_be_over)) {
                 looks_ = true;
+                fresh_at_.reset();
                 clients_.segment_state_asked();
                 context_.act(ReadSegmentState{token_handler_.segment()});
             }
@@ -364,6 +374,9 @@ private:
     /// For example, 50 pushes wait where the token rests: 50 steps queue them, and step 51 closes one round.
     bool work_waits_ = false;
     bool looks_ = false;  ///< it has asked for the state of the segment, and has no answer yet
+    /// The last look found this round decided, and the session table was not so far yet. Once it is, the hellos that
+    /// came before the look can be judged. A new look might never do: each finds more rounds if the holder is busy.
+    std::optional<Round> fresh_at_;
     std::optional<Instant> leave_until_;
     std::optional<Instant> due_;  ///< when the next step is due, as the last one found
 };

@@ -122,9 +122,7 @@ void Clients::judge_later(Client& client, Greeting greeting) {
     segment_state_due_ = true;
 }
 
-bool Clients::wants_segment_state() const {
-    return (segment_state_due_ && !to_judge_.empty()) || (recheck_at_ && *recheck_at_ <= context_.now.steady);
-}
+bool Clients::wants_segment_state() const { return (segment_state_due_ && !to_judge_.empty()) || recheck_is_due(); }
 
 void Clients::segment_state_asked() {
     ++looks_;

@@ -75,6 +75,8 @@ public:
     /// Whether this node should read from the segment how many rounds are decided and durable (a "look"). A hello needs
     /// that to know that the session table is up to date. An ack needs it if no DurableNotice has come in time.
     [[nodiscard]] bool wants_segment_state() const;
+    /// Clients still wait, and the last look was some time ago.
+    [[nodiscard]] bool recheck_is_due() const { return recheck_at_ && *recheck_at_ <= context_.now.steady; }
     /// This node looks now. A hello that comes later has to wait for the next look.
     void segment_state_asked();
     /// @param fresh  the segment was not sealed, and the table has every round that was decided at the look

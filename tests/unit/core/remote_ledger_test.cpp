@@ -91,6 +91,18 @@ BOOST_AUTO_TEST_CASE(clients_are_told_while_the_ledger_is_away) {
     BOOST_TEST((node.status().readiness == Readiness::ready));
 }
 
+/// The holder decides more rounds during each look of node 1, so that node never finds its own table up to date.
+BOOST_FIXTURE_TEST_CASE(a_hello_is_answered_while_another_node_decides_without_a_pause, RemoteRing) {
+    ring.ledger_delay = std::chrono::milliseconds{1};
+    ring.look_delay = std::chrono::milliseconds{10};
+    for (int turn = 0; turn < 300; ++turn) {
+        if (turn == 50) ring.say(1, "new", hello("tea", 7));
+        push_at(0);
+        ring.run(std::chrono::milliseconds{1});
+    }
+    BOOST_TEST(ring.told<Welcome>(1, "new").size() == 1U);
+}
+
 /// For example, the disk of its folder hangs. Its main loop goes on, and could answer every call.
 BOOST_AUTO_TEST_CASE(the_others_go_on_without_a_node_whose_ledger_never_answers) {
     for (std::uint64_t hung = 0; hung < 3; ++hung) {
