@@ -294,7 +294,7 @@ private:
             look_for_room();
             const bool may_be_over = membership_.may_be_over();
             const bool for_clients = fresh_at_ ? clients_.recheck_is_due() : clients_.wants_segment_state();
-            if (operational() && !looks_ && (for_clients || may_be_over)) {
+            if (operational() && !looks_ && (for_clients || may_be_over || holder_is_slow())) {
                 looks_ = true;
                 fresh_at_.reset();
                 clients_.segment_state_asked();
@@ -307,6 +307,14 @@ private:
                     std::next(outcome) == context_.actions.end());
         clients_.check_invariants();
         token_handler_.check_invariants();
+    }
+
+    /// The holder may be waiting for a remote ledger. Then this node asks that, too, to know what to tell its clients.
+    [[nodiscard]] bool holder_is_slow() const {
+        const auto since = token_handler_.waits_since();
+        if (!context_.config.remote_ledger || !since) return false;
+        return context_.now.steady >=
+               std::max(*since, context_.ledger_wait.answered_at()) + context_.config.timing.token_timeout;
     }
 
     void look_for_room() {

@@ -9,22 +9,20 @@ void TokenWait::begin() {
 }
 
 void TokenWait::end() {
-    left_with_bids_ = waiting_ = probing_ = false;
+    left_with_bids_ = probing_ = false;
+    since_.reset();
     wake_at_.reset();
 }
 
 bool TokenWait::token_came() {
-    sign_of_life_at_ = context_.now.steady;
-    wake_at_.reset();
-    const bool for_clients = waiting_ && !probing_;
-    waiting_ = probing_ = false;
+    const bool for_clients = since_ && !probing_;
+    served();
     return for_clients;
 }
 
 void TokenWait::wait_if_needed() {
-    if (waiting_ || !needs_token()) return;
-    waiting_ = true;
-    sign_of_life_at_ = context_.now.steady;
+    if (since_ || !needs_token()) return;
+    since_ = sign_of_life_at_ = context_.now.steady;
     if (left_with_bids_) {
         // The token is on a busy lap and comes by itself. Only if it does not come soon, somebody is woken.
         wake_at_ = context_.now.steady + context_.config.timing.token_timeout / 3;
@@ -48,13 +46,14 @@ void TokenWait::wake_acked() {
 void TokenWait::served() {
     sign_of_life_at_ = context_.now.steady;
     wake_at_.reset();
-    waiting_ = probing_ = false;
+    since_.reset();
+    probing_ = false;
 }
 
 bool TokenWait::ticked() {
     const auto now = context_.now.steady;
-    if (!needs_token()) waiting_ = false;
-    if (!waiting_) return true;
+    if (!needs_token()) since_.reset();
+    if (!since_) return true;
     if (now >= sign_of_life_at_ + context_.overdue_after()) return false;
     if (wake_at_ && now >= *wake_at_) {
         wake_at_ = now + context_.config.timing.wake_resend;
@@ -79,7 +78,7 @@ bool TokenWait::token_is_alive() const {
 }
 
 std::optional<Instant> TokenWait::next_wakeup() const {
-    if (!waiting_) return std::nullopt;
+    if (!since_) return std::nullopt;
     std::optional<Instant> soonest = sign_of_life_at_ + context_.overdue_after();
     sooner(soonest, wake_at_);
     return soonest;

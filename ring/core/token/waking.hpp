@@ -48,6 +48,8 @@ public:
     /// Wakes again when that is due. @return false: the token is overdue.
     [[nodiscard]] bool ticked();
 
+    /// When the present wait began; none: this node does not wait.
+    [[nodiscard]] std::optional<Instant> since() const { return since_; }
     /// The token was here, or its holder gave a sign of life, within the last token time-out.
     [[nodiscard]] bool token_is_alive() const;
     /// This process did not run for a while, so the silence may be its own fault: the wait begins anew.
@@ -63,7 +65,7 @@ private:
     const View& view_;
     NodeId presumed_holder_;
     bool left_with_bids_ = false;
-    bool waiting_ = false;
+    std::optional<Instant> since_;
     bool probing_ = false;
     Instant sign_of_life_at_;         ///< of the token
     std::optional<Instant> wake_at_;  ///< the next wake is due

@@ -91,6 +91,21 @@ BOOST_AUTO_TEST_CASE(clients_are_told_while_the_ledger_is_away) {
     BOOST_TEST((node.status().readiness == Readiness::ready));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_the_holder_tells_its_clients_too, RemoteRing) {
+    const auto epoch = ring.status(0).view->epoch;
+    ring.ledger_delay = std::chrono::seconds{5};
+    for (std::uint64_t id = 0; id < 3; ++id) push_at(id);
+    ring.run(std::chrono::seconds{2});
+    for (std::uint64_t id = 0; id < 3; ++id) BOOST_TEST((ring.status(id).readiness == Readiness::no_ledger));
+    ring.ledger_delay = {};
+    ring.run(std::chrono::seconds{5});
+    for (std::uint64_t id = 0; id < 3; ++id) {
+        BOOST_TEST(all_acked_at(id));
+        BOOST_TEST((ring.status(id).readiness == Readiness::ready));
+        BOOST_TEST((ring.status(id).view->epoch == epoch));
+    }
+}
+
 /// The holder decides more rounds during each look of node 1, so that node never finds its own table up to date.
 BOOST_FIXTURE_TEST_CASE(a_hello_is_answered_while_another_node_decides_without_a_pause, RemoteRing) {
     ring.ledger_delay = std::chrono::milliseconds{1};
