@@ -4,6 +4,7 @@
 #include <fstream>
 #include <future>
 
+#include "ring/inspect/backup.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/replicated/log_ledger.hpp"
 #include "tests/unit/ledger/world/world.hpp"
@@ -370,6 +371,38 @@ BOOST_FIXTURE_TEST_CASE(a_round_that_is_missing_ends_the_node, TwoMachines) {
     BOOST_TEST(why(two.ledger->read({})).find("round 1 of the replicated log is missing") != std::string::npos);
 }
 
+BOOST_AUTO_TEST_CASE(a_round_with_a_flipped_bit_or_of_another_history_ends_the_node) {
+    for (const bool flipped : {false, true}) {
+        TwoMachines ring;
+        ring.one.lead();
+        LoggedRound round{{}, make_round(1, "a"), false};
+        Position before;
+        before.hash = flipped ? 0 : 5;
+        RoundParts parts{round, before, {.kind = LogEntry::Kind::part, .epoch = {1}, .round = {1}}};
+        Bytes entry{parts.entry(0).bytes().begin(), parts.entry(0).bytes().end()};
+        if (flipped) entry[entry.size() - 20] ^= std::byte{1};
+        BOOST_REQUIRE(ring.engine.append(Blob::of(std::move(entry))).has_value());
+        const auto error = why(ring.two.ledger->read({}));
+        BOOST_TEST(error.find("round 1 of the replicated log cannot be used") != std::string::npos, error);
+        BOOST_TEST(error.find(flipped ? "checksum" : "before") != std::string::npos, error);
+        BOOST_TEST(ring.two.folder.output().empty());
+    }
+}
+
+/// The leader of NATS compares positions before an entry has a majority (seen with nats-server 2.15.1).
+BOOST_AUTO_TEST_CASE(a_refusal_because_of_an_entry_that_then_vanishes_decides_nothing) {
+    for (const bool vanishes : {false, true}) {
+        TwoMachines ring;
+        ring.one.lead();
+        ring.engine.holds_next = {.refusals = 3, .vanishes = vanishes};
+        ring.one.must_write();
+        ring.one.must_write();
+        BOOST_TEST(!ring.engine.holds_next.has_value());
+        BOOST_TEST(ring.one.output() == texts(2));
+        BOOST_TEST(ring.two.output() == texts(2));
+    }
+}
+
 BOOST_FIXTURE_TEST_CASE(a_part_without_the_one_before_counts_for_nobody, TwoMachines) {
     one.lead();
     const LogEntry second{.kind = LogEntry::Kind::part, .epoch = one.tip().epoch, .round = {1}, .part = 1, .parts = 2};
@@ -470,7 +503,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_ends_tells_of_a_failed_write_or_sync) {
     }
 }
 
-/// Three machines, and an engine that loses appends and answers, and delivers some a second time, late. Whoever is
+/// Three machines, and an engine that does all to appends that memory_log.hpp knows. Whoever is
 /// next leads, writes a few rounds and is stopped or not. Whatever was acked is in each output, once.
 BOOST_AUTO_TEST_CASE(an_engine_that_answers_late_twice_or_never_loses_nothing) {
     for (std::uint64_t seed = 1; seed <= 6; ++seed) {

@@ -1,5 +1,5 @@
 // A replicated log in memory, as several nodes share it, with all that may become of an append: it is lost, its answer is
-// lost, or it comes a second time, late.
+// lost, it comes a second time, late, or it waits for a majority, makes the engine refuse others, and may still vanish.
 #pragma once
 
 #include <algorithm>
@@ -20,14 +20,28 @@ public:
     explicit MemoryEngine(std::uint64_t seed) : random_{seed} {}
 
     std::vector<Blob> entries;
-    std::uint64_t first = 1;           ///< entries below were trimmed
-    double faults = 0;                 ///< how likely something becomes of an append
-    std::uint64_t mark_at = 0;         ///< another node's entry is first at this position
-    std::uint64_t unreadable = 0;      ///< this position cannot be read alone
+    std::uint64_t first = 1;       ///< entries below were trimmed
+    double faults = 0;             ///< how likely something becomes of an append
+    std::uint64_t mark_at = 0;     ///< another node's entry is first at this position
+    std::uint64_t unreadable = 0;  ///< this position cannot be read alone
+    /// The next append gets no answer, and so many after it are refused. Only then it is taken, or vanishes.
+    struct Hold {
+        int refusals = 0;
+        bool vanishes = false;
+        std::optional<Blob> entry{};
+    };
+    std::optional<Hold> holds_next;
     std::mutex mutex;
 
     [[nodiscard]] bool append(const Blob& entry, std::uint64_t position) {
         const std::lock_guard lock{mutex};
+        if (!holds_next && strikes() && strikes()) holds_next = Hold{.refusals = 2, .vanishes = random_() % 2 == 0};
+        if (holds_next && !holds_next->entry) {
+            if (entries.size() == position) holds_next->entry = entry;
+            return false;
+        }
+        if (holds_next && holds_next->refusals-- > 0) return false;
+        end_hold();
         // A late append is refused like any other if the log has gone on.
         if (const auto late = std::exchange(late_, std::nullopt)) take(late->entry, late->position);
         if (strikes()) late_ = Late{entry, position};
@@ -39,6 +53,7 @@ public:
     [[nodiscard]] std::optional<std::uint64_t> append(const Blob& entry) {
         const std::lock_guard lock{mutex};
         if (strikes()) return std::nullopt;
+        end_hold();
         entries.push_back(entry);
         return strikes() ? std::nullopt : std::optional{entries.size()};
     }
@@ -51,6 +66,10 @@ private:
     /// Another node's entry.
     [[nodiscard]] static Blob mark() { return encode(LogEntry{}); }
     [[nodiscard]] bool strikes() { return static_cast<double>(random_() % 1000) < faults * 1000; }
+    void end_hold() {
+        const auto hold = std::exchange(holds_next, std::nullopt);
+        if (hold && hold->entry && !hold->vanishes) entries.push_back(*hold->entry);
+    }
     bool take(const Blob& entry, std::uint64_t position) {
         if (entries.size() != position) return false;
         entries.push_back(entry);
