@@ -193,6 +193,18 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_was_away_goes_on_where_its_copy_ends, TwoMac
     BOOST_TEST(one.tip().round.value == 56U);
 }
 
+/// For example, the backup ran after its node had put round 3 into the journal, and before the text was written.
+BOOST_FIXTURE_TEST_CASE(a_backup_whose_last_text_is_only_in_the_journal_is_taken_over, TwoMachines) {
+    one.lead();
+    for (int count = 0; count < 3; ++count) one.must_write();
+    one.stop();
+    std::filesystem::resize_file(one.folder.path() / "output.txt", texts(2).size());
+    Machine three{engine};
+    BOOST_REQUIRE(backup(one.folder.path(), three.folder.path()).value().sound());
+    three.must_start();
+    BOOST_TEST(three.output() == texts(3));
+}
+
 BOOST_AUTO_TEST_CASE(a_copy_that_is_older_than_the_log_is_refused) {
     MemoryEngine engine{1};
     Machine one{engine};
