@@ -100,9 +100,8 @@ Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const P
         }
     }
 
-    const auto misfit = [&](std::string_view why) {
-        return unusable(
-            fmt::format("this node's folder has {} rounds, and {}: {}", copy.round.value, why, copy_another_machine));
+    const auto misfit = [&](std::string_view why, std::string_view remedy = copy_another_machine) {
+        return unusable(fmt::format("this node's folder has {} rounds, and {}: {}", copy.round.value, why, remedy));
     };
     constexpr auto too_old = "the log does not reach back so far";
     constexpr auto differs = "the replicated log has other ones";
@@ -115,14 +114,15 @@ Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const P
     if (before) {
         const auto& entry = before->entry;
         if (entry.round < copy.round)
-            return misfit(fmt::format("the replicated log ends with round {}", entry.round.value));
+            return misfit(fmt::format("the replicated log ends with round {}", entry.round.value), keep_this_folder);
         if (!ANEL_TRY(ends_as_copy(log, *before, end, copy))) return misfit(differs);
         return StartInLog{before->position, entry.epoch,
                           entry.kind == LogEntry::Kind::grant ? before->position : entry.granted};
     }
     if (first > 1) return misfit(too_old);
     if (copy.round == start.round && copy.hash == start.hash) return StartInLog{};
-    return misfit(fmt::format("the replicated log begins after round {} of another folder", start.round.value));
+    return misfit(fmt::format("the replicated log begins after round {} of another folder", start.round.value),
+                  copy.round > start.round ? keep_this_folder : copy_another_machine);
 }
 
 }  // namespace anel

@@ -14,6 +14,8 @@ constexpr std::chrono::milliseconds look_every{200};  ///< whether the node ends
 /// An append without an answer is tried again after this, and each time later, up to `again_at_most`.
 constexpr std::chrono::milliseconds again_after{20};
 constexpr std::chrono::milliseconds again_at_most{250};
+/// After so many tries in vain a mark shows where the log ends. One that has lost its end would refuse them for ever.
+constexpr unsigned tries_before_mark = 20;
 
 constexpr std::chrono::milliseconds marks_apart{10};
 /// A node that ends waits so long for rounds that it knows of and has not read. Otherwise its next life reads them.
@@ -174,9 +176,24 @@ Result<bool> LogLedger::try_append(Lock& lock, std::size_t count, const std::fun
     return there > 0;
 }
 
-void LogLedger::read_on(Lock& lock, std::uint64_t before, std::chrono::milliseconds& again) {
-    const bool moved = moved_.wait_for(lock, again, [&] { return position_ > before || !check(); });
-    again = moved ? again_after : std::min(2 * again, again_at_most);
+void LogLedger::read_on(Lock& lock, std::uint64_t before, unsigned& in_vain) {
+    const auto again = std::min(again_after * (1 << std::min(in_vain, 4U)), again_at_most);
+    if (moved_.wait_for(lock, again, [&] { return position_ > before || !check(); })) in_vain = 0;
+    else if (++in_vain % tries_before_mark == 0) append_mark(lock);
+}
+
+std::optional<std::uint64_t> LogLedger::append_mark(Lock& lock) {
+    const auto mark = encode(entry(LogEntry::Kind::mark));
+    const auto before = position_;
+    lock.unlock();
+    const auto at = log_->append(mark);
+    lock.lock();
+    if (at && *at <= before) {
+        fail({ErrorCode::ledger_damaged,
+              fmt::format("the replicated log has lost entries: it ends with position {}, and {} was read: {}", *at - 1,
+                          before, keep_this_folder)});
+    }
+    return at;
 }
 
 Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
@@ -186,7 +203,7 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     // The token may have been faster than the log.
     moved_.wait(lock, [&] { return copy_.end().round.next() >= round || is_fenced() || !check(); });
     std::optional<RoundParts> parts;
-    auto again = again_after;
+    unsigned in_vain = 0;
     while (true) {
         ANEL_TRY(check());
         if (is_fenced()) return failure(ErrorCode::fenced, "another node was granted an epoch");
@@ -204,14 +221,14 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             // way of the next row of parts as the mark was, and so on. So the missing ones go one by one.
             went_on = ANEL_TRY(try_append(lock, parts->entry(next_part_)));
         }
-        if (!went_on) read_on(lock, before, again);
+        if (!went_on) read_on(lock, before, in_vain);
     }
 }
 
 Result<Grant> LogLedger::grant(Epoch highest_named) {
     Lock lock{mutex_};
     const auto writer = random_number();
-    auto again = again_after;
+    unsigned in_vain = 0;
     while (true) {
         ANEL_TRY(check());
         if (writer_ == writer) return Grant{.epoch = epoch_, .segment = {granted_}};
@@ -223,7 +240,7 @@ Result<Grant> LogLedger::grant(Epoch highest_named) {
         grant.writer = writer;
         const auto before = position_;
         if (ANEL_TRY(try_append(lock, encode(grant)))) continue;
-        read_on(lock, before, again);
+        read_on(lock, before, in_vain);
     }
 }
 
@@ -241,13 +258,10 @@ Result<void> LogLedger::catch_up(Lock& lock) {
     auto exact = entry(LogEntry::Kind::mark);
     exact.exact = next_part_ == 0;  // a node that began to read inside a round would miss that round
     if (ANEL_TRY(try_append(lock, encode(exact)))) return {};
-    const auto mark = encode(entry(LogEntry::Kind::mark));
     std::optional<std::uint64_t> end;
     while (!end) {
         ANEL_TRY(check());
-        lock.unlock();
-        end = log_->append(mark);
-        lock.lock();
+        end = append_mark(lock);
         if (!end) moved_.wait_for(lock, again_at_most, [&] { return !check(); });
     }
     moved_.wait(lock, [&] { return position_ >= *end || !check(); });

@@ -65,8 +65,12 @@ private:
     /// The same for several entries, all under way at once. @return true: at least the first one is there
     [[nodiscard]] Result<bool> try_append(Lock& lock, std::size_t count,
                                           const std::function<Blob(std::size_t)>& entry_at);
-    /// Waits until more than `before` was read, or an append is due again. @param again  this wait, and then the next
-    void read_on(Lock& lock, std::uint64_t before, std::chrono::milliseconds& again);
+    /// Waits until more than `before` was read, or an append is due again.
+    /// @param in_vain  counts the waits in a row in which nothing was read
+    void read_on(Lock& lock, std::uint64_t before, unsigned& in_vain);
+    /// Appends a mark wherever the log ends, and fails the ledger if that is before what was read here.
+    /// @return its position; none: no answer came
+    std::optional<std::uint64_t> append_mark(Lock& lock);
     /// Reads everything that was in the log when this was called.
     [[nodiscard]] Result<void> catch_up(Lock& lock);
     /// Why nothing can go on: an error of the copy, or `fenced` after stop().

@@ -278,7 +278,23 @@ BOOST_AUTO_TEST_CASE(a_copy_with_more_rounds_than_the_log_is_refused) {
     engine.entries.resize(engine.entries.size() - 2);  // the engine has lost what it had acked
     const auto again = one.start();
     BOOST_REQUIRE(!again.has_value());
-    BOOST_TEST(again.error().text.find("has 5 rounds, and the replicated log ends with round 3") != std::string::npos);
+    BOOST_TEST(again.error().text.find("has 5 rounds, and the replicated log ends with round 3: keep this") !=
+               std::string::npos);
+}
+
+BOOST_AUTO_TEST_CASE(a_log_that_gets_shorter_ends_a_running_node_whatever_it_does_next) {
+    for (const bool writes : {false, true}) {
+        TwoMachines ring;
+        ring.one.lead();
+        for (int count = 0; count < 5; ++count) ring.one.must_write();
+        {
+            const std::lock_guard lock{ring.engine.mutex};
+            ring.engine.entries.resize(ring.engine.entries.size() - 2);
+        }
+        const auto error = writes ? why(ring.one.write()) : why(ring.one.ledger->read({}));
+        BOOST_TEST(error.find("has lost entries") != std::string::npos, error);
+        BOOST_TEST(ring.one.has_failed);
+    }
 }
 
 /// For example, the copy was started once without ANEL_LEDGER. Its first grant would end all other nodes.
