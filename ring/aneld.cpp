@@ -146,16 +146,16 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options)
                                     .checkpoint_rounds = settings.node.checkpoint_rounds,
                                     .sync_took = options.sync_took,
                                     .boot = {}};
-    // An empty folder becomes a copy of the log. Any other one may be what a new log begins with.
+    // An empty folder becomes a copy of the log. That of a ring which moves here is what a new log begins with.
     std::unique_ptr<LocalCopy> copy;
     if (own) copy = ANEL_TRY(LocalCopy::open(copy_options));
-    const auto start = own ? std::optional{LogStart{*own, copy->round(), copy->end().position.hash}} : std::nullopt;
+    const auto start = own ? ANEL_TRY(copy->start_of_new_log()) : LogStart{LedgerId{random_number()}, {}, 0};
     auto engine = ANEL_TRY(open_engine(address, start, options.format));
     if (own && *own != engine.start.id) {
         return failure(
             ErrorCode::folder_unusable,
-            fmt::format("{} is a copy of another ledger ({:016x}, {} has {:016x}): give the node an empty folder, "
-                        "or a copy of another machine's (anel backup)",
+            fmt::format("{} is a copy of another ledger ({:016x}, {} has {:016x}): check the name in ANEL_LEDGER, "
+                        "or give the node an empty folder, or a copy of another machine's (anel backup)",
                         settings.data, own->value, address.name, engine.start.id.value));
     }
     copy_options.id = engine.start.id;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "ring/ledger/check_start.hpp"
 #include "ring/ledger/key_files.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 
@@ -103,6 +104,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const Output& output, 
     // Without them the ring would serve everybody, also those that have no key.
     ANEL_TRY(copy_keys(old.files, old.folders, fresh));
     LedgerIdentity identity = old.file.identity();
+    if (id == identity.id && ANEL_TRY(follows_log(old.folders))) ANEL_TRY(note_follows_log(old.files, fresh));
     identity.id = id;
     identity.output = output.identity();
     identity.adopted_bytes = identity.base_offset = size;

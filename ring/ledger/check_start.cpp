@@ -11,6 +11,8 @@
 namespace anel {
 namespace {
 
+constexpr const char* follower_name = "follower";
+
 std::string name_of(OutputFormat format) { return format == OutputFormat::classic ? "classic" : "jsonl"; }
 
 tl::unexpected<Error> touched(std::string text) { return failure(ErrorCode::modified_externally, std::move(text)); }
@@ -115,6 +117,22 @@ Result<void> check_format(const std::filesystem::path& folder, const LedgerIdent
                                    folder.string(), name_of(identity.format), name_of(format)));
     }
     return {};
+}
+
+Result<bool> follows_log(const Folders& folders) { return is_named(folders.anel.get(), follower_name); }
+
+Result<void> note_follows_log(FileSystem& files, const Folders& folders) {
+    const auto file = ANEL_TRY(open_unnamed(files, folders.anel.get(), follower_name));
+    ANEL_TRY(name_file(files, file.get(), {}, folders.anel.get(), follower_name, "follower", follower_name));
+    return {};
+}
+
+Result<void> check_follows_no_log(const Folders& folders) {
+    if (!ANEL_TRY(follows_log(folders))) return {};
+    return unusable(
+        fmt::format("{} belongs to a ring on several machines: set ANEL_LEDGER. For a ring of its own, "
+                    "make a copy with anel backup, and run anel repair --adopt on that",
+                    folders.path.string()));
 }
 
 tl::unexpected<Error> output_is_missing(const Folders& folders) {

@@ -31,6 +31,13 @@ namespace anel {
 [[nodiscard]] Result<void> check_format(const std::filesystem::path& folder, const LedgerIdentity& identity,
                                         OutputFormat format);
 
+/// Whether the folder is a copy of a replicated log (ring/replicated) that a node has used. A backup of it is not.
+[[nodiscard]] Result<bool> follows_log(const Folders& folders);
+/// From now on it is, durably.
+[[nodiscard]] Result<void> note_follows_log(FileSystem& files, const Folders& folders);
+/// Checks that it is not: without that log, a node would decide other rounds with the same numbers. `folder_unusable`.
+[[nodiscard]] Result<void> check_follows_no_log(const Folders& folders);
+
 [[nodiscard]] tl::unexpected<Error> output_is_missing(const Folders& folders);
 
 }  // namespace anel

@@ -71,6 +71,7 @@ public:
     [[nodiscard]] Result<void> make_durable(SegmentNumber segment, Round round) {
         return sync_->wait_durable(segment, round);
     }
+    [[nodiscard]] const Folders& folders() const { return folders_; }
     /// The error of a sync or a checkpoint, if there was one. Any thread may ask.
     [[nodiscard]] Result<void> check() const { return sync_->check(); }
 

@@ -98,6 +98,7 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     ANEL_TRY(share_folder_lock(file.fd(), folders));
     ANEL_TRY(check_format(options.folder, file.identity(), options.format));
     ANEL_TRY(check_inner_folders(folders));
+    if (!options.copy_of) ANEL_TRY(check_follows_no_log(folders));
     ANEL_TRY(void_unfinished_ledger(files, folders));
     // The node that made these entries may have died before its own fsync of the folders.
     for (const int folder : {folders.data.get(), folders.anel.get()}) {

@@ -18,6 +18,14 @@ struct LogStart {
     std::uint64_t hash = 0;  ///< of its record
 };
 
+/// What to do with a copy that cannot follow the log.
+inline constexpr auto copy_another_machine =
+    "copy the folder of another machine (anel backup), and start this node on the copy";
+/// What to do with a copy that has more than the log.
+inline constexpr auto keep_this_folder =
+    "keep this node's folder, which may have the last copy of acked messages (SCALE.md, \"If the servers lose the "
+    "log\")";
+
 /// A connection to an engine, with the log of one ledger.
 struct Engine {
     LogStart start;
@@ -26,8 +34,8 @@ struct Engine {
 };
 
 /// Waits up to a minute for the engine, and makes the log if there is none. `unreachable`, `bad_configuration`.
-/// @param own  what this node's folder has, for a new log; none: the folder is empty
-[[nodiscard]] Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& own,
+/// @param new_log  what the log begins with if it has to be made; none: it must be there already
+[[nodiscard]] Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& new_log,
                                          OutputFormat format);
 
 }  // namespace anel

@@ -15,14 +15,6 @@
 
 namespace anel {
 
-/// What to do with a copy that cannot follow the log.
-inline constexpr auto copy_another_machine =
-    "copy the folder of another machine (anel backup), and start this node on the copy";
-/// What to do with a copy that has more than the log.
-inline constexpr auto keep_this_folder =
-    "keep this node's folder, which may have the last copy of acked messages (SCALE.md, \"If the servers lose the "
-    "log\")";
-
 struct StartInLog {
     std::uint64_t after = 0;    ///< the copy has all rounds up to this position
     Epoch epoch;                ///< of the last grant up to there

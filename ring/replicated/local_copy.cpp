@@ -4,6 +4,7 @@
 
 #include "common/try.hpp"
 #include "ring/inspect/repair.hpp"
+#include "ring/ledger/check_start.hpp"
 
 namespace anel {
 
@@ -74,6 +75,16 @@ Result<void> LocalCopy::start() {
     segment_ = grant.segment;
     end_ = ANEL_TRY(ledger_->end());
     return {};
+}
+
+Result<std::optional<LogStart>> LocalCopy::start_of_new_log() const {
+    if (ANEL_TRY(follows_log(ledger_->folders()))) return std::nullopt;
+    return LogStart{options_.id, round(), end_.position.hash};
+}
+
+Result<void> LocalCopy::bind_to_log() const {
+    FileSystem files;
+    return note_follows_log(files, ledger_->folders());
 }
 
 Result<void> LocalCopy::write(LoggedRound next) {

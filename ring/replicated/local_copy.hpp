@@ -10,6 +10,7 @@
 #include "ring/core/sessions.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/register_files.hpp"
+#include "ring/replicated/engine.hpp"
 #include "ring/replicated/round_parts.hpp"
 
 namespace anel {
@@ -30,6 +31,12 @@ public:
     [[nodiscard]] static Result<std::optional<LedgerId>> id_of(const std::filesystem::path& folder);
     /// `folder_unusable` also if another living node writes the folder.
     [[nodiscard]] static Result<std::unique_ptr<LocalCopy>> open(Options options);
+
+    /// What a new log would begin with. None: this folder has followed a log already. Other machines may have more of
+    /// that one, or still write it.
+    [[nodiscard]] Result<std::optional<LogStart>> start_of_new_log() const;
+    /// The folder has been found to fit a log. From now on it begins no other one, and no ring of its own.
+    [[nodiscard]] Result<void> bind_to_log() const;
 
     /// Writes the round that continues end(). Any error ends the node.
     [[nodiscard]] Result<void> write(LoggedRound next);

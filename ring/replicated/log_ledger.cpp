@@ -26,6 +26,7 @@ constexpr std::chrono::seconds finish_patience{2};
 Result<std::unique_ptr<LogLedger>> LogLedger::open(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy,
                                                    const LogStart& start, Options options) {
     const auto from = ANEL_TRY(find_start(*log, start, copy->end().position));
+    ANEL_TRY(copy->bind_to_log());
     log->follow_from(from.after + 1);
     return std::unique_ptr<LogLedger>{
         new LogLedger{std::move(log), std::move(copy), start.id, from, std::move(options)}};

@@ -23,7 +23,7 @@ using Clock = std::chrono::steady_clock;
 using anel::ReplicatedLog;
 
 std::unique_ptr<ReplicatedLog> open_log(const anel::EngineAddress& address) {
-    auto engine = anel::open_engine(address, std::nullopt, anel::OutputFormat::classic);
+    auto engine = anel::open_engine(address, anel::LogStart{{1}, {}, 0}, anel::OutputFormat::classic);
     if (engine) return std::move(engine->log);
     fmt::print(stderr, "{}\n", engine.error().text);
     std::exit(1);

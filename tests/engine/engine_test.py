@@ -136,6 +136,34 @@ class EngineTest(unittest.TestCase):
             self.assertEqual(ended.returncode, 12, ended.stderr)
             self.assertIn("is a copy of another ledger", ended.stderr)
 
+    def test_a_lost_log_is_made_anew_only_on_purpose(self):
+        """As docs/SCALE.md tells. A node with a misspelt name, or without one, is refused in the same way."""
+        with EngineRing(BINARIES) as ring:
+            ring.wait_healthy()
+            ring.wait_same(push_text(ring, 0, "before"))
+            self.assertEqual(ring.stop(), [0, 0, 0])
+            for node in ring.nodes:
+                node.environment["ANEL_LEDGER"] += "-2"
+            first = ring.nodes[0]
+            without = {name: value for name, value in first.environment.items() if name != "ANEL_LEDGER"}
+            for environment, code, advice in ((first.environment, 2, "have no ledger orders-2"),
+                                              (without, 12, "set ANEL_LEDGER")):
+                ended = subprocess.run(first.command, env=environment, capture_output=True, text=True, timeout=90,
+                                       check=False)
+                self.assertEqual(ended.returncode, code, ended.stderr)
+                self.assertIn(advice, ended.stderr)
+            self.assertRegex(ask_doctor(without), r"(?m)^fail +ledger .*set ANEL_LEDGER")
+            kept = shutil.move(ring.data_of(0), os.path.join(ring.folder, "kept"))
+            for node in ring.nodes[1:]:
+                shutil.rmtree(ring.data_of(node.id))
+            copied = ring.anel("migrate", kept, *(ring.data_of(node.id) for node in ring.nodes))
+            self.assertEqual(copied.returncode, 0, copied.stderr)
+            for node in ring.nodes:
+                node.start()
+            ring.wait_healthy()
+            ring.wait_same(push_text(ring, 1, "after"))
+            self.assertEqual(ring.output().messages[0], b"before")
+
     def test_every_reader_works_on_each_machine(self):
         """New files of the output begin at the same byte; the feed, exports and the audit say the same everywhere."""
         ring = EngineRing(BINARIES, settings={"ANEL_FORMAT": "jsonl", "ANEL_OUTPUT_BYTES": "2000",

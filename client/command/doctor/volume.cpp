@@ -116,6 +116,7 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
     const auto opened = open_to_look(files, folder);
     if (!opened) return {Level::fail, "ledger", folder, opened.error().text};
     for (const auto& checked : {check_format(folder, opened->file.identity(), settings.node.format),
+                                settings.ledger.empty() ? check_follows_no_log(opened->folders) : Result<void>{},
                                 check_start(files, opened->folders, opened->file, opened->mark, opened->output)}) {
         if (!checked) return {Level::fail, "ledger", folder, checked.error().text};
     }

@@ -8,8 +8,6 @@
 #include <utility>
 
 #include "common/try.hpp"
-#include "ring/ledger/disk/random_number.hpp"
-#include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/replicated/engine.hpp"
 #include "ring/replicated/log_entry.hpp"
 #include "ring/replicated/nats/nats_check.hpp"
@@ -25,6 +23,8 @@ using Clock = std::chrono::steady_clock;
 /// Servers that start together need some seconds to elect a leader.
 constexpr auto engine_patience = 60s;
 constexpr auto ask_every = 200ms;
+/// So often in a row the servers must say that a stream is not there. One that has just started may not know it yet.
+constexpr int denials_to_believe = 25;
 /// How far back a machine can follow after it was away. Older rounds are in the folders alone.
 constexpr std::int64_t log_bytes = std::int64_t{4} * 1024 * 1024 * 1024;
 
@@ -109,7 +109,7 @@ void make_stream(jsCtx* jetstream, const std::string& stream, const std::string&
 
 }  // namespace
 
-Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& own, OutputFormat format) {
+Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& new_log, OutputFormat format) {
     const auto servers = hide_passwords(fmt::format("{}", fmt::join(address.servers, ", ")));
     const auto unreachable = [&](std::string_view what) {
         return failure(ErrorCode::unreachable,
@@ -123,15 +123,25 @@ Result<Engine> open_engine(const EngineAddress& address, const std::optional<Log
     natsConnection_JetStream(&context, connection.get(), nullptr);
     JetStream jetstream{context};
     const auto stream = "ANEL_" + address.name;
-    const LogStart fresh{LedgerId{random_number()}, {}, 0};
-    const About wanted{own.value_or(fresh), format};
-    const auto info = keep_trying([&] {
+    JetStreamInfo info;
+    int denials = 0;
+    keep_trying([&] {
         jsStreamInfo* found = nullptr;
         jsErrCode problem{};
         js_GetStreamInfo(&found, context, stream.c_str(), nullptr, &problem);
-        if (problem == JSStreamNotFoundErr) make_stream(context, stream, address.name, wanted, address.servers.size());
-        return JetStreamInfo{found};
+        info.reset(found);
+        if (problem != JSStreamNotFoundErr) denials = 0;
+        else if (new_log) make_stream(context, stream, address.name, {*new_log, format}, address.servers.size());
+        else ++denials;
+        return info || denials == denials_to_believe;
     });
+    if (denials == denials_to_believe) {
+        return failure(
+            ErrorCode::bad_configuration,
+            fmt::format("ledger (ANEL_LEDGER): the servers have no ledger {}, and this node's folder belongs to "
+                        "one: check the name. If it is right, {}",
+                        address.name, keep_this_folder));
+    }
     if (!info) return unreachable("JetStream does not answer, or cannot make a stream,");
     const auto about = parse_about(info->Config->Description);
     if (!about) {

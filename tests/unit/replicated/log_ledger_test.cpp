@@ -259,6 +259,31 @@ BOOST_AUTO_TEST_CASE(a_file_that_was_begun_before_a_crash_is_not_begun_twice) {
     BOOST_TEST(files(two) == files(one));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_folder_that_has_followed_a_log_begins_no_other_one_and_no_ring_of_its_own, TwoMachines) {
+    one.lead();
+    one.must_write();
+    one.stop();
+    const auto may_begin_log = [](const Folder& folder) {
+        const auto copy = LocalCopy::open({.folder = folder.path(), .id = id, .sync_took = {}, .boot = {}});
+        return copy.value()->start_of_new_log().value().has_value();
+    };
+    LedgerOptions alone;
+    alone.folder = one.folder.path();
+    BOOST_TEST(why(FileLedger::open(alone)).find("set ANEL_LEDGER") != std::string::npos);
+    BOOST_TEST(!may_begin_log(one.folder));
+    const Folder restored;
+    std::filesystem::copy(one.folder.path(), restored.path(), std::filesystem::copy_options::recursive);
+    BOOST_TEST(!may_begin_log(restored));
+
+    // Backups are the way to do either on purpose.
+    const std::array<Folder, 2> backups;
+    for (const auto& target : backups) BOOST_REQUIRE(backup(one.folder.path(), target.path()).has_value());
+    BOOST_TEST(may_begin_log(backups[0]));
+    alone.folder = backups[1].path();
+    BOOST_REQUIRE(repair({.folder = alone.folder, .mode = RepairMode::adopt, .boot = {}}).has_value());
+    BOOST_TEST(FileLedger::open(alone).has_value());
+}
+
 BOOST_FIXTURE_TEST_CASE(another_node_is_blamed_only_if_it_has_the_folder, TwoMachines) {
     BOOST_TEST(why(one.start()).find("another living node writes") != std::string::npos);
     one.stop();
@@ -297,7 +322,7 @@ BOOST_AUTO_TEST_CASE(a_log_that_gets_shorter_ends_a_running_node_whatever_it_doe
     }
 }
 
-/// For example, the copy was started once without ANEL_LEDGER. Its first grant would end all other nodes.
+/// For example, a backup was started once with another name in ANEL_LEDGER. Its first grant would end all other nodes.
 BOOST_AUTO_TEST_CASE(a_copy_with_other_rounds_is_refused_whatever_the_log_ends_with) {
     for (const std::string last : {"that round", "mark", "grant", "next round"}) {
         TwoMachines ring;
