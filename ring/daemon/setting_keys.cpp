@@ -6,7 +6,7 @@
 
 #include "common/lines.hpp"
 #include "ring/daemon/settings.hpp"
-#include "ring/replicated/engine_address.hpp"
+#include "ring/replicated/engine.hpp"
 
 namespace anel {
 namespace {
@@ -157,7 +157,8 @@ constexpr auto ledger_help =
 
 bool set_ledger(Settings& settings, string_view text) {
     settings.ledger = text;
-    return parse_engine_address(text).has_value();
+    const auto address = parse_engine_address(text);
+    return address && has_engine(*address);
 }
 
 bool set_peers(Settings& settings, string_view text) {

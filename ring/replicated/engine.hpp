@@ -33,6 +33,13 @@ struct Engine {
     std::unique_ptr<NodeRegister> nodes;
 };
 
+/// Whether some engine has the scheme of this address.
+[[nodiscard]] bool has_engine(const EngineAddress& address);
+
+/// Asks the servers whether an ack of theirs means that an entry is on the disks of a majority. `bad_configuration`: no.
+/// @return a warning about servers that do not say; empty: all do
+[[nodiscard]] Result<std::string> check_servers(const EngineAddress& address);
+
 /// Waits up to a minute for the engine, and makes the log if there is none. `unreachable`, `bad_configuration`.
 /// @param new_log  what the log begins with if it has to be made; none: it must be there already
 [[nodiscard]] Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& new_log,

@@ -11,6 +11,7 @@ namespace anel {
 /// "nats://a:4222,b:4222,c:4222/orders" has three servers and the name "orders". With "?unchecked" at the end, nodes do
 /// not ask the servers whether an ack of theirs means that a message is on the disk.
 struct EngineAddress {
+    std::string scheme;                ///< "nats": which engine it is
     std::vector<std::string> servers;  ///< "nats://a:4222", ...
     std::string name;                  ///< of the ledger: letters, digits, - and _
     bool unchecked = false;

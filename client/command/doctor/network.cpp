@@ -16,8 +16,7 @@
 #include "common/descriptor.hpp"
 #include "ring/ledger/key_files.hpp"
 #include "ring/ledger/register_files.hpp"
-#include "ring/replicated/engine_address.hpp"
-#include "ring/replicated/nats/nats_check.hpp"
+#include "ring/replicated/engine.hpp"
 #include "ring/transport/address.hpp"
 
 namespace anel::command::doctor {
@@ -213,7 +212,7 @@ Findings check_network(const Settings& settings, const NetworkOptions& options) 
 
 Finding check_ledger(const std::string& address) {
     const auto engine = *parse_engine_address(address);
-    const auto silent = check_nats_servers(engine.servers);
+    const auto silent = check_servers(engine);
     if (!silent)
         return {engine.unchecked ? Level::warn : Level::fail, "ledger", hide_passwords(address), silent.error().text};
     if (!silent->empty()) return {Level::warn, "ledger", hide_passwords(address), *silent};

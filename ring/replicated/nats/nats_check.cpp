@@ -1,5 +1,4 @@
-#include "ring/replicated/nats/nats_check.hpp"
-
+// Asks the servers of NATS whether they keep what Anel promises.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <httplib.h>
@@ -8,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
-#include "ring/replicated/engine_address.hpp"
+#include "ring/replicated/nats/nats.hpp"
 #include "ring/transport/address.hpp"
 
 namespace anel {

@@ -8,9 +8,8 @@
 #include <utility>
 
 #include "common/try.hpp"
-#include "ring/replicated/engine.hpp"
 #include "ring/replicated/log_entry.hpp"
-#include "ring/replicated/nats/nats_check.hpp"
+#include "ring/replicated/nats/nats.hpp"
 #include "ring/replicated/nats/nats_log.hpp"
 #include "ring/replicated/nats/nats_register.hpp"
 
@@ -109,7 +108,7 @@ void make_stream(jsCtx* jetstream, const std::string& stream, const std::string&
 
 }  // namespace
 
-Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& new_log, OutputFormat format) {
+Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogStart>& new_log, OutputFormat format) {
     const auto servers = hide_passwords(fmt::format("{}", fmt::join(address.servers, ", ")));
     const auto unreachable = [&](std::string_view what) {
         return failure(ErrorCode::unreachable,

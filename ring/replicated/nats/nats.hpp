@@ -1,10 +1,10 @@
-// Asks the servers of NATS whether they keep what Anel promises.
+// NATS JetStream as an engine: all that the table in engine.cpp needs of this folder.
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "common/result.hpp"
+#include "ring/replicated/engine.hpp"
 
 namespace anel {
 
@@ -19,5 +19,9 @@ inline constexpr std::size_t nats_servers_least = 3;
 /// @return a warning that names those; empty: all have answered. `bad_configuration`: a server is too old, or does not
 /// sync, or none tells, or there are too few for a majority to outlive one of them
 [[nodiscard]] Result<std::string> check_nats_servers(const std::vector<std::string>& servers);
+
+/// As open_engine().
+[[nodiscard]] Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogStart>& new_log,
+                                       OutputFormat format);
 
 }  // namespace anel

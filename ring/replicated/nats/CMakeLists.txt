@@ -1,0 +1,13 @@
+target_sources(ring_engines PRIVATE nats_check.cpp)
+target_link_libraries(ring_engines PRIVATE ring_transport PkgConfig::httplib nlohmann_json::nlohmann_json)
+
+find_path(NATS_INCLUDE_DIR nats/nats.h)
+find_library(NATS_LIBRARY nats)
+if(NATS_INCLUDE_DIR AND NATS_LIBRARY)
+  target_sources(ring_engines PRIVATE nats_engine.cpp nats_log.cpp nats_register.cpp)
+  target_include_directories(ring_engines SYSTEM PRIVATE ${NATS_INCLUDE_DIR})
+  target_link_libraries(ring_engines PRIVATE ${NATS_LIBRARY} spdlog::spdlog)
+else()
+  message(STATUS "without libnats: nodes of this build cannot have a ledger on NATS")
+  target_sources(ring_engines PRIVATE no_nats.cpp)
+endif()
