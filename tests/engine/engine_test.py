@@ -5,6 +5,7 @@
 
 import glob
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -28,6 +29,20 @@ def ask_doctor(environment, *arguments):
 class EngineTest(unittest.TestCase):
     def epoch(self, ring):
         return max(answer["epoch"] for answer in (ring.status(node.id) for node in ring.nodes) if answer)
+
+    def refusal_of(self, engine, folder):
+        """Why a node does not start on this engine. The doctor must say the same."""
+        environment = dict(os.environ, ANEL_DATA=folder, ANEL_LEDGER=engine.address + "/orders")
+        try:
+            engine.start()
+            ended = subprocess.run([os.path.join(BINARIES, "aneld")], env=environment, capture_output=True, text=True,
+                                   timeout=60, check=False)
+            self.assertEqual(ended.returncode, 2, ended.stderr)
+            refusal = ended.stderr.removeprefix("aneld: ").strip()
+            self.assertRegex(ask_doctor(environment), r"(?m)^fail +ledger .*" + re.escape(refusal))
+        finally:
+            engine.stop()
+        return refusal
 
     def test_nodes_are_killed(self):
         with EngineRing(BINARIES) as ring, Load(ring) as load:
@@ -194,6 +209,16 @@ class EngineTest(unittest.TestCase):
             self.assertGreater(len(rows[0]), 1)
             self.assertEqual(rows, [rows[0]] * 3)
 
+    def test_tail_follows_the_copy_of_a_machine_that_takes_no_message(self):
+        with EngineRing(BINARIES) as ring, open(os.path.join(ring.folder, "seen"), "wb") as seen:
+            ring.wait_healthy()
+            tail = subprocess.Popen(["tail", "-n", "+1", "-F", os.path.join(ring.data_of(2), "output.txt")], stdout=seen)
+            self.addCleanup(tail.wait)
+            self.addCleanup(tail.kill)
+            for number in range(3):
+                ring.wait_same(push_text(ring, 0, f"message {number}"))
+                wait_until(lambda: open_bytes(seen.name) == output_bytes(ring.data), 20, "tail has shown all")
+
     def test_nodes_without_an_id_agree_who_has_which(self):
         ring = EngineRing(BINARIES)
         for node in ring.nodes:
@@ -208,17 +233,19 @@ class EngineTest(unittest.TestCase):
 
     def test_a_server_that_does_not_sync_is_refused(self):
         with tempfile.TemporaryDirectory(prefix="anel-engine-") as folder:
-            engine = Engine(folder, count=1, sync='"2m"')
-            engine.start()
-            try:
-                environment = dict(os.environ, ANEL_DATA=folder, ANEL_LEDGER=engine.address + "/orders")
-                ended = subprocess.run([os.path.join(BINARIES, "aneld")], env=environment, capture_output=True, text=True,
-                                       timeout=60, check=False)
-                self.assertRegex(ask_doctor(environment), r"(?m)^fail +ledger .*set sync_interval: always")
-            finally:
-                engine.stop()
-        self.assertEqual(ended.returncode, 2, ended.stderr)
-        self.assertIn("set sync_interval: always", ended.stderr)
+            self.assertIn("set sync_interval: always", self.refusal_of(Engine(folder, count=1, sync='"2m"'), folder))
+
+    def test_an_old_server_is_refused(self):
+        """That of this release of Debian, which `./dev test` unpacks."""
+        program = os.path.join(BINARIES, "..", "..", "tools", "usr", "sbin", "nats-server")
+        version = os.path.exists(program) and subprocess.check_output([program, "-v"], text=True).split(" v")[1].strip()
+        if not version or int(version.split(".")[1]) >= 14:
+            self.skipTest("no old server is at hand")
+        with tempfile.TemporaryDirectory(prefix="anel-engine-") as folder:
+            engine = Engine(folder, count=1)
+            engine.servers[0].command = [program, "--jetstream", "--store_dir", folder, "--addr", engine.hosts[0],
+                                         "--http_port", "8222"]
+            self.assertIn(f"runs nats-server {version}: allowed is 2.14 or newer", self.refusal_of(engine, folder))
 
     def test_a_ledger_on_one_disk_is_refused_unless_it_is_wanted(self):
         with EngineRing(BINARIES, nodes=1) as ring:
