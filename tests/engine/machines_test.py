@@ -12,8 +12,13 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from machines import BINARIES, MACHINES, MachineRing, enter_machines  # noqa: E402
 from common import main  # noqa: E402
+from disks import DiskRing, skip_without_disks  # noqa: E402
 from judge import fail_at_random, finish  # noqa: E402
 from parts.load import Load  # noqa: E402
+
+
+class WholeMachines(DiskRing, MachineRing):
+    """Each has a network and a disk of its own."""
 
 
 class MachinesTest(unittest.TestCase):
@@ -32,8 +37,11 @@ class MachinesTest(unittest.TestCase):
 
     @unittest.skipUnless("ANEL_TURNS" in os.environ, "./dev chaos --machines; its slices are the test above and engine_test.py")
     def test_everything_fails_at_random(self):
-        with MachineRing(BINARIES, ping_ms=0.2) as ring:
-            fail_at_random(self, ring, [(partial(ring.cut, one), partial(ring.mend, one)) for one in range(MACHINES)])
+        skip_without_disks()
+        with WholeMachines(BINARIES, ping_ms=0.2) as ring:
+            cut_off = [(partial(ring.cut, one), partial(ring.mend, one)) for one in range(MACHINES)]
+            power_cuts = [(partial(ring.cut_power, [one]), lambda: None) for one in range(MACHINES)]
+            fail_at_random(self, ring, cut_off + power_cuts)
 
 
 if __name__ == "__main__":

@@ -1,108 +1,22 @@
-"""Power cuts of whole machines: a node and a NATS server on one disk each, which lose all that was not synced.
+"""Power cuts of one, two and three whole machines (disks.py). ANEL_TURNS: how many cuts (3), ANEL_SEED.
 
     /usr/bin/python3 power_test.py FOLDER_OF_BINARIES [unittest arguments]
-
-Each disk is an ext4 in a file. A cut kills both processes and shuts the file system down without writing its journal.
-By the boot id of its machine a node sees that there was a cut, so each machine has one of its own. Only root can do all
-that. ANEL_TURNS: how many cuts (3), ANEL_SEED.
 """
 
-import fcntl
 import os
 import random
-import struct
-import subprocess
 import sys
-import tempfile
 import unittest
-import uuid
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
-from engine import EngineRing, find_server  # noqa: E402
-from common import BINARIES, main, open_bytes, wait_until  # noqa: E402
+from disks import DiskRing, skip_without_disks  # noqa: E402
+from engine import find_server  # noqa: E402
+from common import BINARIES, main  # noqa: E402
 from judge import finish  # noqa: E402
 from parts.load import Load  # noqa: E402
 
-EXT4_IOC_SHUTDOWN = 0x8004587D
-WITHOUT_JOURNAL = struct.pack("I", 2)
-DISK_BYTES = 12 << 30  # a hole in a file; a server has room for its stream of 4 GiB
 INSIDE = "ANEL_TEST_HAS_MOUNTS_ALONE"
-TRIAL = 'cd "$0" && truncate -s 1M disk && mkfs.ext4 -q disk && mkdir root && mount -o loop disk root'
-
-
-class Disk:
-    """`places`: folders of one machine, all on this disk."""
-
-    def __init__(self, folder, number, places):
-        self.image = os.path.join(folder, f"disk_{number}.img")
-        self.root = os.path.join(folder, f"disk_{number}")
-        self.places = places
-        self.boot = os.path.join(folder, f"boot_{number}")
-        os.makedirs(self.root)
-        with open(self.image, "wb") as file:
-            file.truncate(DISK_BYTES)
-        subprocess.run(["mkfs.ext4", "-q", "-F", self.image], check=True)
-        self.mount()
-
-    def mount(self):
-        with open(self.boot, "w", encoding="ascii") as file:
-            file.write(f"{uuid.uuid4()}\n")
-        subprocess.run(["mount", "-o", "loop", self.image, self.root], check=True)
-        for index, place in enumerate(self.places):
-            own = os.path.join(self.root, str(index))
-            os.makedirs(own, exist_ok=True)
-            os.makedirs(place, exist_ok=True)
-            subprocess.run(["mount", "--bind", own, place], check=True)
-
-    def unmount(self):
-        for place in [*self.places, self.root]:
-            subprocess.run(["umount", place], check=False, stderr=subprocess.DEVNULL)
-
-    def cut(self):
-        descriptor = os.open(self.root, os.O_RDONLY)
-        fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, WITHOUT_JOURNAL)
-        os.close(descriptor)
-        self.unmount()
-        self.mount()
-
-
-class CutRing(EngineRing):
-    def start(self):
-        self.disks = []
-        for node in self.nodes:
-            places = [self.data_of(node.id), os.path.join(self.folder, f"server_{node.id}")]
-            self.disks.append(Disk(self.folder, node.id, places))
-        for node, own in zip(self.nodes, self.disks):
-            # A disk is gone only when no process has it mounted any more, so a node keeps its own alone.
-            others = [place for disk in self.disks if disk is not own for place in [*disk.places, disk.root]]
-            node.command = ["unshare", "--mount", "sh", "-c",
-                            'umount $2; mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$1"', own.boot,
-                            *node.command, " ".join(others)]
-        super().start()
-
-    def __exit__(self, *error):
-        if self.engine:
-            self.engine.stop()
-        for node in self.nodes:
-            if node.running:
-                node.kill()
-        for disk in self.disks:
-            disk.unmount()
-        super().__exit__(*error)
-
-    def cut(self, machines):
-        for number in machines:
-            self.nodes[number].kill()
-            self.engine.servers[number].kill()
-        for number in machines:
-            self.disks[number].cut()
-        for number in machines:
-            self.engine.servers[number].start()
-            self.nodes[number].start()
-        # Until a node has let go of the other disks, they cannot be cut.
-        wait_until(lambda: all(open_bytes(f"/proc/{node.pid}/comm") == b"aneld\n" for node in self.nodes), 30,
-                   "each node has its own disk alone")
 
 
 def have_mounts_alone():
@@ -113,24 +27,16 @@ def have_mounts_alone():
         os.execvp("unshare", ["unshare", "--mount", *sys.orig_argv])
 
 
-def skip_without_disks():
-    with tempfile.TemporaryDirectory(prefix="anel-power-") as folder:
-        trial = subprocess.run(["unshare", "--mount", "sh", "-c", TRIAL, folder], capture_output=True, text=True, check=False)
-    if trial.returncode != 0:
-        print(f"skipped: no disks can be made here, which only root can do: {trial.stderr.strip()}")
-        sys.exit(77)
-
-
 class PowerCuts(unittest.TestCase):
     def test_no_message_is_lost(self):
         chance = random.Random(int(os.environ.get("ANEL_SEED", "1")))
-        with CutRing(BINARIES) as ring, Load(ring) as load:
+        with DiskRing(BINARIES) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2])
             for turn in range(int(os.environ.get("ANEL_TURNS", "3"))):
                 load.wait_acks(chance.choice([1, 10, 50]), seconds=120)
                 # The first cuts take one, two and three machines.
-                ring.cut(chance.sample([0, 1, 2], turn + 1 if turn < 3 else chance.choice([1, 2, 3])))
+                ring.cut_power(chance.sample([0, 1, 2], turn + 1 if turn < 3 else chance.choice([1, 2, 3])))
             finish(self, ring, load, 120)
 
 
