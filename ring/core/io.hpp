@@ -119,7 +119,6 @@ struct OutputFull {
 struct Rotated {
     SegmentNumber segment;
 };
-struct RotationFenced {};
 struct SegmentStateRead {
     SegmentNumber segment;
     SegmentState state;
@@ -127,7 +126,7 @@ struct SegmentStateRead {
 
 using Input = std::variant<Ticked, ControlArrived, LinkBound, LinkArrived, LinkDropped, ClientArrived, LeaveAsked,
                            BecameDurable, RoomFound, LivingNodes, Granted, GrantRefused, CaughtUp, RoundWritten,
-                           RoundRefused, OutputFull, Rotated, RotationFenced, SegmentStateRead>;
+                           RoundRefused, OutputFull, Rotated, SegmentStateRead>;
 
 // --- actions -------------------------------------------------------------------------------------
 
@@ -183,7 +182,7 @@ struct MakeDurable {
     SegmentNumber segment;
     Round round;
 };
-/// Ledger::rotate. Outcome: Rotated, RotationFenced, or RoundRefused if there is no space.
+/// Ledger::rotate. Outcome: Rotated, or RoundRefused.
 struct RotateSegment {
     SegmentNumber current;
     Round last;

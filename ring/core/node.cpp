@@ -224,7 +224,6 @@ private:
     void handle(const RoundRefused& refused) { token_handler_.round_refused(refused.why); }
     void handle(const OutputFull& full) { token_handler_.output_full(full.record); }
     void handle(const Rotated& rotated) { token_handler_.rotated(rotated.segment); }
-    void handle(const RotationFenced&) { token_handler_.rotation_fenced(); }
     /// This is also how a node learns at the start of an epoch what is durable. The grant has synced all earlier
     /// rounds, and the new segment says so. Then the acks go out that a dead holder had left open.
     void handle(const SegmentStateRead& read) {

@@ -59,7 +59,7 @@ Result<std::optional<Input>> LedgerCalls::call(const RotateSegment& action) {
     const auto rotated = ledger_.rotate(action.current, action.last, action.new_output);
     if (rotated) return Rotated{*rotated};
     switch (rotated.error().code) {
-        case ErrorCode::fenced: return RotationFenced{};
+        case ErrorCode::fenced: return RoundRefused{DecideRefusal::fenced};
         case ErrorCode::disk_full:
             log_no_room("no new segment can be made", rotated.error());
             return RoundRefused{DecideRefusal::disk_full};

@@ -74,7 +74,6 @@ void Observer::saw(const Input& input, Moment now) {
                        histograms_.round_messages.observe(deciding_.messages);
                        counters_.output_bytes += deciding_.bytes;
                    },
-                   [&](const RotationFenced&) { reason_ = "a rotation was fenced"; },
                    [](const auto&) {},
                },
                input);

@@ -237,12 +237,12 @@ void Host::rotate(const RotateSegment& rotate) {
             return finish(RoundRefused{DecideRefusal::disk_full});
         }
         const auto sealed = ledger_->seal_for_rotation(rotate.current, rotate.last, rotate.new_output);
-        if (!sealed) return finish(RotationFenced{});
+        if (!sealed) return finish(RoundRefused{DecideRefusal::fenced});
         sync_sealed(*sealed, [this](const Succession& prepared) {
             disk_step(disk(500), [this, prepared] {
-                if (!ledger_->link(prepared)) return finish(RotationFenced{});
+                if (!ledger_->link(prepared)) return finish(RoundRefused{DecideRefusal::fenced});
                 disk_step(sync_time(), [this, prepared] {
-                    if (!ledger_->confirm(prepared)) return finish(RotationFenced{});
+                    if (!ledger_->confirm(prepared)) return finish(RoundRefused{DecideRefusal::fenced});
                     world_.strike(Fault::rotated);
                     disk_step(disk(500), [this, prepared] { enter_output(prepared.next); });
                 });

@@ -234,7 +234,6 @@ Input input_of(const Term& term) {
     if (kind == "output_full") return OutputFull{record_of(term.at("record"))};
     if (kind == "written") return RoundWritten{};
     if (kind == "rotated") return Rotated{{term.number("segment")}};
-    if (kind == "rotation_fenced") return RotationFenced{};
     if (kind == "words") {
         return SegmentStateRead{{term.number("segment")},
                                 {term.has("sealed"), {term.number("decided")}, {term.number("durable")}}};

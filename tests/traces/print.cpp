@@ -44,7 +44,6 @@ Term term_of(const Input& input) {
             [](const OutputFull& full) { return Term{"output_full"}("record", term_of(full.record)); },
             [](const RoundWritten&) { return Term{"written"}; },
             [](const Rotated& rotated) { return Term{"rotated"}("segment", rotated.segment); },
-            [](const RotationFenced&) { return Term{"rotation_fenced"}; },
             [](const SegmentStateRead& read) {
                 return Term{"words"}("segment", read.segment)
                     .flag("sealed", read.state.sealed)("decided", read.state.decided)("durable", read.state.durable);

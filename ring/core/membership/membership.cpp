@@ -107,7 +107,6 @@ void Membership::ring_works_arrived(const RingWorks& works) {
 
 void Membership::view_arrived(NodeId from, const View& view) {
     if (view.coordinator != from || view.members.empty()) return;
-    if (view_ && in_epoch() && view.epoch == view_->epoch) return;
     if (view.epoch < context_.highest || (view_ && view.epoch <= view_->epoch)) return;
     const auto self = std::find_if(view.members.begin(), view.members.end(),
                                    [&](const Member& known) { return known.id == context_.config.self; });

@@ -248,12 +248,8 @@ void TokenHandler::output_full(RoundRecord record) {
 void TokenHandler::rotated(SegmentNumber segment) {
     if (!takes_answer()) return;
     enter(segment);
-    segment_bytes_ = 0;
+    segment_bytes_ = 0;  // also if it is the same segment, as with a remote ledger
     decide(*std::exchange(record_, std::nullopt));
-}
-
-void TokenHandler::rotation_fenced() {
-    if (takes_answer()) trouble_ = Trouble{SuspectReason::fenced, context_.config.self};
 }
 
 void TokenHandler::decide(RoundRecord record) {
@@ -263,8 +259,8 @@ void TokenHandler::decide(RoundRecord record) {
     context_.act(DecideRound{segment_, std::move(record)});
 }
 
+/// Also answers a rotation. If that found no room for a new segment, the old one stays in use.
 void TokenHandler::round_refused(DecideRefusal why) {
-    // Rotating: there was no room for a new segment, and the old one stays in use.
     if (!takes_answer()) return;
     result_.reset();
     record_.reset();

@@ -71,7 +71,6 @@ public:
     /// The ledger says that this round begins a new file of the output.
     void output_full(RoundRecord record);
     void rotated(SegmentNumber segment);
-    void rotation_fenced();
     /// This node's own sync has reached `round`: tells the members that have messages in the rounds up to there.
     void became_durable(Round round);
     /// The holder keeps the token, and tells what it has decided meanwhile.

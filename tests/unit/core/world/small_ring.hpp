@@ -281,7 +281,7 @@ struct SmallRing {
         return {};
     }
     std::optional<Input> act(NodeId, Host&, const RotateSegment& rotate) {
-        if (!ledger.writable(rotate.current)) return RotationFenced{};
+        if (!ledger.writable(rotate.current)) return RoundRefused{DecideRefusal::fenced};
         if (ledger.disk_full && !ledger.room_for_segments) return RoundRefused{DecideRefusal::disk_full};
         if (rotate.new_output) ledger.files.push_back(ledger.rounds.size());
         ledger.add_segment(ledger.segments.back().epoch);
