@@ -284,14 +284,14 @@ private:
             clients_.segment_state_read(true);
         }
         if (operational()) {
-            if (!work_waits_) token_handler_.work_came();
+            if (!work_waits_) token_handler_.act_on_work();
             if (const auto trouble = token_handler_.take_trouble()) membership_.suspect(*trouble);
         }
         if (!awaits_outcome()) {
             serve_or_refuse();
             if (leave_until_) leave_if_done();
             look_for_room();
-            const bool may_be_over = membership_.may_be_over();
+            const bool may_be_over = membership_.take_doubt();
             const bool for_clients = fresh_at_ ? clients_.recheck_is_due() : clients_.wants_segment_state();
             if (operational() && !looks_ && (for_clients || may_be_over || holder_is_slow())) {
                 looks_ = true;
@@ -377,7 +377,7 @@ private:
     TokenHandler token_handler_;
     Membership membership_;
     /// This step brought work, and more may wait at the sockets. So that one round takes it all, the node calls
-    /// TokenHandler::work_came() only in the next step that brings none. It asks for a Ticked at once to have one.
+    /// TokenHandler::act_on_work() only in the next step that brings none. It asks for a Ticked at once to have one.
     /// For example, 50 pushes wait where the token rests: 50 steps queue them, and step 51 closes one round.
     bool work_waits_ = false;
     bool looks_ = false;  ///< it has asked for the state of the segment, and has no answer yet

@@ -59,7 +59,7 @@ void Daemon::take_turn() {
             step(std::move(*answer));
         }
     }
-    if (ready_.nodes && parts_.nodes.take_changes()) step(living_nodes());
+    if (ready_.nodes && parts_.nodes.take_changes()) step(sign_on_and_look());
     arrived_.clear();
     parts_.transport.receive_from_ring(arrived_);
     if (parts_.transport.newcomer_waits()) look_who_lives();
@@ -113,7 +113,7 @@ void Daemon::tell_clients() {
 }
 
 /// Signs on in the register, which is how other nodes first see a node that starts, and then reads who lives.
-LivingNodes Daemon::living_nodes() {
+LivingNodes Daemon::sign_on_and_look() {
     if (const auto signed_on = parts_.nodes.sign_on(parts_.transport.registration()); !signed_on)
         end(signed_on.error());
     look_who_lives();
@@ -217,7 +217,7 @@ void Daemon::perform(SendLink& action) {
     parts_.transport.perform(action);
 }
 void Daemon::perform(const BindLink& action) { pending_.emplace_back(parts_.transport.perform(action, steady_now())); }
-void Daemon::perform(const LookWhoLives&) { pending_.emplace_back(living_nodes()); }
+void Daemon::perform(const LookWhoLives&) { pending_.emplace_back(sign_on_and_look()); }
 void Daemon::perform(const Beat&) { parts_.nodes.beat(); }
 void Daemon::perform(const SignOff&) { parts_.nodes.sign_off(); }
 

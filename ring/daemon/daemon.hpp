@@ -77,7 +77,7 @@ private:
     void look_who_lives();
     /// Reads which clients have keys, and listens for them if there are any.
     void look_who_has_keys();
-    [[nodiscard]] LivingNodes living_nodes();
+    [[nodiscard]] LivingNodes sign_on_and_look();
     /// @return false: the client is gone, or does not read
     bool tell_nodes(const Connection& client);
     /// Tells all that have asked for the nodes that live, so that they survive the loss of this one.

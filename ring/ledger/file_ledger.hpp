@@ -119,7 +119,7 @@ private:
     /// makes it whole, before it gets its final name.
     [[nodiscard]] Result<void> finish_output(const Segment& next);
     /// Completes the sealed segment: makes it durable and calls recover_output(). Returns the header of the next one.
-    [[nodiscard]] Result<SegmentHeader> next_header(const PreparedSegment& prepared, Epoch epoch);
+    [[nodiscard]] Result<SegmentHeader> complete_sealed(const PreparedSegment& prepared, Epoch epoch);
 
     // read.cpp
     [[nodiscard]] tl::unexpected<Error> lost_after(Round round) const;

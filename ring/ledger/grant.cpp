@@ -93,7 +93,7 @@ void FileLedger::forget(const std::optional<OutputFile>& output) {
     }
 }
 
-Result<SegmentHeader> FileLedger::next_header(const PreparedSegment& prepared, Epoch epoch) {
+Result<SegmentHeader> FileLedger::complete_sealed(const PreparedSegment& prepared, Epoch epoch) {
     SegmentHeader header;
     header.ledger = id().value;
     header.epoch = epoch.value;
@@ -135,7 +135,7 @@ Result<SegmentHeader> FileLedger::next_header(const PreparedSegment& prepared, E
 
 Result<SegmentNumber> FileLedger::make_next(PreparedSegment prepared, Epoch epoch) {
     const auto output = prepared.output;
-    auto header = next_header(prepared, epoch);
+    auto header = complete_sealed(prepared, epoch);
     auto linked = header ? link_next(std::move(prepared), *header) : forward_error(header);
     if (!linked && linked.error().code == ErrorCode::fenced) {
         forget(output);

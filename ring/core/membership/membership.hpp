@@ -64,7 +64,7 @@ public:
     /// The token is known to be alive. Nodes that called while that was not clear are told that this ring works.
     void answer_callers();
     /// True once after each Beat: nodes outside this ring may have a newer epoch, so see whether the segment is sealed.
-    [[nodiscard]] bool may_be_over() { return std::exchange(may_be_over_, false); }
+    [[nodiscard]] bool take_doubt() { return std::exchange(may_be_over_, false); }
     /// This process did not run for a while.
     void was_asleep();
     /// Tells the members that this node leaves the ring.

@@ -427,7 +427,7 @@ void TokenHandler::wake_arrived(NodeId from, const Wake& wake) {
     if (stays_here() && !wake.all && !context_.may_be_cut_off()) context_.tell(from, WakeAck{view_.epoch});
 }
 
-void TokenHandler::work_came() {
+void TokenHandler::act_on_work() {
     if (trouble_) return;  // the epoch is over
     if (hold_ == Hold::parked || hold_ == Hold::kept) {
         if (held_->open && has_bids_here()) close_round();

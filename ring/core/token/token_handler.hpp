@@ -57,7 +57,7 @@ public:
     void wake_acked() { wait_.wake_acked(); }
     /// Acts on the work that earlier steps brought: a holder closes or opens a round, another member wakes the holder.
     /// Called after every step that brought no new work itself (see `work_waits_` in node.cpp).
-    void work_came();
+    void act_on_work();
     void ticked();
     /// There is a reason to doubt that the token's holder still runs: asks it for a sign of life.
     void probe();

@@ -57,13 +57,13 @@ struct Stand : Desk {
     }
     void woken(std::uint64_t member, const Wake& wake) {
         token_handler.wake_arrived({member}, wake);
-        token_handler.work_came();
+        token_handler.act_on_work();
         token_handler.check_invariants();
     }
     /// The token rests here, and this request of a client becomes a round.
     void write(const std::string& connection, const Blob& request) {
         arrive(connection, request);
-        token_handler.work_came();
+        token_handler.act_on_work();
         token_handler.round_written();
     }
     void wait(Duration time) {
@@ -235,7 +235,7 @@ BOOST_AUTO_TEST_CASE(a_round_that_gathered_nothing_stays_open_and_elects_what_co
     BOOST_TEST(stand.sent().empty());
     stand.with_work();
     stand.forget();
-    stand.token_handler.work_came();
+    stand.token_handler.act_on_work();
     BOOST_REQUIRE_EQUAL(stand.acts<DecideRound>().size(), 1U);
     BOOST_TEST(stand.sent().empty());
     stand.forget();
@@ -243,7 +243,7 @@ BOOST_AUTO_TEST_CASE(a_round_that_gathered_nothing_stays_open_and_elects_what_co
     // The others' votes stand for the next round, too.
     BOOST_TEST(stand.sent().empty());
     stand.arrive("c", push("id", 7, 2, {"y"}));
-    stand.token_handler.work_came();
+    stand.token_handler.act_on_work();
     BOOST_REQUIRE_EQUAL(stand.acts<DecideRound>().size(), 1U);
     stand.token_handler.round_written();
     BOOST_TEST(stand.sent().empty());
@@ -357,7 +357,7 @@ BOOST_AUTO_TEST_CASE(a_holder_that_keeps_the_token_tells_a_member_all_rounds_tha
     BOOST_REQUIRE_EQUAL(first.size(), 1U);
     BOOST_TEST((first[0].round == stand.context.tip.round));
     stand.arrive("c", push("own", 7, 1, {"x"}));
-    stand.token_handler.work_came();
+    stand.token_handler.act_on_work();
     stand.token_handler.round_written();
     const auto later = write_copy(2);
     BOOST_REQUIRE_EQUAL(later.size(), 1U);
@@ -405,7 +405,7 @@ BOOST_AUTO_TEST_CASE(a_member_that_is_told_results_is_served_unless_it_missed_on
     for (const std::uint64_t missed : {0, 1}) {
         Stand stand;
         stand.with_work();
-        stand.token_handler.work_came();  // wakes the holder
+        stand.token_handler.act_on_work();  // wakes the holder
         Session after = *stand.context.sessions.find("id");
         after.last = {1};
         after.round = {stand.context.tip.round.value + 1 + missed};
@@ -439,7 +439,7 @@ BOOST_AUTO_TEST_CASE(a_member_with_work_sends_a_copy_of_it_with_its_wake_and_kee
     stand.take(stand.open_by_other(5));  // votes "none"; nobody before has a bid either
     stand.arrive("c", push("id", 7, 1, {"x"}));
     stand.forget();
-    stand.token_handler.work_came();
+    stand.token_handler.act_on_work();
     BOOST_REQUIRE_EQUAL(stand.acts<SendControl>().size(), 1U);
     const auto wake = std::get<Wake>(stand.acts<SendControl>()[0].message);
     BOOST_TEST(wake.entries.size() == 1U);
@@ -468,7 +468,7 @@ BOOST_AUTO_TEST_CASE(a_wake_brings_no_hello_and_nothing_from_behind_one) {
     stand.arrive("c", push("id", 7, 1, {"x"}));
     BOOST_REQUIRE(stand.clients.has_work());
     stand.forget();
-    stand.token_handler.work_came();
+    stand.token_handler.act_on_work();
     BOOST_REQUIRE_EQUAL(stand.acts<SendControl>().size(), 1U);
     const auto wake = std::get<Wake>(stand.acts<SendControl>()[0].message);
     BOOST_TEST(wake.entries.empty());
@@ -479,7 +479,7 @@ BOOST_AUTO_TEST_CASE(work_without_a_token_wakes_the_holder_until_it_answers_and_
     Stand stand;
     stand.with_work();
     stand.forget();
-    stand.token_handler.work_came();
+    stand.token_handler.act_on_work();
     BOOST_REQUIRE_EQUAL(stand.acts<SendControl>().size(), 1U);
     BOOST_TEST(stand.acts<SendControl>()[0].to.value == 0U);  // where a young epoch's token is
     stand.wait(stand.context.config.timing.wake_resend);
