@@ -13,7 +13,7 @@ namespace anel {
 
 enum class OutputFormat { classic, jsonl };
 
-/// The times of the protocol. They follow from the token time-out, as do the few that are computed where they are used.
+/// The times of the protocol. They follow from the token time-out; those that adapt are in membership/.
 /// A time that runs out starts a view change, or sends something again. It never decides what is written.
 ///
 /// For example, with the default time-out of 300 ms a hop that is not acked is sent again after 50 ms, a wake after 20
@@ -23,15 +23,20 @@ struct Timing {
     Duration hop_resend;     ///< after it, a hop without an ack is sent again to the same successor
     Duration keep_token;     ///< without work for so long, a holder sends the token round that it kept
     Duration wake_resend;    ///< after it, a wake without an answer is sent again, to all members
+    Duration wake_patience;  ///< a member that knows that the token is on its way waits this long before it wakes
     Duration link_hello_resend;  ///< while a view is entered: how often link hello, view and ready are repeated
     Duration call_stagger;       ///< the k-th node in line to call waits k times this long
     Duration late_answers;       ///< after most living nodes have answered a call: the wait for the others
     Duration call_again;         ///< after it, a call that too few have answered is repeated
     Duration answer_patience;    ///< a node that answered a call does not call itself for this long
+    Duration admit_after;        ///< a ring admits a node when its epoch is this old, so that others can join with it
     Duration ring_beat;          ///< how often a ring that not all living nodes are in says in the ledger that it works
     Duration ring_silent;        ///< if no ring has said so for this long, a few nodes may form one without the others
     Duration no_ring_after;      ///< after this time without a ring, clients are refused
     Duration durable_recheck;    ///< after it, a node whose clients wait for acks reads what is durable from the ledger
+    Duration ledger_patience;    ///< a sync or a remote ledger that takes longer is taken to hang
+    Duration look_for_room;      ///< between two looks whether a full disk has room again
+    Duration bids_travel;        ///< after a bid was lost on the volume, bids stay on the token for this long
     Duration asleep;             ///< if a step comes this much later than it was due, this process was not running
     Duration heartbeat;          ///< between two heartbeats on a connection to a node
     Duration heartbeat_timeout;  ///< after it, a silent connection is closed. The token has been overdue long before
@@ -43,15 +48,20 @@ struct Timing {
             .hop_resend = token_timeout / 6,
             .keep_token = token_timeout / 100,
             .wake_resend = token_timeout / 15,
+            .wake_patience = token_timeout / 3,
             .link_hello_resend = token_timeout / 15,
             .call_stagger = token_timeout / 15,
             .late_answers = token_timeout / 15,
             .call_again = token_timeout / 2,
             .answer_patience = token_timeout / 2,
+            .admit_after = token_timeout / 3,
             .ring_beat = token_timeout / 3,
             .ring_silent = token_timeout * 2,
             .no_ring_after = token_timeout * 3,
             .durable_recheck = token_timeout / 3,
+            .ledger_patience = token_timeout * 30,
+            .look_for_room = token_timeout * 3,
+            .bids_travel = token_timeout * 200,
             .asleep = token_timeout / 2,
             .heartbeat = token_timeout * 10 / 3,
             .heartbeat_timeout = token_timeout * 10,

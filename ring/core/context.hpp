@@ -29,7 +29,7 @@ struct Context {
     Round durable;  ///< this node knows that every round up to here is durable
 
     /// A bid that was left on the volume could not be read there. For a while bids travel on the token.
-    void bid_was_lost() { place_bids_after = now.steady + config.timing.token_timeout * 200; }
+    void bid_was_lost() { place_bids_after = now.steady + config.timing.bids_travel; }
     Instant place_bids_after{};
 
     /// A round found no space. From now on this node says that it takes no messages, but it goes on trying them. That
@@ -37,7 +37,7 @@ struct Context {
     ///
     /// For example, the disk fills up, and the one client there is hears `disk_full` and gives up. No round would ever
     /// show that an operator has made room. So this node looks for room itself, every 900 ms.
-    void found_no_room() { look_for_room_at = now.steady + config.timing.token_timeout * 3; }
+    void found_no_room() { look_for_room_at = now.steady + config.timing.look_for_room; }
     std::optional<Instant> look_for_room_at{};  ///< when to look next; none: the last round found space
 
     LedgerWait ledger_wait{};
@@ -45,7 +45,7 @@ struct Context {
     /// from the ledger alone, or the disk of its folder hangs, and the others should go on without it.
     [[nodiscard]] bool may_be_cut_off() const {
         const auto since = ledger_wait.since();
-        return since && now.steady >= *since + config.timing.token_timeout * 30;
+        return since && now.steady >= *since + config.timing.ledger_patience;
     }
 
     Patience patience{};

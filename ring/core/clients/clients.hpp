@@ -87,7 +87,7 @@ public:
     /// Answers have waited for so long that this node looks for itself, and nothing became durable.
     [[nodiscard]] bool misses_sync() const { return stalled_for(context_.config.timing.durable_recheck); }
     /// Answers have waited for far longer than a slow disk takes. This node serves nobody.
-    [[nodiscard]] bool without_sync() const { return stalled_for(context_.config.timing.token_timeout * 30); }
+    [[nodiscard]] bool without_sync() const { return stalled_for(context_.config.timing.ledger_patience); }
 
     /// This node is in no ring, or it leaves: refuses what waits and what comes, until accept_all().
     void refuse_all(RejectCode code, std::string why);

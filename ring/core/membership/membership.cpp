@@ -357,7 +357,7 @@ void Membership::join_arrived(NodeId from, Incarnation incarnation) {
     // Other nodes may be about to ask as well, so the change waits a moment and admits all of them.
     if (admit_at_) return;
     joiner_ = from;
-    admit_at_ = std::max(context_.now.steady, since_ + context_.config.timing.token_timeout / 3);
+    admit_at_ = std::max(context_.now.steady, since_ + context_.config.timing.admit_after);
     if (*admit_at_ <= context_.now.steady) admit(from);
 }
 
