@@ -28,8 +28,8 @@ constexpr std::size_t replies_at_once = 256;
 /// A user's thread waits at the socket for this long. If an ack takes longer, it hardly matters which thread reads it.
 constexpr std::chrono::milliseconds quick_ack{5};
 
-/// Keeps signals from a thread while it uses a socket: they go to another thread, or come later. Otherwise libzmq fails in
-/// the middle of an operation, with EINTR.
+/// Keeps signals from a thread while it uses a socket: they go to another thread, or come later. Otherwise libzmq fails
+/// in the middle of an operation, with EINTR.
 class WithoutSignals {
 public:
     WithoutSignals() {

@@ -77,8 +77,8 @@ private:
     [[nodiscard]] Instant session_time() const;
 
     Options options_;
-    /// The client's own thread holds it, except while it sleeps. It guards all that the other mutex does not. Threads of
-    /// the user only try to take it, so a callback, which runs under it, keeps nobody waiting.
+    /// The client's own thread holds it, except while it sleeps. It guards all that the other mutex does not. Threads
+    /// of the user only try to take it, so a callback, which runs under it, keeps nobody waiting.
     std::mutex link_mutex_;
     std::shared_ptr<zmq::context_t> context_;
     Link link_;

@@ -39,8 +39,8 @@ struct Certificate {
 /// The text of a file. The values of the metadata have no quotes and no line feeds.
 [[nodiscard]] std::string text_of(const Certificate& certificate);
 
-/// 1 to 40 letters, digits and any of "._-", the first one a letter or a digit. So it is the name of a file, and room is
-/// left in a client id for what follows it.
+/// 1 to 40 letters, digits and any of "._-", the first one a letter or a digit. So it is the name of a file, and room
+/// is left in a client id for what follows it.
 [[nodiscard]] bool is_client_name(std::string_view name);
 
 /// What a client may do that has a certificate.

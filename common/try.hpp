@@ -19,7 +19,7 @@ T value_of(Result<T>& found) {
 ///
 ///     const auto slots = ANEL_TRY(segment.slots());
 ///
-/// A third of the ledger's lines would pass errors on without it. It needs GCC's statement expressions, which Clang has.
+/// A third of the ledger's lines would pass errors on without it. It needs the statement expressions of GCC or Clang.
 #define ANEL_TRY(...)                                  \
     __extension__({                                    \
         auto tried = (__VA_ARGS__);                    \

@@ -1,4 +1,4 @@
-// Reads who has a key: `.anel/clients` in the data folder. When a file comes or goes there, the node hears of it at once.
+// Reads who has a key: `.anel/clients` in the data folder. When a file comes or goes there, the node hears at once.
 #pragma once
 
 #include <filesystem>
@@ -15,7 +15,7 @@ public:
 
     /// Can be read when another client may have a key, or one has none any more.
     [[nodiscard]] int descriptor() const { return watch_.descriptor(); }
-    /// Looks again. Logs which files cannot be used; they let nobody in, but as long as there is any file, keys are needed.
+    /// Looks again. Logs which files cannot be used; they let nobody in, but any file makes keys necessary.
     [[nodiscard]] ClientKeys read();
 
 private:

@@ -29,7 +29,7 @@ struct BackupReport {
 [[nodiscard]] Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target);
 
 /// Makes equal backups of a ring that has stopped, and keeps nodes from starting meanwhile. Nothing is copied if a node
-/// lives (`folder_unusable`) or a target is not empty (`bad_configuration`). `modified_externally`: a copy is not sound.
+/// lives (`folder_unusable`) or a target is not empty (`bad_configuration`). `modified_externally`: a copy is unsound.
 [[nodiscard]] Result<BackupReport> migrate(const std::filesystem::path& folder,
                                            const std::vector<std::filesystem::path>& targets);
 

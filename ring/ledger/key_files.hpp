@@ -15,13 +15,13 @@ inline constexpr const char* clients_folder = "clients";
 /// Opens a data folder and its `.anel`. `folder_unusable`: it has none.
 [[nodiscard]] Result<Folders> open_key_folders(const std::filesystem::path& data);
 
-/// Makes `.anel` or a folder in it, if it is not there. If root makes it, it gets the owner of the folder above, because
-/// the nodes may run as another user.
+/// Makes `.anel` or a folder in it, if it is not there. If root makes it, it gets the owner of the folder above,
+/// because the nodes may run as another user.
 [[nodiscard]] Result<Descriptor> make_key_folder(FileSystem& files, const Folders& folders, int parent,
                                                  const char* name);
 
-/// The key pair that all nodes of a ring show to clients. If there is none yet, it becomes `fresh`. If several processes
-/// make one at once, all get the same.
+/// The key pair that all nodes of a ring show to clients. If there is none yet, it becomes `fresh`. If several
+/// processes make one at once, all get the same.
 [[nodiscard]] Result<Certificate> server_certificate(FileSystem& files, const Folders& folders,
                                                      const Certificate& fresh);
 

@@ -36,8 +36,8 @@ struct Engine {
 /// Whether some engine has the scheme of this address.
 [[nodiscard]] bool has_engine(const EngineAddress& address);
 
-/// Asks the servers whether an ack of theirs means that an entry is on the disks of a majority. `bad_configuration`: no.
-/// @return a warning about servers that do not say; empty: all do
+/// Asks the servers whether an ack of theirs means that an entry is on the disks of a majority.
+/// @return a warning about servers that do not say; empty: all say yes. `bad_configuration`: one says no
 [[nodiscard]] Result<std::string> check_servers(const EngineAddress& address);
 
 /// Waits up to a minute for the engine, and makes the log if there is none. `unreachable`, `bad_configuration`.

@@ -218,8 +218,8 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             parts.emplace(*own_, copy_.end(), entry(LogEntry::Kind::part));
             went_on = ANEL_TRY(try_append(lock, parts->count(), [&](std::size_t at) { return parts->entry(at); }));
         } else {
-            // If a mark takes the position of part 1, part 2 gets in after it and counts for nothing. It would be in the
-            // way of the next row of parts as the mark was, and so on. So the missing ones go one by one.
+            // If a mark takes the position of part 1, part 2 gets in after it and counts for nothing. It would be in
+            // the way of the next row of parts as the mark was, and so on. So the missing ones go one by one.
             went_on = ANEL_TRY(try_append(lock, parts->entry(next_part_)));
         }
         if (!went_on) read_on(lock, before, in_vain);

@@ -1,5 +1,5 @@
-// Requests over HTTP that never end. httplib waits for the rest of a request as long as bytes come, one at a time perhaps; up to
-// version 0.18 it also keeps all of them.
+// Requests over HTTP that never end. httplib waits for the rest of a request as long as bytes come, one at a time
+// perhaps; up to version 0.18 it also keeps all of them.
 #pragma once
 
 #include <cstdint>

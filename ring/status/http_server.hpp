@@ -25,8 +25,8 @@ class HttpServer {
 public:
     using Handler = std::function<HttpAnswer(std::string_view path)>;
     /// @param hosts  the addresses to listen on, numeric or `*`.
-    /// @param token  Requests from other machines must have it, except those for `/healthz` and `/readyz`. It comes as a
-    /// bearer token or as a cookie. A link with `?token=` sets the cookie.
+    /// @param token  Requests from other machines must have it, except those for `/healthz` and `/readyz`. It comes as
+    /// a bearer token or as a cookie. A link with `?token=` sets the cookie.
     /// @param handler  answers all requests but `/events`, on threads of the server.
     /// @param pictures  must outlive the server.
     [[nodiscard]] static Result<std::unique_ptr<HttpServer>> start(const std::vector<std::string>& hosts,

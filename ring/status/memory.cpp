@@ -16,7 +16,7 @@ constexpr std::uint64_t connection_bytes = std::uint64_t{64} << 10U;
 /// The token that came, the token that goes on, and the text of its round, which can be six times as long as the
 /// payloads.
 constexpr std::uint64_t times_round = 8;
-/// With a remote ledger: entries that were received and not read, rounds that wait for the copy, and one being appended.
+/// With a remote ledger: entries that were received and not read, rounds that wait for the copy, one being appended.
 constexpr std::uint64_t replicated_bytes = std::uint64_t{256 + 16 + 48} << 20U;
 
 /// Files that the node needs for the ledger, for other nodes, and for client connections that are about to be closed.

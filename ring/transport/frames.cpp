@@ -53,8 +53,8 @@ std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, s
         const auto body = message.size() + (with_key ? curve_bytes : 0);
         if (!first) received.wire_bytes += body + (body > 255 ? 9 : 2);
         more = message.more();
-        // The last frame always comes from the peer. The first one of a ROUTER is its name, and if the socket was asked for
-        // its events just before, libzmq 4.3.4 says of that one neither its connection nor its key.
+        // The last frame always comes from the peer. The first one of a ROUTER is its name, and if the socket was asked
+        // for its events just before, libzmq 4.3.4 says of that one neither its connection nor its key.
         if (!more) {
             received.descriptor = descriptor_of(message);
             if (with_key) received.key = key_of(message);

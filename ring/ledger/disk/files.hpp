@@ -109,8 +109,8 @@ private:
     std::size_t filled_ = 0;
 };
 
-/// What `fstat` tells, without the times. Since Linux 6.13 a file whose times were asked for gets new ones with its very
-/// next write, and a sync may have to write those, too: that of a small round took 112 us instead of 76.
+/// What `fstat` tells, without the times. Since Linux 6.13 a file whose times were asked for gets new ones with its
+/// very next write, and a sync may have to write those, too: that of a small round took 112 us instead of 76.
 struct FileStatus {
     std::uint64_t bytes = 0;
     std::uint32_t names = 0;  ///< hard links; 0: the file was removed

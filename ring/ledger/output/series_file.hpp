@@ -17,7 +17,7 @@ namespace anel {
 [[nodiscard]] tl::unexpected<Error> series_is_cut(const std::filesystem::path& folder);
 
 /// Enters a file, durably. All nodes take it from the header of the same segment, so they write the same bytes.
-/// @param front  as write_series_front() writes it, for a ledger that takes entries over from another one; none: unknown
+/// @param front  as write_series_front() writes it, for a ledger that takes over another one's entries; none: unknown
 [[nodiscard]] Result<void> write_series_entry(FileSystem& files, int anel, const OutputFile& file,
                                               std::optional<std::uint32_t> front = std::nullopt);
 

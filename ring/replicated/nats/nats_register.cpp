@@ -59,8 +59,8 @@ void NatsRegister::run(const std::stop_token& stop) {
     tell("leaves");
 }
 
-/// For example "lives 2 5d1c07a9e5b7f3a2 8f11c07a9e5b7f01 10.0.0.3:6000 10.0.0.3:5000 rq:rM...": node 2, its number, its
-/// incarnation, where it is, and its key. The last three are "-" for a node that still starts.
+/// For example "lives 2 5d1c07a9e5b7f3a2 8f11c07a9e5b7f01 10.0.0.3:6000 10.0.0.3:5000 rq:rM...": node 2, its number,
+/// its incarnation, where it is, and its key. The last three are "-" for a node that still starts.
 void NatsRegister::tell(std::string_view what) {
     std::string text;
     {

@@ -16,8 +16,8 @@ inline constexpr std::uint64_t ring_protocol_version = 5;
 
 // --- control port: one frame each ----------------------------------------------------------------
 
-/// A message of the core, with the id and the incarnation of its sender, and the incarnation of the node that it is for:
-/// another one may have that node's address by now.
+/// A message of the core, with the id and the incarnation of its sender, and the incarnation of the node that it is
+/// for: another one may have that node's address by now.
 struct ControlEnvelope {
     NodeId from;
     Incarnation incarnation;
