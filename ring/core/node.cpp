@@ -309,11 +309,12 @@ private:
     }
 
     /// The holder may be waiting for a remote ledger. Then this node asks that, too, to know what to tell its clients.
+    /// It asks once in each wait: a look gets in the way of the holder's append, which then begins anew.
     [[nodiscard]] bool holder_is_slow() const {
         const auto since = token_handler_.waits_since();
         if (!context_.config.remote_ledger || !since) return false;
-        return context_.now.steady >=
-               std::max(*since, context_.ledger_wait.answered_at()) + context_.config.timing.token_timeout;
+        const auto due = *since + context_.config.timing.token_timeout;
+        return context_.now.steady >= due && context_.ledger_wait.answered_at() < due;
     }
 
     void look_for_room() {

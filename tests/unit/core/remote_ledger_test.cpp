@@ -106,6 +106,15 @@ BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_the_holder_tells_its_clients_too
     }
 }
 
+BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_a_slow_append_gets_in_its_way_only_once, RemoteRing) {
+    ring.ledger_delay = std::chrono::seconds{5};
+    ring.look_delay = std::chrono::milliseconds{10};
+    ring.looks = 0;
+    for (std::uint64_t id = 0; id < 3; ++id) push_at(id);
+    ring.run(std::chrono::seconds{4});
+    BOOST_TEST(ring.looks == 2U);
+}
+
 /// The holder decides more rounds during each look of node 1, so that node never finds its own table up to date.
 BOOST_FIXTURE_TEST_CASE(a_hello_is_answered_while_another_node_decides_without_a_pause, RemoteRing) {
     ring.ledger_delay = std::chrono::milliseconds{1};

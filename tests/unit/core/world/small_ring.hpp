@@ -96,6 +96,7 @@ struct SmallRing {
     bool tokens_lost = false;
     std::size_t hops = 0;
     std::size_t checkpoints = 0;
+    std::size_t looks = 0;  ///< at the state of a segment
 
     explicit SmallRing(std::size_t count, const NodeConfig& base = {}) {
         for (std::uint64_t id = 0; id < count; ++id) {
@@ -296,6 +297,7 @@ struct SmallRing {
         return {};
     }
     std::optional<Input> act(NodeId id, Host& host, const ReadSegmentState& ask) {
+        ++looks;
         if (look_delay == Duration{0}) return state_of(ask.segment);
         late.emplace(now + look_delay, Mail{id, host.incarnation, SegmentStateRead{ask.segment, {}}});
         return {};
