@@ -292,7 +292,9 @@ private:
             if (leave_until_) leave_if_done();
             look_for_room();
             const bool may_be_over = membership_.take_doubt();
-            const bool for_clients = fresh_at_ ? clients_.recheck_is_due() : clients_.wants_segment_state();
+            // A node that waits for rounds looks again only at the recheck, if one is to come.
+            const bool waits = fresh_at_ && clients_.next_wakeup();
+            const bool for_clients = waits ? clients_.recheck_is_due() : clients_.wants_segment_state();
             if (operational() && !looks_ && (for_clients || may_be_over || holder_is_slow())) {
                 looks_ = true;
                 fresh_at_.reset();

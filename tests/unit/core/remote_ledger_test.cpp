@@ -27,6 +27,22 @@ struct RemoteRing {
     std::array<std::uint64_t, 3> pushed{1, 1, 1};
 };
 
+/// A node that has found no other one, and has asked the ledger for an epoch.
+struct LoneCandidate {
+    LoneCandidate() {
+        now.steady = *node.next_wakeup();
+        static_cast<void>(step(Ticked{}));
+        static_cast<void>(step(LivingNodes{{RemoteRing::config().self}, 0}));
+        BOOST_REQUIRE(std::holds_alternative<AskGrant>(step(LinkBound{{1}, "a"}).back()));
+    }
+    [[nodiscard]] Actions step(const Input& input) { return node.step(input, now); }
+    [[nodiscard]] Actions say_hello() { return step(ClientArrived{{"c", {}}, hello("tea", 7)}); }
+    void grant() { static_cast<void>(step(Granted{{{1}, {1}}, {{}, {}, {{1}, {1}, {}, {}, 0}}})); }
+
+    Moment now{Instant{std::chrono::seconds{100}}, 100'000'000};
+    Node node{RemoteRing::config(), {7}, {}, std::mt19937_64{1}, now};
+};
+
 }  // namespace
 
 BOOST_AUTO_TEST_SUITE(remote_ledger)
@@ -64,18 +80,7 @@ BOOST_AUTO_TEST_CASE(a_hello_that_is_said_again_waits_for_the_next_look_too) {
 }
 
 /// For example, a server of the ledger died, and the others take seconds to elect a leader.
-BOOST_AUTO_TEST_CASE(clients_are_told_while_the_ledger_is_away) {
-    auto config = one_of_three();
-    config.remote_ledger = true;
-    Moment now{Instant{std::chrono::seconds{100}}, 100'000'000};
-    Node node{config, {7}, {}, std::mt19937_64{1}, now};
-    const auto step = [&](const Input& input) { return node.step(input, now); };
-    const auto say_hello = [&] { return step(ClientArrived{{"c", {}}, hello("tea", 7)}); };
-    now.steady = *node.next_wakeup();
-    static_cast<void>(step(Ticked{}));
-    static_cast<void>(step(LivingNodes{{config.self}, 0}));
-    const auto asked = step(LinkBound{{1}, "a"});
-    BOOST_REQUIRE(std::holds_alternative<AskGrant>(asked.back()));
+BOOST_FIXTURE_TEST_CASE(clients_are_told_while_the_ledger_is_away, LoneCandidate) {
     BOOST_REQUIRE(node.next_wakeup().has_value());
     now.steady = *node.next_wakeup();
     static_cast<void>(step(Ticked{}));
@@ -83,12 +88,20 @@ BOOST_AUTO_TEST_CASE(clients_are_told_while_the_ledger_is_away) {
     const auto refused = say_hello();
     BOOST_TEST((std::get<Reject>(std::get<ReplyClient>(refused.front()).reply).code == RejectCode::ledger_away));
     // It is back. The hello is taken, and judged by a look at the ledger.
-    static_cast<void>(step(Granted{{{1}, {1}}, {{}, {}, {{1}, {1}, {}, {}, 0}}}));
+    grant();
     static_cast<void>(step(SegmentStateRead{{1}, {}}));
     const auto taken = say_hello();
     BOOST_REQUIRE_EQUAL(taken.size(), 1U);
     BOOST_TEST(std::holds_alternative<ReadSegmentState>(taken.front()));
     BOOST_TEST((node.status().readiness == Readiness::ready));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_hello_gets_its_look_while_the_rounds_of_an_earlier_one_have_not_come, LoneCandidate) {
+    grant();
+    static_cast<void>(step(SegmentStateRead{{1}, {.sealed = false, .decided = {5}, .durable = {5}}}));
+    const auto taken = say_hello();
+    BOOST_REQUIRE_EQUAL(taken.size(), 1U);
+    BOOST_TEST(std::holds_alternative<ReadSegmentState>(taken.front()));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_the_holder_tells_its_clients_too, RemoteRing) {
