@@ -83,6 +83,9 @@ class DiskRing(EngineRing):
         super().__exit__(*error)
 
     def cut_power(self, machines):
+        # A node that has just started still has the other disks, and then they cannot be cut.
+        wait_until(lambda: all(open_bytes(f"/proc/{node.pid}/comm") == b"aneld\n" for node in self.nodes), 30,
+                   "each node has its own disk alone")
         for number in machines:
             self.nodes[number].kill()
             self.engine.servers[number].kill()
@@ -91,9 +94,6 @@ class DiskRing(EngineRing):
         for number in machines:
             self.engine.servers[number].start()
             self.nodes[number].start()
-        # Until a node has let go of the other disks, they cannot be cut.
-        wait_until(lambda: all(open_bytes(f"/proc/{node.pid}/comm") == b"aneld\n" for node in self.nodes), 30,
-                   "each node has its own disk alone")
 
 
 def skip_without_disks():

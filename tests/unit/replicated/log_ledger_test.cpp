@@ -24,6 +24,7 @@ constexpr LedgerId id{77};
 struct Machine {
     explicit Machine(MemoryEngine& the_engine, OutputRotation the_rotation = {})
         : engine{&the_engine}, rotation{the_rotation} {}
+    ~Machine() { stop(); }  // its ledger's thread writes to the other members
 
     [[nodiscard]] Result<void> start(std::optional<BootId> boot = {}) {
         auto copy = LocalCopy::open(
