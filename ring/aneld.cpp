@@ -154,9 +154,9 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options)
     if (own && *own != engine.start.id) {
         return failure(
             ErrorCode::folder_unusable,
-            fmt::format("{} is a copy of another ledger ({:016x}, {} has {:016x}): check the name in ANEL_LEDGER, "
-                        "or give the node an empty folder, or a copy of another machine's (anel backup)",
-                        settings.data, own->value, address.name, engine.start.id.value));
+            fmt::format("{} is a copy of another ledger ({:016x}, {} has {:016x}): check the name in ANEL_LEDGER. "
+                        "If the servers have lost the old one, {}. Otherwise give the node an empty folder",
+                        settings.data, own->value, address.name, engine.start.id.value, keep_this_folder));
     }
     copy_options.id = engine.start.id;
     if (!copy) copy = ANEL_TRY(LocalCopy::open(copy_options));
