@@ -46,6 +46,13 @@ class Disk:
             os.makedirs(place, exist_ok=True)
             subprocess.run(["mount", "--bind", own, place], check=True)
 
+    def hang(self):
+        """Each write waits from now on, and a process that waits cannot even be killed."""
+        subprocess.run(["fsfreeze", "--freeze", self.root], check=True)
+
+    def go_on(self):
+        subprocess.run(["fsfreeze", "--unfreeze", self.root], check=False, stderr=subprocess.DEVNULL)
+
     def unmount(self):
         for place in [*self.places, self.root]:
             subprocess.run(["umount", place], check=False, stderr=subprocess.DEVNULL)
@@ -73,6 +80,8 @@ class DiskRing(EngineRing):
         super().start()
 
     def __exit__(self, *error):
+        for disk in self.disks:
+            disk.go_on()
         if self.engine:
             self.engine.stop()
         for node in self.nodes:

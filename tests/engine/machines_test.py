@@ -41,7 +41,7 @@ class MachinesTest(unittest.TestCase):
         with WholeMachines(BINARIES, ping_ms=0.2) as ring:
             cut_off = [(partial(ring.cut, one), partial(ring.mend, one)) for one in range(MACHINES)]
             power_cuts = [(partial(ring.cut_power, [one]), lambda: None) for one in range(MACHINES)]
-            fail_at_random(self, ring, cut_off + power_cuts)
+            fail_at_random(self, ring, cut_off + power_cuts + [(disk.hang, disk.go_on) for disk in ring.disks])
 
 
 if __name__ == "__main__":
