@@ -348,7 +348,7 @@ private:
             if (clients_.refusing_with() != RejectCode::ledger_away) {
                 clients_.refuse_new(RejectCode::ledger_away,
                                     "the servers that keep the ledger do not answer now, perhaps because they elect a "
-                                    "leader; try again in a few seconds");
+                                    "leader; try another node, or again in a few seconds");
             }
             return;
         }

@@ -97,6 +97,9 @@ class Pusher(threading.Thread):
                 said = self.answer(node)  # of an earlier request
             if said is None or said in ("no_ring", "shutting_down"):
                 return
+            if said == "ledger_away":
+                time.sleep(0.02)  # the next node may say the same
+                return
             if said == wanted:
                 greeted = True
             elif said in ("gap", "hello_first"):
