@@ -11,6 +11,7 @@ import struct
 import subprocess
 import sys
 import tempfile
+import time
 import uuid
 
 from engine import EngineRing
@@ -46,12 +47,13 @@ class Disk:
             os.makedirs(place, exist_ok=True)
             subprocess.run(["mount", "--bind", own, place], check=True)
 
-    def hang(self):
-        """Each write waits from now on, and a process that waits cannot even be killed."""
+    def hang(self, seconds):
+        """Each write waits meanwhile, and a process that waits cannot even be killed."""
         subprocess.run(["fsfreeze", "--freeze", self.root], check=True)
-
-    def go_on(self):
-        subprocess.run(["fsfreeze", "--unfreeze", self.root], check=False, stderr=subprocess.DEVNULL)
+        try:
+            time.sleep(seconds)
+        finally:
+            subprocess.run(["fsfreeze", "--unfreeze", self.root], check=True)
 
     def unmount(self):
         for place in [*self.places, self.root]:
@@ -80,8 +82,6 @@ class DiskRing(EngineRing):
         super().start()
 
     def __exit__(self, *error):
-        for disk in self.disks:
-            disk.go_on()
         if self.engine:
             self.engine.stop()
         for node in self.nodes:

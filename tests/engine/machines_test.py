@@ -3,6 +3,7 @@
     /usr/bin/python3 machines_test.py FOLDER_OF_BINARIES [unittest arguments]
 """
 
+import itertools
 import os
 import sys
 import unittest
@@ -15,6 +16,10 @@ from common import main  # noqa: E402
 from disks import DiskRing, skip_without_disks  # noqa: E402
 from judge import fail_at_random, finish  # noqa: E402
 from parts.load import Load  # noqa: E402
+
+# Longer than a ring waits for a node. No acks are demanded meanwhile: a server whose disk hangs may stay the leader of the
+# log for more than 90 s (seen with nats-server 2.15.1).
+HANG_SECONDS = 12
 
 
 class WholeMachines(DiskRing, MachineRing):
@@ -41,7 +46,9 @@ class MachinesTest(unittest.TestCase):
         with WholeMachines(BINARIES, ping_ms=0.2) as ring:
             cut_off = [(partial(ring.cut, one), partial(ring.mend, one)) for one in range(MACHINES)]
             power_cuts = [(partial(ring.cut_power, [one]), lambda: None) for one in range(MACHINES)]
-            fail_at_random(self, ring, cut_off + power_cuts + [(disk.hang, disk.go_on) for disk in ring.disks])
+            disks = itertools.cycle(ring.disks)
+            hang = (lambda: next(disks).hang(HANG_SECONDS), lambda: None)
+            fail_at_random(self, ring, [*cut_off, *power_cuts, hang])
 
 
 if __name__ == "__main__":
