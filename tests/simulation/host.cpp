@@ -83,6 +83,7 @@ void Host::kill(std::string_view why) {
     actions_.clear();
     calls_.clear();
     frozen_.clear();
+    unanswered_ = nullptr;
     sync_ = Sync::none;
     next_sync_.reset();
     timer_.reset();
@@ -166,8 +167,17 @@ void Host::disk_step(Duration delay, std::function<void()> what) {
     if (is_remote()) {
         delay += world_.random.between(0ms, 5ms);
         if (world_.fault(0.005, Fault::ledger_away)) delay += world_.random.between(500ms, Duration{7s});
+        if (!world_.had_silent_ledger && world_.fault(0.002, Fault::ledger_silent)) {
+            world_.had_silent_ledger = true;
+            unanswered_ = std::move(what);
+            return;
+        }
     }
     later(delay, std::move(what));
+}
+
+void Host::answer_at_last() {
+    if (unanswered_) later(0us, std::exchange(unanswered_, nullptr));
 }
 
 void Host::grant_step(Fault death, Duration delay, std::function<void()> what) {

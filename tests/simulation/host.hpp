@@ -33,6 +33,8 @@ public:
     /// SIGSTOP for so long.
     void pause(Duration length);
     void resume();
+    /// A call that a remote ledger has left without an answer goes on. Until then the others must do without this node.
+    void answer_at_last();
     /// Somebody sets the wall clock.
     void jump_wall();
     void arrive(Input input);
@@ -122,6 +124,7 @@ private:
     std::deque<Action> actions_;
     std::deque<Action> calls_;                  ///< for the ledger, one after the other
     std::deque<std::function<void()>> frozen_;  ///< what went on while the process was frozen
+    std::function<void()> unanswered_;          ///< the next step of a call that hangs
     enum class Sync { none, on_its_thread, in_the_loop } sync_ = Sync::none;
     std::optional<MakeDurable> next_sync_;
     bool busy_ = false;  ///< a call of the ledger is under way

@@ -86,6 +86,7 @@ void Simulation::heal() {
     if (rival_) rival_->vanish();
     volume_.disk_full = false;
     remove_some();
+    if (world_.nodes.size() == 1) host_of(first_process_of(world_.nodes.front())).answer_at_last();
     for (auto& host : hosts_) {
         world_.events.after(world_.random.between(0us, Duration{200ms}), [&host = *host] {
             host.resume();
@@ -154,6 +155,7 @@ void Simulation::liveness_phase() {
 /// A ring with nothing to do is whole, parks its token, and uses next to no processor.
 void Simulation::idle_phase() {
     world_.tell([] { return "--- everything is acked"; });
+    for (auto& host : hosts_) host->answer_at_last();
     run_until(world_.now() + 8s);
     for (const auto& host : hosts_) {
         if (host->removed()) continue;

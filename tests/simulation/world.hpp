@@ -118,9 +118,10 @@ struct World {
     Trace trace;
     Counts counts;
     FaultCounts struck{};
-    std::vector<NodeId> nodes;     ///< those that clients try
-    std::set<Process> candidates;  ///< under way to a grant
-    bool faults = false;           ///< the fault phase is on
+    std::vector<NodeId> nodes;       ///< those that clients try
+    std::set<Process> candidates;    ///< under way to a grant
+    bool faults = false;             ///< the fault phase is on
+    bool had_silent_ledger = false;  ///< it strikes once, so that some node can go on
 
     [[nodiscard]] SimTime now() const { return events.now(); }
     [[nodiscard]] NodeId any_node() { return random.pick(nodes); }

@@ -66,6 +66,7 @@ std::string_view name_of(Fault fault) {
         case Fault::overtaken_by_trimming: return "overtaken by trimming";
         case Fault::checkpoint_late: return "checkpoint late";
         case Fault::ledger_away: return "remote ledger away";
+        case Fault::ledger_silent: return "remote ledger never answers one node";
         case Fault::bid_spoilt: return "bid spoilt";
         case Fault::client_killed: return "client killed";
         case Fault::outbox_lost: return "outbox lost";

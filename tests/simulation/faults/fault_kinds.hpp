@@ -74,6 +74,7 @@ enum class Fault : std::size_t {
     overtaken_by_trimming,
     checkpoint_late,
     ledger_away,
+    ledger_silent,
     bid_spoilt,
     // Clients.
     client_killed,
