@@ -122,6 +122,7 @@ Result<void> check_format(const std::filesystem::path& folder, const LedgerIdent
 Result<bool> follows_log(const Folders& folders) { return is_named(folders.anel.get(), follower_name); }
 
 Result<void> note_follows_log(FileSystem& files, const Folders& folders) {
+    if (ANEL_TRY(follows_log(folders))) return {};
     const auto file = ANEL_TRY(open_unnamed(files, folders.anel.get(), follower_name));
     ANEL_TRY(name_file(files, file.get(), {}, folders.anel.get(), follower_name, "follower", follower_name));
     return {};
