@@ -88,8 +88,8 @@ private:
     std::optional<Endpoint> wanted_node_;  ///< the node to connect to, while its name is being looked up
     Duration heartbeat_timeout_{};         ///< for the link to that node
     Duration in_callbacks_{};              ///< how long all callbacks have taken
-    std::optional<Input> link_news_;      ///< what connect() or await_ack() found out, for the session's next step
-    Actions spare_;                       ///< empty between two steps; keeps its room
+    std::optional<Input> link_news_;       ///< what connect() or await_ack() found out, for the session's next step
+    Actions spare_;                        ///< empty between two steps; keeps its room
 
     std::mutex mutex_;  ///< guards everything below
     std::condition_variable changed_;

@@ -47,7 +47,7 @@ struct Certificate {
 struct ClientRights {
     std::vector<std::string> ids{};  ///< client ids that it may use; "alice/*" stands for all that begin with "alice/"
     bool push = true;
-    bool read = true;  ///< the output, from the feeds of nodes
+    bool read = true;        ///< the output, from the feeds of nodes
     std::uint64_t rate = 0;  ///< bytes a second that it may push at each node; 0: no limit
 
     [[nodiscard]] bool may_use(std::string_view client_id) const;

@@ -87,7 +87,7 @@ private:
     Descriptor file_;
     std::size_t file_bytes_ = 0;
     std::size_t failed_at_bytes_ = 0;  ///< the size of the file when the last rewrite failed; 0: it did not
-    std::string added_;  ///< used by add() alone; keeps its room
+    std::string added_;                ///< used by add() alone; keeps its room
 };
 
 }  // namespace anel::client

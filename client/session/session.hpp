@@ -259,7 +259,7 @@ private:
     LedgerId ledger_{};               ///< the one that the last node wrote; 0: none has told
     /// Links in a row that brought no ack, and no welcome after which nothing was left to do.
     std::size_t failures_in_row_ = 0;
-    std::size_t hellos_in_row_ = 0;  ///< hellos on this link since the last ack
+    std::size_t hellos_in_row_ = 0;   ///< hellos on this link since the last ack
     std::size_t final_refusals_ = 0;  ///< of messages that another node may have, since the last ack
     std::size_t stalls_ = 0;          ///< links since the last ack that may have been too slow for their first frame
     Timing link_timing_;              ///< how long the node may be silent on this link

@@ -56,7 +56,7 @@ private:
 
     std::filesystem::path path_;
     std::unique_ptr<GrowingFile> file_;
-    bool anew_ = false;  ///< the next file is read from its start
+    bool anew_ = false;   ///< the next file is read from its start
     bool ahead_ = false;  ///< the file has yet to grow to the offset, so it was not shortened
     std::uint64_t missed_ = 0;
     FileWatch watch_;

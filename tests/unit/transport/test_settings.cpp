@@ -200,8 +200,7 @@ BOOST_AUTO_TEST_CASE(values_in_a_file_are_written_as_in_toml) {
     const auto values = values_of_toml(
         "\xEF\xBB\xBFid = 3 # número\r\ndata = \"/\\\"é # ' \"\r\nmemory_bytes=2_000_000#\nbind='a\\b'", "x");
     BOOST_REQUIRE_MESSAGE(values, why(values));
-    BOOST_TEST((*values ==
-                Values{{"id", "3"}, {"data", "/\"é # ' "}, {"memory_bytes", "2000000"}, {"bind", "a\\b"}}));
+    BOOST_TEST((*values == Values{{"id", "3"}, {"data", "/\"é # ' "}, {"memory_bytes", "2000000"}, {"bind", "a\\b"}}));
 }
 
 BOOST_AUTO_TEST_CASE(the_printed_configuration_reads_back) {
