@@ -1,0 +1,104 @@
+// Machines of a ring for tests: each has a real folder, and a ledger over the log in memory.
+#pragma once
+
+#include <boost/test/unit_test.hpp>
+
+#include "ring/replicated/log_ledger.hpp"
+#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/replicated/memory_log.hpp"
+#include "tests/unit/why.hpp"
+
+namespace anel::testing {
+
+using test::Folder;
+using test::make_round;
+using test::text_of;
+
+inline constexpr LedgerId id{77};
+
+/// One machine: its folder, and the ledger that a node has open there.
+struct Machine {
+    explicit Machine(MemoryEngine& the_engine, OutputRotation the_rotation = {})
+        : engine{&the_engine}, rotation{the_rotation} {}
+    ~Machine() { stop(); }  // its ledger's thread writes to the other members
+
+    [[nodiscard]] Result<void> start(std::optional<BootId> boot = {}) {
+        auto copy = LocalCopy::open(
+            {.folder = folder.path(), .id = id, .checkpoint_rounds = 20, .sync_took = {}, .boot = boot});
+        if (!copy) return tl::unexpected{copy.error()};
+        auto own = std::make_unique<MemoryLog>(*engine);
+        log = own.get();
+        auto opened = LogLedger::open(std::move(own), std::move(*copy), start_of_log,
+                                      {.rotation = rotation, .durable = [this](const Result<Round>& result) {
+                                           if (result) return;
+                                           failed = result.error().text;
+                                           has_failed = true;
+                                           has_failed.notify_all();
+                                       }});
+        if (!opened) return tl::unexpected{opened.error()};
+        ledger = std::move(*opened);
+        return {};
+    }
+    void must_start() {
+        const auto started = start();
+        BOOST_REQUIRE_MESSAGE(started.has_value(), why(started));
+    }
+    void stop() { ledger.reset(); }
+    /// Is granted the next epoch, and knows all rounds.
+    void lead() {
+        const auto tip = this->tip();
+        const auto granted = ledger->grant(tip.epoch);
+        BOOST_REQUIRE_MESSAGE(granted.has_value(), why(granted));
+        segment = granted->segment;
+        round = tip.round.value;
+    }
+    [[nodiscard]] Tip tip() const {
+        const auto history = ledger->read(Round{});
+        BOOST_REQUIRE_MESSAGE(history.has_value(), why(history));
+        return history->tip;
+    }
+    /// All of its output, once it has read the log to the end. A round is in the folder some time after it was decided.
+    [[nodiscard]] std::string output() const {
+        static_cast<void>(tip());
+        return test::output_of(folder.path());
+    }
+    [[nodiscard]] Result<void> write(std::size_t filler = 0) {
+        auto done = ledger->commit(segment, make_round(round + 1, "a", filler));
+        if (done) ++round;
+        return done;
+    }
+    void must_write(std::size_t filler = 0) {
+        const auto written = write(filler);
+        BOOST_REQUIRE_MESSAGE(written.has_value(), why(written));
+    }
+
+    MemoryEngine* engine;
+    OutputRotation rotation;
+    Folder folder;
+    MemoryLog* log = nullptr;
+    std::unique_ptr<LogLedger> ledger;
+    SegmentNumber segment;
+    std::uint64_t round = 0;
+    std::string failed;
+    std::atomic<bool> has_failed = false;
+    LogStart start_of_log{id, {}, 0};
+};
+
+inline std::string texts(std::uint64_t last, std::size_t filler = 0) {
+    std::string text;
+    for (std::uint64_t round = 1; round <= last; ++round) text += text_of(round, "a", filler);
+    return text;
+}
+
+/// Two machines of one ring that have started.
+struct TwoMachines {
+    TwoMachines() {
+        one.must_start();
+        two.must_start();
+    }
+    MemoryEngine engine{1};
+    Machine one{engine};
+    Machine two{engine};
+};
+
+}  // namespace anel::testing

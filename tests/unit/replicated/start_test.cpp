@@ -1,0 +1,214 @@
+// A node starts on its folder: where it goes on in the log, and which folders are refused.
+#include <fstream>
+
+#include "ring/inspect/backup.hpp"
+#include "tests/unit/replicated/machine.hpp"
+
+namespace anel::testing {
+
+BOOST_AUTO_TEST_SUITE(start_on_a_folder)
+
+BOOST_FIXTURE_TEST_CASE(a_node_that_was_away_goes_on_where_its_copy_ends, TwoMachines) {
+    one.lead();
+    for (int count = 0; count < 5; ++count) one.must_write();
+    BOOST_TEST(two.tip().round.value == 5U);
+    two.stop();
+    for (int count = 0; count < 50; ++count) one.must_write();
+    two.must_start();
+    BOOST_TEST((two.tip() == one.tip()));
+    BOOST_TEST(two.output() == texts(55));
+    two.lead();
+    two.must_write();
+    BOOST_TEST(one.tip().round.value == 56U);
+}
+
+/// For example, the backup ran after its node had put round 3 into the journal, and before the text was written.
+BOOST_FIXTURE_TEST_CASE(a_backup_whose_last_text_is_only_in_the_journal_is_taken_over, TwoMachines) {
+    one.lead();
+    for (int count = 0; count < 3; ++count) one.must_write();
+    one.stop();
+    std::filesystem::resize_file(one.folder.path() / "output.txt", texts(2).size());
+    Machine three{engine};
+    BOOST_REQUIRE(backup(one.folder.path(), three.folder.path()).value().sound());
+    three.must_start();
+    BOOST_TEST(three.output() == texts(3));
+}
+
+BOOST_AUTO_TEST_CASE(a_copy_that_is_older_than_the_log_is_refused) {
+    MemoryEngine engine{1};
+    Machine one{engine};
+    Machine two{engine};
+    one.must_start();
+    one.lead();
+    for (int count = 0; count < 5; ++count) one.must_write();
+    engine.first = engine.entries.size();
+    const auto late = two.start();
+    BOOST_REQUIRE(!late.has_value());
+    BOOST_TEST((late.error().code == ErrorCode::folder_unusable));
+    BOOST_TEST(late.error().text.find("has 0 rounds, and the log does not reach back so far") != std::string::npos);
+}
+
+/// For example, a ring moves to three machines, and a node with an empty folder is quicker than the one with the ledger.
+BOOST_AUTO_TEST_CASE(a_log_without_rounds_takes_only_the_folder_that_it_was_made_for) {
+    MemoryEngine engine{1};
+    Machine empty{engine};
+    empty.start_of_log.round = {5};
+    const auto refused = empty.start();
+    BOOST_REQUIRE(!refused.has_value());
+    BOOST_TEST(refused.error().text.find("begins after round 5 of another folder") != std::string::npos);
+}
+
+BOOST_AUTO_TEST_CASE(a_file_that_was_begun_before_a_crash_is_not_begun_twice) {
+    MemoryEngine engine{1};
+    Machine one{engine, {.bytes = 100}};
+    Machine two{engine};
+    one.must_start();
+    one.lead();
+    for (int count = 0; count < 6; ++count) one.must_write();
+    BOOST_REQUIRE(two.start().has_value());
+    BOOST_TEST(two.tip().round.value == 6U);
+    two.stop();
+    // As after a crash between the new file and its first round.
+    {
+        LedgerOptions options;
+        options.folder = two.folder.path();
+        options.copy_of = id;
+        const auto copy = FileLedger::open(options);
+        const auto tip = (*copy)->read({})->tip;
+        BOOST_REQUIRE((*copy)->rotate(tip.segment, tip.round, 1).has_value());
+    }
+    const auto files = [](const Machine& machine) {
+        static_cast<void>(machine.tip());  // waits for the copy
+        return std::distance(std::filesystem::directory_iterator{machine.folder.path()}, {});
+    };
+    two.must_start();
+    const auto before = files(one);
+    while (files(one) == before) one.must_write();
+    BOOST_TEST((two.tip() == one.tip()));
+    BOOST_TEST(files(two) == files(one));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_folder_that_has_followed_a_log_begins_no_other_one_and_no_ring_of_its_own, TwoMachines) {
+    one.lead();
+    one.must_write();
+    one.stop();
+    const auto may_begin_log = [](const Folder& folder) {
+        const auto copy = LocalCopy::open({.folder = folder.path(), .id = id, .sync_took = {}, .boot = {}});
+        return copy.value()->start_of_new_log().value().has_value();
+    };
+    LedgerOptions alone;
+    alone.folder = one.folder.path();
+    BOOST_TEST(why(FileLedger::open(alone)).find("set ANEL_LEDGER") != std::string::npos);
+    BOOST_TEST(!may_begin_log(one.folder));
+    const Folder restored;
+    std::filesystem::copy(one.folder.path(), restored.path(), std::filesystem::copy_options::recursive);
+    BOOST_TEST(!may_begin_log(restored));
+
+    // Backups are the way to do either on purpose.
+    const std::array<Folder, 2> backups;
+    for (const auto& target : backups) BOOST_REQUIRE(backup(one.folder.path(), target.path()).has_value());
+    BOOST_TEST(may_begin_log(backups[0]));
+    alone.folder = backups[1].path();
+    BOOST_REQUIRE(repair({.folder = alone.folder, .mode = RepairMode::adopt, .boot = {}}).has_value());
+    BOOST_TEST(FileLedger::open(alone).has_value());
+}
+
+BOOST_FIXTURE_TEST_CASE(another_node_is_blamed_only_if_it_has_the_folder, TwoMachines) {
+    BOOST_TEST(why(one.start()).find("another living node writes") != std::string::npos);
+    one.stop();
+    const auto lock = one.folder.path() / ".anel/nodes/0";
+    std::filesystem::remove(lock);
+    std::filesystem::create_directory(lock);
+    BOOST_TEST(why(one.start()).find(".anel/nodes/0: Is a directory") != std::string::npos);
+}
+
+BOOST_AUTO_TEST_CASE(a_copy_with_more_rounds_than_the_log_is_refused) {
+    MemoryEngine engine{1};
+    Machine one{engine};
+    one.must_start();
+    one.lead();
+    for (int count = 0; count < 5; ++count) one.must_write();
+    one.stop();
+    engine.entries.resize(engine.entries.size() - 2);  // the engine has lost what it had acked
+    const auto again = one.start();
+    BOOST_REQUIRE(!again.has_value());
+    BOOST_TEST(again.error().text.find("has 5 rounds, and the replicated log ends with round 3: keep this") !=
+               std::string::npos);
+}
+
+/// For example, a backup was started once with another name in ANEL_LEDGER. Its first grant would end all other nodes.
+BOOST_AUTO_TEST_CASE(a_copy_with_other_rounds_is_refused_whatever_the_log_ends_with) {
+    for (const std::string last : {"that round", "mark", "grant", "next round"}) {
+        TwoMachines ring;
+        TwoMachines other;
+        ring.one.lead();
+        ring.one.must_write();
+        if (last == "mark") static_cast<void>(ring.one.tip());
+        if (last == "grant") ring.one.lead();
+        if (last == "next round") ring.one.must_write();
+        other.one.lead();
+        other.one.must_write(5);
+        other.one.stop();
+        other.one.engine = &ring.engine;
+        BOOST_TEST(why(other.one.start()).find("the replicated log has other ones") != std::string::npos, last);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_copy_is_refused_if_the_log_has_only_half_of_its_last_round, TwoMachines) {
+    two.stop();
+    one.lead();
+    one.must_write(1'500'000);
+    one.stop();
+    engine.entries.pop_back();
+    BOOST_TEST(why(one.start()).find("the replicated log has other ones") != std::string::npos);
+}
+
+BOOST_FIXTURE_TEST_CASE(an_empty_copy_does_not_take_a_log_for_new_whose_rounds_it_cannot_see, TwoMachines) {
+    two.stop();
+    one.lead();
+    one.must_write();
+    static_cast<void>(one.tip());
+    one.stop();
+    engine.unreadable = engine.first = engine.entries.size();
+    BOOST_TEST(why(two.start()).find("of the replicated log cannot be read") != std::string::npos);
+    two.stop();
+    ++engine.first;
+    BOOST_TEST(why(two.start()).find("the log does not reach back so far") != std::string::npos);
+}
+
+BOOST_AUTO_TEST_CASE(text_that_a_power_cut_tore_is_written_again_at_the_same_place) {
+    MemoryEngine engine{1};
+    Machine one{engine};
+    one.must_start();
+    one.lead();
+    for (int count = 0; count < 3; ++count) one.must_write();
+    one.stop();
+    std::ofstream{one.folder.path() / "output.txt", std::ios::app} << std::string(40, '\0');
+    const auto again = one.start(BootId{'B'});
+    BOOST_REQUIRE_MESSAGE(again.has_value(), why(again));
+    one.lead();
+    one.must_write();
+    one.stop();
+    BOOST_TEST(one.folder.output() == texts(4));
+}
+
+/// The entries before the round decide where the halving of the log meets it.
+BOOST_AUTO_TEST_CASE(a_node_that_starts_does_not_begin_at_a_mark_inside_a_round) {
+    for (int more_entries = 0; more_entries < 4; ++more_entries) {
+        TwoMachines ring;
+        ring.one.lead();
+        for (int count = 0; count < more_entries; ++count) static_cast<void>(ring.one.tip());
+        ring.one.log->before_append = [&, appends = 0]() mutable {
+            if (++appends != 2) return;
+            for (int count = 0; count < 6; ++count) static_cast<void>(ring.two.tip());
+            ring.two.stop();
+        };
+        ring.one.must_write(1'500'000);
+        ring.two.must_start();
+        BOOST_TEST(ring.two.tip().round.value == 1U);
+    }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace anel::testing
