@@ -16,9 +16,7 @@ struct BackupReport {
     RepairReport check;  ///< what a repair of the copy would find
 
     /// Nothing is missing or changed in the copy.
-    [[nodiscard]] bool sound() const {
-        return check.changed.empty() && check.lost.empty() && check.unchecked.empty() && !check.output_missing;
-    }
+    [[nodiscard]] bool sound() const { return check.has_all_text(); }
 };
 
 /// The error for a copy of this folder that is not sound: `modified_externally`.

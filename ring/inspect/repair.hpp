@@ -49,11 +49,12 @@ struct RepairReport {
     std::optional<std::string> old_ledger;  ///< the folder that has the old one since
 
     [[nodiscard]] bool restored() const { return ledger_copied || output_replaced; }
-    /// There is something that can only be accepted.
-    [[nodiscard]] bool needs_adoption() const {
-        return output_missing || output_replaced || ledger_copied || sums_lost_from || appended_at || !lost.empty() ||
-               !changed.empty() || !unchecked.empty();
+    /// All text is there as it was written, in the output or at least in the journal.
+    [[nodiscard]] bool has_all_text() const {
+        return !output_missing && lost.empty() && changed.empty() && unchecked.empty();
     }
+    /// There is something that can only be accepted.
+    [[nodiscard]] bool needs_adoption() const { return !has_all_text() || restored() || sums_lost_from || appended_at; }
 };
 
 /// `folder_unusable`: nothing to repair here, or a node runs. `ledger_damaged`: nothing on the volume can restore it;

@@ -33,9 +33,8 @@ bool LocalCopy::take_over() const {
     options.dry_run = true;
     const auto found = repair(options);
     // Text that only the journal has is no loss: a backup of a running node may end before the last text.
-    const bool whole = found && found->ledger_copied && !found->output_missing && !found->after &&
-                       !found->appended_at && !found->sums_lost_from && found->lost.empty() && found->changed.empty() &&
-                       found->unchecked.empty();
+    const bool whole = found && found->ledger_copied && found->has_all_text() && !found->after && !found->appended_at &&
+                       !found->sums_lost_from;
     if (!whole) return false;
     options.dry_run = false;
     const auto taken = repair(options);
