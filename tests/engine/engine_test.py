@@ -30,15 +30,19 @@ class EngineTest(unittest.TestCase):
     def epoch(self, ring):
         return max(answer["epoch"] for answer in (ring.status(node.id) for node in ring.nodes) if answer)
 
+    def refused_start(self, environment, code, seconds=60):
+        """What a node says that ends with this code instead of starting."""
+        ended = subprocess.run([os.path.join(BINARIES, "aneld")], env=environment, capture_output=True, text=True,
+                               timeout=seconds, check=False)
+        self.assertEqual(ended.returncode, code, ended.stderr)
+        return ended.stderr
+
     def refusal_of(self, engine, folder):
         """Why a node does not start on this engine. The doctor must say the same."""
         environment = dict(os.environ, ANEL_DATA=folder, ANEL_LEDGER=engine.address + "/orders")
         try:
             engine.start()
-            ended = subprocess.run([os.path.join(BINARIES, "aneld")], env=environment, capture_output=True, text=True,
-                                   timeout=60, check=False)
-            self.assertEqual(ended.returncode, 2, ended.stderr)
-            refusal = ended.stderr.removeprefix("aneld: ").strip()
+            refusal = self.refused_start(environment, 2).removeprefix("aneld: ").strip()
             self.assertRegex(ask_doctor(environment), r"(?m)^fail +ledger .*" + re.escape(refusal))
         finally:
             engine.stop()
@@ -146,10 +150,7 @@ class EngineTest(unittest.TestCase):
             wait_until(lambda: ring.status(2), 60, "it has a ledger of its own")
             node.kill()
             node.environment["ANEL_LEDGER"] = orders
-            ended = subprocess.run(node.command, env=node.environment, capture_output=True, text=True, timeout=60,
-                                   check=False)
-            self.assertEqual(ended.returncode, 12, ended.stderr)
-            self.assertIn("is a copy of another ledger", ended.stderr)
+            self.assertIn("is a copy of another ledger", self.refused_start(node.environment, 12))
 
     def test_a_lost_log_is_made_anew_only_on_purpose(self):
         """As docs/SCALE.md tells. A node with a misspelt name, or without one, is refused in the same way."""
@@ -161,12 +162,8 @@ class EngineTest(unittest.TestCase):
                 node.environment["ANEL_LEDGER"] += "-2"
             first = ring.nodes[0]
             without = {name: value for name, value in first.environment.items() if name != "ANEL_LEDGER"}
-            for environment, code, advice in ((first.environment, 2, "have no ledger orders-2"),
-                                              (without, 12, "set ANEL_LEDGER")):
-                ended = subprocess.run(first.command, env=environment, capture_output=True, text=True, timeout=90,
-                                       check=False)
-                self.assertEqual(ended.returncode, code, ended.stderr)
-                self.assertIn(advice, ended.stderr)
+            self.assertIn("have no ledger orders-2", self.refused_start(first.environment, 2, seconds=90))
+            self.assertIn("set ANEL_LEDGER", self.refused_start(without, 12))
             self.assertRegex(ask_doctor(without), r"(?m)^fail +ledger .*set ANEL_LEDGER")
             kept = shutil.move(ring.data_of(0), os.path.join(ring.folder, "kept"))
             for node in ring.nodes[1:]:
@@ -256,10 +253,7 @@ class EngineTest(unittest.TestCase):
             os.mkdir(ring.data)
 
             def refusal(address):
-                ended = subprocess.run(node.command, env=dict(node.environment, ANEL_LEDGER=address), capture_output=True,
-                                       text=True, timeout=90, check=False)
-                self.assertEqual(ended.returncode, 2, ended.stderr)
-                return ended.stderr
+                return self.refused_start(dict(node.environment, ANEL_LEDGER=address), 2, seconds=90)
 
             one_server = f"nats://{ring.engine.hosts[0]}:4222/small"
             self.assertIn("name 3 servers at least", refusal(one_server))
