@@ -231,18 +231,15 @@ private:
         if (!operational()) return;
         work_waits_ = clients_.has_work();
         if (read.segment != token_handler_.segment()) {
-            clients_.segment_state_read(false);  // it says nothing about the present segment; asked again later
+            clients_.segment_state_read(std::nullopt);  // it says nothing about the present segment
             return;
         }
         raise_durable(read.state.durable);
         // If the segment is sealed, the epoch is over, or goes on in another segment. The holder knows.
         if (read.state.sealed) token_handler_.found_sealed();
-        clients_.segment_state_read(!read.state.sealed && read.state.decided <= context_.tip.round);
+        clients_.segment_state_read(read.state.sealed ? std::nullopt : std::optional{read.state.decided});
         // The holder keeps the token, and a client waits here for what was decided meanwhile.
-        if (read.state.decided > context_.tip.round) {
-            token_handler_.probe();
-            if (!read.state.sealed) fresh_at_ = read.state.decided;
-        }
+        if (read.state.decided > context_.tip.round) token_handler_.probe();
         sync_for_the_writer(read);
         // If all clients wait for acks, nobody has work, so nobody would miss a token whose holder is frozen. So this
         // node asks for a sign of life.
@@ -278,11 +275,7 @@ private:
 
     /// Does what any input may make necessary for the node as a whole.
     void finish_step() {
-        if (!operational()) fresh_at_.reset();
-        if (fresh_at_ && context_.tip.round >= *fresh_at_ && !awaits_outcome()) {
-            fresh_at_.reset();
-            clients_.segment_state_read(true);
-        }
+        if (!awaits_outcome()) clients_.judge_if_caught_up();
         if (operational()) {
             if (!work_waits_) token_handler_.act_on_work();
             if (const auto trouble = token_handler_.take_trouble()) membership_.suspect(*trouble);
@@ -291,16 +284,7 @@ private:
             serve_or_refuse();
             if (leave_until_) leave_if_done();
             look_for_room();
-            const bool may_be_over = membership_.take_doubt();
-            // A node that waits for rounds looks again only at the recheck, if one is to come.
-            const bool waits = fresh_at_ && clients_.next_wakeup();
-            const bool for_clients = waits ? clients_.recheck_is_due() : clients_.wants_segment_state();
-            if (operational() && !looks_ && (for_clients || may_be_over || holder_is_slow())) {
-                looks_ = true;
-                fresh_at_.reset();
-                clients_.segment_state_asked();
-                context_.act(ReadSegmentState{token_handler_.segment()});
-            }
+            read_segment_state_if_needed();
         }
         // The outcome of an action is the next input, so no action may follow one that has an outcome.
         const auto outcome = std::find_if(context_.actions.begin(), context_.actions.end(), has_outcome);
@@ -308,6 +292,15 @@ private:
                     std::next(outcome) == context_.actions.end());
         clients_.check_invariants();
         token_handler_.check_invariants();
+    }
+
+    void read_segment_state_if_needed() {
+        const bool may_be_over = membership_.take_doubt();
+        if (!operational() || looks_) return;
+        if (!clients_.wants_segment_state() && !may_be_over && !holder_is_slow()) return;
+        looks_ = true;
+        clients_.segment_state_asked();
+        context_.act(ReadSegmentState{token_handler_.segment()});
     }
 
     /// The holder may be waiting for a remote ledger. Then this node asks that, too, to know what to tell its clients.
@@ -384,9 +377,6 @@ private:
     /// For example, 50 pushes wait where the token rests: 50 steps queue them, and step 51 closes one round.
     bool work_waits_ = false;
     bool looks_ = false;  ///< it has asked for the state of the segment, and has no answer yet
-    /// The last look found this round decided, and the session table was not so far yet. Once it is, the hellos that
-    /// came before the look can be judged. A new look might never do: each finds more rounds if the holder is busy.
-    std::optional<Round> fresh_at_;
     std::optional<Instant> leave_until_;
     std::optional<Instant> due_;  ///< when the next step is due, as the last one found
 };

@@ -122,15 +122,26 @@ void Clients::judge_later(Client& client, Greeting greeting) {
     segment_state_due_ = true;
 }
 
-bool Clients::wants_segment_state() const { return (segment_state_due_ && !to_judge_.empty()) || recheck_is_due(); }
+bool Clients::wants_segment_state() const {
+    if (recheck_at_ && *recheck_at_ <= context_.now.steady) return true;
+    const bool waits_for_rounds = fresh_at_ && recheck_at_;
+    return segment_state_due_ && !to_judge_.empty() && !waits_for_rounds;
+}
 
 void Clients::segment_state_asked() {
     ++looks_;
     segment_state_due_ = false;
+    fresh_at_.reset();
     recheck_at_.reset();
 }
 
-void Clients::segment_state_read(bool fresh) {
+void Clients::judge_if_caught_up() {
+    if (fresh_at_ && *fresh_at_ <= context_.tip.round) segment_state_read(fresh_at_);
+}
+
+void Clients::segment_state_read(std::optional<Round> decided) {
+    const bool fresh = decided && *decided <= context_.tip.round;
+    fresh_at_ = fresh ? std::nullopt : decided;
     if (fresh) {
         const bool more_came = segment_state_due_;
         const auto later = std::stable_partition(to_judge_.begin(), to_judge_.end(),

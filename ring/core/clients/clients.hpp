@@ -61,7 +61,10 @@ public:
     /// The round that has this node's bid is closed and applied. @param disk_full  nothing of it was written.
     void bid_round_closed(bool disk_full);
     /// The epoch is over, and its bids with it. The ledger will tell whether the last one was decided.
-    void epoch_left() { in_bid_ = 0; }
+    void epoch_left() {
+        in_bid_ = 0;
+        fresh_at_.reset();
+    }
     /// All that was decided before the new epoch is applied. What is written leaves the queue, the rest is bid again.
     void bid_again();
 
@@ -75,12 +78,13 @@ public:
     /// Whether this node should read from the segment how many rounds are decided and durable (a "look"). A hello needs
     /// that to know that the session table is up to date. An ack needs it if no DurableNotice has come in time.
     [[nodiscard]] bool wants_segment_state() const;
-    /// Clients still wait, and the last look was some time ago.
-    [[nodiscard]] bool recheck_is_due() const { return recheck_at_ && *recheck_at_ <= context_.now.steady; }
     /// This node looks now. A hello that comes later has to wait for the next look.
     void segment_state_asked();
-    /// @param fresh  the segment was not sealed, and the table has every round that was decided at the look
-    void segment_state_read(bool fresh);
+    /// Judges the hellos that came before the look, if the session table has every round that was decided by then.
+    /// @param decided  the last such round; none: the look cannot tell, because the ledger continues in another segment
+    void segment_state_read(std::optional<Round> decided);
+    /// Judges those hellos now, if the session table was behind at the look and has caught up since.
+    void judge_if_caught_up();
     /// Answers have waited for a whole token time-out, and nothing became durable. The writer may have been frozen
     /// before its sync. Then any member may sync instead (docs/decisions/0010).
     [[nodiscard]] bool wants_sync() const { return stalled_for(context_.config.timing.token_timeout); }
@@ -229,7 +233,10 @@ private:
     std::vector<Client*> to_judge_;            ///< their hellos wait for a table that is known to be fresh
     bool segment_state_due_ = false;
     std::uint64_t looks_ = 0;  ///< how often this node has looked at the segment's words
-    std::optional<Instant> recheck_at_;
+    /// The last look found this round decided, and the session table did not have it yet. This node waits for that round
+    /// instead of looking again: under a busy holder, every new look would find still more rounds.
+    std::optional<Round> fresh_at_;
+    std::optional<Instant> recheck_at_;     ///< when to look again if clients still wait
     std::optional<Instant> stalled_since_;  ///< answers wait for a round to become durable, and since then none did
     std::size_t pending_bytes_ = 0;
     std::size_t pending_messages_ = 0;

@@ -42,7 +42,7 @@ public:
         for (auto& node : all_) {
             while (node->clients.wants_segment_state()) {
                 node->clients.segment_state_asked();
-                node->clients.segment_state_read(true);
+                node->clients.segment_state_read(node->context.tip.round);
             }
             auto bid = node->clients.make_bid(1'000'000, true);
             has_bid.push_back(bid.has_value());

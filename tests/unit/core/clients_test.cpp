@@ -472,7 +472,7 @@ BOOST_AUTO_TEST_CASE(acks_that_wait_long_make_the_node_read_the_durable_word) {
     desk.context.now.steady = *wakeup;
     BOOST_TEST(desk.clients.wants_segment_state());
     desk.clients.segment_state_asked();
-    desk.clients.segment_state_read(true);
+    desk.clients.segment_state_read(desk.context.tip.round);
     BOOST_TEST(!desk.clients.wants_segment_state());
     BOOST_REQUIRE(desk.clients.next_wakeup().has_value());
     BOOST_TEST((*desk.clients.next_wakeup() > *wakeup));

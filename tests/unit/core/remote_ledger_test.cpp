@@ -57,11 +57,11 @@ BOOST_AUTO_TEST_CASE(a_hello_that_comes_after_a_look_waits_for_the_next_one) {
     BOOST_TEST(!desk.clients.wants_segment_state());
     // "rum" may have written something at another node since the look, and its next message would get the same number.
     desk.arrive("d", hello("rum", 8));
-    desk.clients.segment_state_read(true);
+    desk.clients.segment_state_read(desk.context.tip.round);
     BOOST_TEST(desk.only<Welcome>().client_id == "tea");
     BOOST_REQUIRE(desk.clients.wants_segment_state());
     desk.clients.segment_state_asked();
-    desk.clients.segment_state_read(true);
+    desk.clients.segment_state_read(desk.context.tip.round);
     BOOST_TEST(desk.only<Welcome>().client_id == "rum");
     BOOST_TEST(!desk.clients.wants_segment_state());
 }
@@ -72,10 +72,10 @@ BOOST_AUTO_TEST_CASE(a_hello_that_is_said_again_waits_for_the_next_look_too) {
     desk.arrive("b", hello("tea", 7));
     desk.clients.segment_state_asked();
     desk.arrive("c", hello("tea", 7));
-    desk.clients.segment_state_read(true);
+    desk.clients.segment_state_read(desk.context.tip.round);
     BOOST_TEST(desk.silent());
     desk.clients.segment_state_asked();
-    desk.clients.segment_state_read(true);
+    desk.clients.segment_state_read(desk.context.tip.round);
     BOOST_TEST(desk.only<Welcome>().client_id == "tea");
 }
 

@@ -113,7 +113,7 @@ struct Desk {
     void words(bool fresh = true) {
         while (clients.wants_segment_state()) {
             clients.segment_state_asked();
-            clients.segment_state_read(fresh);
+            clients.segment_state_read(fresh ? std::optional{context.tip.round} : std::nullopt);
             if (!fresh) break;
         }
         clients.check_invariants();
