@@ -1,6 +1,7 @@
 // What nodes say to each other: control messages over the CLUSTER_PORT, and the token with its acks over links.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <variant>
@@ -29,6 +30,26 @@ struct View {
     SegmentNumber segment;  ///< the first one of the epoch
     std::vector<Member> members;
     friend bool operator==(const View&, const View&) = default;
+
+    /// Null if the node is no member.
+    [[nodiscard]] const Member* find(NodeId node) const {
+        const auto found =
+            std::find_if(members.begin(), members.end(), [&](const Member& one) { return one.id == node; });
+        return found == members.end() ? nullptr : &*found;
+    }
+    /// Whether this very life of the node is a member.
+    [[nodiscard]] bool has(NodeId node, Incarnation incarnation) const {
+        const auto* member = find(node);
+        return member && member->incarnation == incarnation;
+    }
+    // The neighbours of a member. The first member follows the last.
+    [[nodiscard]] const Member& successor(NodeId member) const { return after(member, 1); }
+    [[nodiscard]] const Member& predecessor(NodeId member) const { return after(member, members.size() - 1); }
+
+private:
+    [[nodiscard]] const Member& after(NodeId member, std::size_t hops) const {
+        return members[(static_cast<std::size_t>(find(member) - members.data()) + hops) % members.size()];
+    }
 };
 
 /// One client's frame in a bid.

@@ -55,13 +55,12 @@ void Membership::call_arrived(NodeId from, Incarnation incarnation, const Call& 
     if (excluded(from)) return;
     calling_.heard_of(from);
     if (in_epoch()) {
-        const auto* known = member(from);
         // A member that calls has left this epoch. `highest` tells its call from one that it made before it entered.
-        const bool left_it = known && known->incarnation == incarnation && call.highest >= view_->epoch;
+        const bool left_it = view_->has(from, incarnation) && call.highest >= view_->epoch;
         if (left_it || call.highest > view_->epoch) {
             seek();
         } else if (phase_ == Phase::entering || token_handler_.token_is_alive()) {
-            context_.tell(from, RingWorks{view_->epoch, view_->coordinator});
+            tell_ring_works(from);
             return;
         } else {
             callers_.insert(from);  // answered when the holder of the token gives a sign of life
@@ -108,10 +107,8 @@ void Membership::ring_works_arrived(const RingWorks& works) {
 void Membership::view_arrived(NodeId from, const View& view) {
     if (view.coordinator != from || view.members.empty()) return;
     if (view.epoch < context_.highest || (view_ && view.epoch <= view_->epoch)) return;
-    const auto self = std::find_if(view.members.begin(), view.members.end(),
-                                   [&](const Member& known) { return known.id == context_.config.self; });
-    if (self == view.members.end() || self->incarnation != context_.incarnation) return;
-    if (!calling_.has_offered(self->link_address)) return;
+    if (!view.has(context_.config.self, context_.incarnation)) return;
+    if (!calling_.has_offered(view.find(context_.config.self)->link_address)) return;
     if (in_epoch()) leave_epoch();
     enter(view);
     context_.act(CatchUp{context_.tip.round});
@@ -121,11 +118,8 @@ void Membership::view_arrived(NodeId from, const View& view) {
 /// only slow. A node that comes back an epoch later does not count, because it was the silent one.
 bool Membership::nobody_is_gone(const View& before, const View& now) {
     if (now.epoch != before.epoch.next()) return false;
-    return std::all_of(before.members.begin(), before.members.end(), [&](const Member& known) {
-        return std::any_of(now.members.begin(), now.members.end(), [&](const Member& other) {
-            return other.id == known.id && other.incarnation == known.incarnation;
-        });
-    });
+    return std::ranges::all_of(before.members,
+                               [&](const Member& known) { return now.has(known.id, known.incarnation); });
 }
 
 /// The ledger has granted an epoch to this node, which coordinates it. Nobody uses the epoch if this node was slow
@@ -146,7 +140,7 @@ void Membership::enter(const View& view) {
         context_.patience.was_mistaken(context_.now.steady, context_.config.timing.token_timeout);
     }
     view_ = view;
-    const auto inbound = calling_.end(member(context_.config.self)->link_address);
+    const auto inbound = calling_.end(view.find(context_.config.self)->link_address);
     ANEL_ASSERT(inbound);
     inbound_ = inbound->link;
     context_.highest = view.epoch;
@@ -157,7 +151,7 @@ void Membership::enter(const View& view) {
     go(Phase::entering);
     if (view.members.size() > 1) {
         outbound_ = context_.new_link();
-        context_.act(ConnectLink{*outbound_, neighbour(true).link_address});
+        context_.act(ConnectLink{*outbound_, successor().link_address});
         send_link_hello();
     }
     repeat_at_ = context_.now.steady + context_.config.timing.link_hello_resend;
@@ -189,8 +183,7 @@ void Membership::send_views() {
 void Membership::link_hello_arrived(LinkId link, const LinkHello& hello) {
     calling_.keep_early_hello(link, hello);
     if (!is_inbound(link) || hello.epoch != view_->epoch) return;
-    const auto& predecessor = neighbour(false);
-    if (hello.from != predecessor.id || hello.incarnation != predecessor.incarnation) return;
+    if (hello.from != predecessor().id || hello.incarnation != predecessor().incarnation) return;
     inbound_works_ = true;
     if (outbound_failed_ && accuse_successor()) return;
     context_.act(SendLink{link, LinkWelcome{view_->epoch, context_.config.self, context_.incarnation}});
@@ -206,8 +199,7 @@ void Membership::link_welcome_arrived(LinkId link, const LinkWelcome& welcome) {
         late_link_.reset();
     }
     if (!is_outbound(link) || welcome.epoch != view_->epoch) return;
-    const auto& successor = neighbour(true);
-    if (welcome.from != successor.id || welcome.incarnation != successor.incarnation) return;
+    if (welcome.from != successor().id || welcome.incarnation != successor().incarnation) return;
     outbound_works_ = true;
     ready_if_linked();
 }
@@ -223,7 +215,7 @@ void Membership::ready_if_linked() {
 }
 
 void Membership::ready_arrived(NodeId from, const Ready& ready) {
-    if (phase_ != Phase::entering || !coordinates() || ready.epoch != view_->epoch || !member(from)) return;
+    if (phase_ != Phase::entering || !coordinates() || ready.epoch != view_->epoch || !view_->find(from)) return;
     ready_.insert(from);
     start_if_all_ready();
 }
@@ -252,9 +244,9 @@ void Membership::look_after_missing() {
     if (tell) tell_missing_at_ = now + context_.config.timing.no_ring_after;
     bool all_here = true;
     for (const auto node : calling_.living()) {
-        if (member(node)) continue;
+        if (view_->find(node)) continue;
         all_here = false;
-        if (tell && !excluded(node)) context_.tell(node, RingWorks{view_->epoch, view_->coordinator});
+        if (tell && !excluded(node)) tell_ring_works(node);
     }
     if (all_here) beat_at_.reset();
     else if (!beat_at_) beat_at_ = now;
@@ -272,10 +264,9 @@ Duration Membership::start_patience() const {
 /// itself, and would take a good member out of the ring. @return whether it was said, which ends the epoch.
 bool Membership::accuse_successor() {
     if (!inbound_works_ || outbound_works_) return false;
-    const auto successor = neighbour(true).id;
-    const auto cause = excluded_.cause_of_dead_link(successor);
+    const auto cause = excluded_.cause_of_dead_link(successor().id);
     if (late_link_) context_.act(CloseLink{std::exchange(late_link_, std::nullopt)->link});
-    if (!outbound_failed_) late_link_ = LateLink{*std::exchange(outbound_, std::nullopt), successor};
+    if (!outbound_failed_) late_link_ = LateLink{*std::exchange(outbound_, std::nullopt), successor().id};
     suspect({SuspectReason::link_failed, cause});
     if (cause == context_.config.self) leave_out(cause);
     return true;
@@ -302,11 +293,10 @@ void Membership::suspect(const Trouble& trouble) {
 void Membership::suspect_arrived(NodeId from, Incarnation incarnation, const Suspect& suspect) {
     if (!view_) return;
     if (suspect.epoch < view_->epoch && in_epoch()) {
-        context_.tell(from, RingWorks{view_->epoch, view_->coordinator});
+        tell_ring_works(from);
         return;
     }
-    const auto* known = member(from);
-    if (suspect.epoch != view_->epoch || !known || known->incarnation != incarnation) return;
+    if (suspect.epoch != view_->epoch || !view_->has(from, incarnation)) return;
     note(suspect);
     if (!in_epoch()) return;
     // The sender waited for the first token in vain and does not know which link is missing. This node may know.
@@ -335,9 +325,9 @@ void Membership::note(const Suspect& suspect) {
 void Membership::link_dropped(LinkId link) {
     if (late_link_ && link == late_link_->link) late_link_.reset();
     if (is_inbound(link)) {
-        suspect({SuspectReason::link_dropped, neighbour(false).id});
+        suspect({SuspectReason::link_dropped, predecessor().id});
     } else if (is_outbound(link) && outbound_works_) {
-        suspect({SuspectReason::link_dropped, neighbour(true).id});
+        suspect({SuspectReason::link_dropped, successor().id});
     } else if (is_outbound(link) && !accuse_successor()) {
         outbound_failed_ = true;
         tell_members(Join{view_->epoch});  // if the others have left this epoch, their answers name the new one
@@ -346,11 +336,9 @@ void Membership::link_dropped(LinkId link) {
 
 void Membership::join_arrived(NodeId from, Incarnation incarnation) {
     if (phase_ != Phase::operational || excluded(from)) return;
-    const auto* known = member(from);
-    const bool in_it = known && known->incarnation == incarnation;
-    if (!coordinates() || in_it) {
+    if (!coordinates() || view_->has(from, incarnation)) {
         // This node does not admit anybody, or the sender is a member already: it was asleep, or this message is old.
-        context_.tell(from, RingWorks{view_->epoch, view_->coordinator});
+        tell_ring_works(from);
         return;
     }
     calling_.heard_of(from);
@@ -369,9 +357,7 @@ void Membership::admit(NodeId joiner) {
 
 void Membership::answer_callers() {
     if (!in_epoch()) return;
-    for (const auto caller : std::exchange(callers_, {})) {
-        context_.tell(caller, RingWorks{view_->epoch, view_->coordinator});
-    }
+    for (const auto caller : std::exchange(callers_, {})) tell_ring_works(caller);
 }
 
 /// Deadlines have passed while this process did not run, and that is not the fault of others. So it blames nobody, and
@@ -444,23 +430,6 @@ std::optional<Instant> Membership::next_wakeup() const {
         case Phase::stopped: break;
     }
     return soonest;
-}
-
-// --- the view ------------------------------------------------------------------------------------
-
-const Member* Membership::member(NodeId node) const {
-    if (!view_) return nullptr;
-    for (const auto& known : view_->members) {
-        if (known.id == node) return &known;
-    }
-    return nullptr;
-}
-
-const Member& Membership::neighbour(bool successor) const {
-    const auto& members = view_->members;
-    std::size_t index = 0;
-    while (members[index].id != context_.config.self) ++index;
-    return members[(index + (successor ? 1 : members.size() - 1)) % members.size()];
 }
 
 void Membership::tell_members(const Control& message) {

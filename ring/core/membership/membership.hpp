@@ -74,8 +74,7 @@ public:
     [[nodiscard]] Phase phase() const { return phase_ == Phase::seeking ? calling_.phase() : phase_; }
     [[nodiscard]] const std::optional<View>& view() const { return view_; }
     [[nodiscard]] bool is_member(NodeId node, Incarnation incarnation) const {
-        const auto* known = in_epoch() ? member(node) : nullptr;
-        return known && known->incarnation == incarnation;
+        return in_epoch() && view_->has(node, incarnation);
     }
     [[nodiscard]] bool in_epoch() const { return phase_ == Phase::entering || phase_ == Phase::operational; }
     /// This node has applied everything that was decided before the epoch.
@@ -103,12 +102,13 @@ private:
     void leave_out(NodeId node);
     void start_overdue();
     void tell_members(const Control& message);
+    void tell_ring_works(NodeId node) { context_.tell(node, RingWorks{view_->epoch, view_->coordinator}); }
     void send_link_hello();
     void send_views();
     [[nodiscard]] bool excluded(NodeId node) const { return excluded_.has(node, context_.now.steady); }
     [[nodiscard]] Duration start_patience() const;
-    [[nodiscard]] const Member* member(NodeId node) const;
-    [[nodiscard]] const Member& neighbour(bool successor) const;
+    [[nodiscard]] const Member& successor() const { return view_->successor(context_.config.self); }
+    [[nodiscard]] const Member& predecessor() const { return view_->predecessor(context_.config.self); }
     [[nodiscard]] bool coordinates() const { return view_ && view_->coordinator == context_.config.self; }
 
     Context& context_;

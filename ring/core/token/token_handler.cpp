@@ -464,7 +464,7 @@ void TokenHandler::ticked() {
     }
     if (sent_) {
         if (now >= sent_at_ + context_.overdue_after()) {
-            trouble_ = Trouble{SuspectReason::token_overdue, successor()};
+            trouble_ = Trouble{SuspectReason::token_overdue, view_.successor(context_.config.self).id};
             return;
         }
         if (now >= resend_at_) send();
@@ -518,13 +518,6 @@ std::uint64_t TokenHandler::all_votes() const {
     std::uint64_t votes = 0;
     for (const auto& member : view_.members) votes |= bit_of(member.id);
     return votes;
-}
-
-NodeId TokenHandler::successor() const {
-    for (const auto& member : view_.members) {
-        if (member.id > context_.config.self) return member.id;
-    }
-    return view_.members.front().id;
 }
 
 std::optional<Instant> TokenHandler::next_wakeup() const {

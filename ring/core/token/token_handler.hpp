@@ -156,7 +156,6 @@ private:
     /// Somebody is known to have something for a round, here or elsewhere.
     [[nodiscard]] bool has_work() const { return has_bids_here() || reported_.wants_token(); }
     void count_lone_bidder(const OpenRound& open);
-    [[nodiscard]] NodeId successor() const;
 
     Context& context_;
     Clients& clients_;
