@@ -17,16 +17,26 @@ void Membership::start() {
     calling_.begin();
 }
 
-void Membership::go(Phase phase) {
-    phase_ = phase;
+void Membership::go(Stage stage) {
+    stage_ = stage;
     since_ = context_.now.steady;
+}
+
+Phase Membership::phase() const {
+    switch (stage_) {
+        case Stage::searching: return calling_.phase();
+        case Stage::entering: return Phase::entering;
+        case Stage::operational: return Phase::operational;
+        case Stage::stopped: break;
+    }
+    return Phase::stopped;
 }
 
 // --- without a ring ------------------------------------------------------------------------------
 
 /// Whatever this node held of the epoch's token is worth nothing any more.
 void Membership::leave_epoch() {
-    if (phase_ == Phase::operational) without_ring_since_ = context_.now.steady;
+    if (stage_ == Stage::operational) without_ring_since_ = context_.now.steady;
     token_handler_.end();
     clients_.epoch_left();
 }
@@ -38,7 +48,7 @@ void Membership::leave_epoch() {
 /// before it hears node 1's `suspect`, and would name node 1 to all members as the cause.
 void Membership::seek() {
     if (in_epoch()) leave_epoch();
-    go(Phase::seeking);
+    go(Stage::searching);
     admit_at_.reset();
     beat_at_.reset();
     callers_.clear();  // they call again by themselves
@@ -47,8 +57,8 @@ void Membership::seek() {
 
 void Membership::living_nodes(const LivingNodes& found) {
     calling_.living_nodes(found);
-    if (phase_ == Phase::seeking) calling_.go_on();
-    else if (phase_ == Phase::operational && coordinates()) look_after_missing();
+    if (stage_ == Stage::searching) calling_.go_on();
+    else if (stage_ == Stage::operational && coordinates()) look_after_missing();
 }
 
 void Membership::call_arrived(NodeId from, Incarnation incarnation, const Call& call) {
@@ -59,7 +69,7 @@ void Membership::call_arrived(NodeId from, Incarnation incarnation, const Call& 
         const bool left_it = view_->has(from, incarnation) && call.highest >= view_->epoch;
         if (left_it || call.highest > view_->epoch) {
             seek();
-        } else if (phase_ == Phase::entering || token_handler_.token_is_alive()) {
+        } else if (stage_ == Stage::entering || token_handler_.token_is_alive()) {
             tell_ring_works(from);
             return;
         } else {
@@ -77,7 +87,7 @@ void Membership::call_arrived(NodeId from, Incarnation incarnation, const Call& 
 }
 
 void Membership::answer_arrived(NodeId from, Incarnation incarnation, const Answer& answer) {
-    if (phase_ == Phase::seeking) calling_.answer_arrived(from, incarnation, answer);
+    if (stage_ == Stage::searching) calling_.answer_arrived(from, incarnation, answer);
 }
 
 void Membership::ring_works_arrived(const RingWorks& works) {
@@ -148,7 +158,7 @@ void Membership::enter(const View& view) {
     callers_.clear();
     inbound_works_ = outbound_works_ = view.members.size() == 1;
     caught_up_ = outbound_failed_ = false;
-    go(Phase::entering);
+    go(Stage::entering);
     if (view.members.size() > 1) {
         outbound_ = context_.new_link();
         context_.act(ConnectLink{*outbound_, successor().link_address});
@@ -162,7 +172,7 @@ void Membership::caught_up() {
     if (const auto coordinator = std::exchange(coordinator_to_join_, std::nullopt))
         context_.tell(*coordinator, Join{context_.highest});
     // An answer that was under way when this node entered the view may lack rounds. The next one has them.
-    if (phase_ != Phase::entering || context_.tip.epoch < view_->epoch) return;
+    if (stage_ != Stage::entering || context_.tip.epoch < view_->epoch) return;
     caught_up_ = true;
     context_.tip.epoch = view_->epoch;
     token_handler_.begin(*view_, outbound_);
@@ -205,7 +215,7 @@ void Membership::link_welcome_arrived(LinkId link, const LinkWelcome& welcome) {
 }
 
 void Membership::ready_if_linked() {
-    if (phase_ != Phase::entering || !caught_up_ || !inbound_works_ || !outbound_works_) return;
+    if (stage_ != Stage::entering || !caught_up_ || !inbound_works_ || !outbound_works_) return;
     if (coordinates()) {
         ready_.insert(context_.config.self);
         start_if_all_ready();
@@ -215,7 +225,7 @@ void Membership::ready_if_linked() {
 }
 
 void Membership::ready_arrived(NodeId from, const Ready& ready) {
-    if (phase_ != Phase::entering || !coordinates() || ready.epoch != view_->epoch || !view_->find(from)) return;
+    if (stage_ != Stage::entering || !coordinates() || ready.epoch != view_->epoch || !view_->find(from)) return;
     ready_.insert(from);
     start_if_all_ready();
 }
@@ -227,8 +237,8 @@ void Membership::start_if_all_ready() {
 }
 
 void Membership::token_came() {
-    if (phase_ != Phase::entering) return;
-    go(Phase::operational);
+    if (stage_ != Stage::entering) return;
+    go(Stage::operational);
     excluded_.own_links_work();
     for (const auto& known : view_->members) excluded_.link_works(known.id);
     if (coordinates()) look_after_missing();
@@ -301,7 +311,7 @@ void Membership::suspect_arrived(NodeId from, Incarnation incarnation, const Sus
     if (!in_epoch()) return;
     // The sender waited for the first token in vain and does not know which link is missing. This node may know.
     const bool known_why =
-        suspect.reason == SuspectReason::start_overdue && phase_ == Phase::entering && accuse_successor();
+        suspect.reason == SuspectReason::start_overdue && stage_ == Stage::entering && accuse_successor();
     if (!known_why) seek();
     // The coordinator ended the epoch to admit somebody, and is about to call.
     if (suspect.reason == SuspectReason::join && from == view_->coordinator) {
@@ -335,7 +345,7 @@ void Membership::link_dropped(LinkId link) {
 }
 
 void Membership::join_arrived(NodeId from, Incarnation incarnation) {
-    if (phase_ != Phase::operational || excluded(from)) return;
+    if (stage_ != Stage::operational || excluded(from)) return;
     if (!coordinates() || view_->has(from, incarnation)) {
         // This node does not admit anybody, or the sender is a member already: it was asleep, or this message is old.
         tell_ring_works(from);
@@ -375,7 +385,7 @@ void Membership::was_asleep() {
 void Membership::leave() {
     context_.act(SignOff{});
     if (in_epoch()) tell_members(Suspect{view_->epoch, SuspectReason::leave, context_.config.self});
-    phase_ = Phase::stopped;
+    stage_ = Stage::stopped;
 }
 
 // --- time ----------------------------------------------------------------------------------------
@@ -383,9 +393,9 @@ void Membership::leave() {
 void Membership::ticked() {
     const auto now = context_.now.steady;
     const auto& timing = context_.config.timing;
-    switch (phase_) {
-        case Phase::seeking: calling_.ticked(); break;
-        case Phase::entering:
+    switch (stage_) {
+        case Stage::searching: calling_.ticked(); break;
+        case Stage::entering:
             if (now >= since_ + start_patience()) {
                 start_overdue();
             } else if (now >= repeat_at_) {
@@ -395,7 +405,7 @@ void Membership::ticked() {
                 else ready_if_linked();
             }
             break;
-        case Phase::operational:
+        case Stage::operational:
             if (admit_at_ && now >= *admit_at_) {
                 admit(joiner_);
             } else if (beat_at_ && now >= *beat_at_) {
@@ -405,29 +415,25 @@ void Membership::ticked() {
                 may_be_over_ = true;
             }
             break;
-        case Phase::calling:
-        case Phase::granting:
-        case Phase::stopped: break;
+        case Stage::stopped: break;
     }
 }
 
 std::optional<Instant> Membership::next_wakeup() const {
     std::optional<Instant> soonest;
-    switch (phase_) {
-        case Phase::seeking:
+    switch (stage_) {
+        case Stage::searching:
             if (calling_.phase() != Phase::granting) sooner(soonest, calling_.next_wakeup());
             break;
-        case Phase::entering:
+        case Stage::entering:
             sooner(soonest, repeat_at_);
             sooner(soonest, since_ + start_patience());
             break;
-        case Phase::operational:
+        case Stage::operational:
             sooner(soonest, admit_at_);
             sooner(soonest, beat_at_);
             break;
-        case Phase::calling:
-        case Phase::granting:
-        case Phase::stopped: break;
+        case Stage::stopped: break;
     }
     return soonest;
 }

@@ -71,12 +71,12 @@ public:
     void leave();
     void ticked();
 
-    [[nodiscard]] Phase phase() const { return phase_ == Phase::seeking ? calling_.phase() : phase_; }
+    [[nodiscard]] Phase phase() const;
     [[nodiscard]] const std::optional<View>& view() const { return view_; }
     [[nodiscard]] bool is_member(NodeId node, Incarnation incarnation) const {
         return in_epoch() && view_->has(node, incarnation);
     }
-    [[nodiscard]] bool in_epoch() const { return phase_ == Phase::entering || phase_ == Phase::operational; }
+    [[nodiscard]] bool in_epoch() const { return stage_ == Stage::entering || stage_ == Stage::operational; }
     /// This node has applied everything that was decided before the epoch.
     [[nodiscard]] bool may_take_token() const { return in_epoch() && caught_up_; }
     [[nodiscard]] bool is_inbound(LinkId link) const { return in_epoch() && inbound_ == link; }
@@ -88,7 +88,13 @@ public:
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
 private:
-    void go(Phase phase);
+    enum class Stage {
+        searching,    ///< in no view; `calling_` looks for the next one
+        entering,     ///< in a view whose token has not come yet
+        operational,  ///< in a view whose token has come
+        stopped,      ///< has left the ring
+    };
+    void go(Stage stage);
     void leave_epoch();
     void seek();
     void enter(const View& view);
@@ -116,8 +122,8 @@ private:
     TokenHandler& token_handler_;
     Exclusions excluded_;
     Calling calling_;
-    Phase phase_ = Phase::seeking;  ///< never calling or granting: `calling_` has those, see phase()
-    Instant since_;                 ///< when this phase began
+    Stage stage_ = Stage::searching;
+    Instant since_;  ///< when this stage began
     Instant without_ring_since_;
     std::optional<NodeId> coordinator_to_join_;  ///< to be asked for admission, once this node has read the ledger
 
