@@ -215,6 +215,7 @@ private:
     void handle(const GrantRefused& refused) { membership_.grant_refused(refused); }
     void handle(const CaughtUp& caught_up) {
         apply_history(caught_up.history);
+        membership_.ask_to_join();
         membership_.caught_up();
     }
     void handle(const RoundWritten&) {

@@ -106,10 +106,15 @@ void Membership::ring_works_arrived(const RingWorks& works) {
         tell_members(Suspect{view_->epoch, SuspectReason::join, context_.config.self});
     } else if (!excluded(works.coordinator)) {  // this node would not answer the call of an excluded coordinator
         // From the `join` on the ring stands still until this node has read what was decided without it. So it reads
-        // most of that first, and asks to join in caught_up().
+        // most of that first, and then asks in ask_to_join().
         const bool reads = std::exchange(coordinator_to_join_, works.coordinator).has_value();
         if (!reads) context_.act(CatchUp{context_.tip.round});
     }
+}
+
+void Membership::ask_to_join() {
+    const auto coordinator = std::exchange(coordinator_to_join_, std::nullopt);
+    if (coordinator) context_.tell(*coordinator, Join{context_.highest});
 }
 
 // --- entering ------------------------------------------------------------------------------------
@@ -169,8 +174,6 @@ void Membership::enter(const View& view) {
 }
 
 void Membership::caught_up() {
-    if (const auto coordinator = std::exchange(coordinator_to_join_, std::nullopt))
-        context_.tell(*coordinator, Join{context_.highest});
     // An answer that was under way when this node entered the view may lack rounds. The next one has them.
     if (stage_ != Stage::entering || context_.tip.epoch < view_->epoch) return;
     caught_up_ = true;

@@ -54,7 +54,9 @@ public:
     void grant_refused(const GrantRefused& refused) {
         if (calling_.takes_answer()) calling_.grant_refused(refused);
     }
-    /// This node has read the ledger. It asks to join a ring if it read for that, or goes on entering its view.
+    /// This node has read the ledger. If it did so in order to join a working ring, it now asks that ring's coordinator.
+    void ask_to_join();
+    /// This node has read the ledger. If it is entering a view, it is now ready as soon as both its links work.
     void caught_up();
 
     /// The epoch cannot go on: tells all members, leaves it and seeks the next one.
