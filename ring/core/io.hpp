@@ -208,4 +208,20 @@ using Action = std::variant<SendControl, BindLink, ConnectLink, CloseLink, SendL
                             LookForRoom, ReadSegmentState, Stop>;
 using Actions = std::vector<Action>;
 
+template <class... Kinds>
+[[nodiscard]] bool is_one_of(const auto& variant) {
+    return (std::holds_alternative<Kinds>(variant) || ...);
+}
+/// The ledger answers each such action with exactly one input.
+[[nodiscard]] inline bool asks_ledger(const Action& action) {
+    return is_one_of<AskGrant, CatchUp, DecideRound, RotateSegment, ReadSegmentState>(action);
+}
+[[nodiscard]] inline bool is_ledger_answer(const Input& input) {
+    return is_one_of<Granted, GrantRefused, CaughtUp, RoundWritten, RoundRefused, OutputFull, Rotated,
+                     SegmentStateRead>(input);
+}
+[[nodiscard]] inline bool has_outcome(const Action& action) {
+    return asks_ledger(action) || is_one_of<BindLink>(action);
+}
+
 }  // namespace anel

@@ -8,26 +8,14 @@
 
 namespace anel {
 
-/// Whether an outcome of the ledger, or of BindLink, follows this action.
-[[nodiscard]] inline bool has_outcome(const Action& action) {
-    return std::holds_alternative<DecideRound>(action) || std::holds_alternative<AskGrant>(action) ||
-           std::holds_alternative<CatchUp>(action) || std::holds_alternative<RotateSegment>(action) ||
-           std::holds_alternative<BindLink>(action) || std::holds_alternative<ReadSegmentState>(action);
-}
-
 class LedgerWait {
 public:
     void asked(const Actions& actions, Instant now) {
-        const auto count = std::count_if(actions.begin(), actions.end(), [](const Action& action) {
-            return has_outcome(action) && !std::holds_alternative<BindLink>(action);
-        });
         if (open_ == 0) since_ = now;
-        open_ += count;
+        open_ += std::ranges::count_if(actions, asks_ledger);
     }
     void answered(const Input& input, Instant now) {
-        // All kinds of outcomes stand at the end of the variant, from Granted on.
-        static const auto first = Input{Granted{}}.index();
-        if (input.index() < first) return;
+        if (!is_ledger_answer(input)) return;
         --open_;
         since_ = answered_at_ = now;
     }

@@ -9,16 +9,6 @@ namespace anel::simulation {
 
 using namespace std::chrono_literals;
 
-namespace {
-
-bool has_outcome(const Action& action) {
-    return std::holds_alternative<AskGrant>(action) || std::holds_alternative<CatchUp>(action) ||
-           std::holds_alternative<DecideRound>(action) || std::holds_alternative<RotateSegment>(action) ||
-           std::holds_alternative<ReadSegmentState>(action);
-}
-
-}  // namespace
-
 Moment Host::Clock::read(SimTime now) const {
     const auto us = now.count() + now.count() / 1'000'000 * drift_ppm + now.count() % 1'000'000 * drift_ppm / 1'000'000;
     return {Instant{Duration{us + offset_us}}, us + wall_offset_us};
@@ -264,7 +254,7 @@ void Host::step(const Input& input) {
 
 void Host::check_outcome_is_last(const Actions& actions) const {
     for (std::size_t index = 0; index + 1 < actions.size(); ++index) {
-        if (has_outcome(actions[index])) {
+        if (asks_ledger(actions[index])) {
             throw Violation{fmt::format("node {}: an action with an outcome is not the last of its step: {}",
                                         self_.value, print(actions[index]))};
         }
