@@ -21,12 +21,12 @@ struct Context {
     std::mt19937_64 random;
 
     Moment now;
-    Actions actions;
+    Actions actions{};
 
     Epoch highest{};  ///< the highest epoch that this node has heard of
-    SessionTable sessions;
-    Tip tip;        ///< the last round that this node has applied
-    Round durable;  ///< this node knows that every round up to here is durable
+    SessionTable sessions{};
+    Tip tip{};        ///< the last round that this node has applied
+    Round durable{};  ///< this node knows that every round up to here is durable
 
     /// A bid that was left on the volume could not be read there. For a while bids travel on the token.
     void bid_was_lost() { place_bids_after = now.steady + config.timing.bids_travel; }

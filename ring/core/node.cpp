@@ -30,14 +30,7 @@ std::string_view name_of(Phase phase) {
 class Node::Body {
 public:
     Body(NodeConfig config, Incarnation incarnation, const History& loaded, std::mt19937_64 random, Moment now)
-        : context_{.config = std::move(config),
-                   .incarnation = incarnation,
-                   .random = random,
-                   .now = now,
-                   .actions = {},
-                   .sessions = {},
-                   .tip = {},
-                   .durable = {}},
+        : context_{.config = std::move(config), .incarnation = incarnation, .random = random, .now = now},
           clients_{context_},
           token_handler_{context_, clients_},
           membership_{context_, clients_, token_handler_} {
