@@ -242,7 +242,7 @@ class EngineTest(unittest.TestCase):
             engine = Engine(folder, count=1)
             engine.servers[0].command = [program, "--jetstream", "--store_dir", folder, "--addr", engine.hosts[0],
                                          "--http_port", "8222"]
-            self.assertIn(f"runs nats-server {version}: allowed is 2.14 or newer", self.refusal_of(engine, folder))
+            self.assertIn(f"runs nats-server {version}: use 2.14 or newer", self.refusal_of(engine, folder))
 
     def test_a_ledger_on_one_disk_is_refused_unless_it_is_wanted(self):
         with EngineRing(BINARIES, nodes=1) as ring:

@@ -10,6 +10,11 @@ namespace anel {
 
 inline constexpr std::size_t nats_servers_least = 3;
 
+/// An error in the setting `ledger`, or in the servers that it names.
+[[nodiscard]] inline tl::unexpected<Error> wrong_ledger(const std::string& text) {
+    return failure(ErrorCode::bad_configuration, "ledger (ANEL_LEDGER): " + text);
+}
+
 /// An ack of JetStream means "on the disks of a majority" only with the setting `sync_interval: always`. With others,
 /// one power cut of all machines can remove the whole stream (seen with nats-server 2.15.1). And before version 2.14, a
 /// replaced disk could take acked messages with it (seen with 2.10.27).

@@ -17,10 +17,6 @@ constexpr int monitoring_port_above = 4000;
 constexpr std::pair<int, int> version_least{2, 14};
 constexpr auto unless = "or add ?unchecked to ANEL_LEDGER to go without that";
 
-tl::unexpected<Error> wrong(std::string text) {
-    return failure(ErrorCode::bad_configuration, fmt::format("ledger (ANEL_LEDGER): {}", std::move(text)));
-}
-
 /// "nats://user:password@host:port", the port being 4222 if there is none.
 std::optional<Endpoint> endpoint_of(std::string_view server) {
     server.remove_prefix(std::min(server.size(), server.find("://") + 3));
@@ -51,7 +47,7 @@ Result<std::string> check_nats_servers(const std::vector<std::string>& servers) 
         const auto endpoint = endpoint_of(server);
         if (!endpoint) {
             const auto all = hide_passwords(fmt::format("{}", fmt::join(servers, ",")));
-            return wrong(fmt::format("{}: allowed is host:port for each server", all));
+            return wrong_ledger(fmt::format("{}: each server must be host:port", all));
         }
         httplib::Client client{endpoint->host, endpoint->port + monitoring_port_above};
         client.set_connection_timeout(1);
@@ -65,25 +61,25 @@ Result<std::string> check_nats_servers(const std::vector<std::string>& servers) 
         std::pair<int, int> number{};
         std::sscanf(version.c_str(), "%d.%d", &number.first, &number.second);
         if (number < version_least) {
-            return wrong(fmt::format("{} runs nats-server {}: allowed is {}.{} or newer, {}", hide_passwords(server),
-                                     version, version_least.first, version_least.second, unless));
+            return wrong_ledger(fmt::format("{} runs nats-server {}: use {}.{} or newer, {}", hide_passwords(server),
+                                            version, version_least.first, version_least.second, unless));
         }
         const auto always = nlohmann::json::json_pointer{"/jetstream/config/sync_always"};
         if (!about.value(always, false)) {
-            return wrong(
+            return wrong_ledger(
                 fmt::format("{} does not sync each write, so a power cut may take acked messages: set "
                             "sync_interval: always in its jetstream block, {}",
                             hide_passwords(server), unless));
         }
     }
     if (silent.size() == servers.size()) {
-        return wrong(
+        return wrong_ledger(
             fmt::format("no server says whether it syncs each write: let them have their monitoring page 4000 ports "
                         "above the port for clients (http: 8222), {}",
                         unless));
     }
     if (servers.size() < nats_servers_least) {
-        return wrong(
+        return wrong_ledger(
             fmt::format("the ledger would be on one disk: name {} servers at least, {}", nats_servers_least, unless));
     }
     if (silent.empty()) return std::string{};

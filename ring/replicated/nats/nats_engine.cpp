@@ -82,14 +82,16 @@ std::optional<About> parse_about(const char* text) {
     return about;
 }
 
+std::string stream_of(const EngineAddress& address) { return "ANEL_" + address.name; }
 std::string subject_of(const std::string& name, LedgerId id) { return fmt::format("anel.{}.{:016x}", name, id.value); }
 
 /// Makes the stream, unless another node is quicker.
-void make_stream(jsCtx* jetstream, const std::string& stream, const std::string& name, const About& about,
-                 std::size_t servers) {
+void make_stream(jsCtx* jetstream, const EngineAddress& address, const About& about) {
     jsStreamConfig config;
     jsStreamConfig_Init(&config);
-    const auto subject = subject_of(name, about.start.id);
+    const auto stream = stream_of(address);
+    const auto servers = address.servers.size();
+    const auto subject = subject_of(address.name, about.start.id);
     const auto description = to_text(about);
     std::array<const char*, 1> subjects{subject.c_str()};
     config.Name = stream.c_str();
@@ -106,70 +108,80 @@ void make_stream(jsCtx* jetstream, const std::string& stream, const std::string&
     jsStreamInfo_Destroy(made);
 }
 
-}  // namespace
-
-Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogStart>& new_log, OutputFormat format) {
+tl::unexpected<Error> unreachable(const EngineAddress& address, std::string_view what) {
     const auto servers = hide_passwords(fmt::format("{}", fmt::join(address.servers, ", ")));
-    const auto unreachable = [&](std::string_view what) {
-        return failure(ErrorCode::unreachable,
-                       fmt::format("ledger (ANEL_LEDGER): {} at {} within a minute", what, servers));
-    };
+    return failure(ErrorCode::unreachable,
+                   fmt::format("ledger (ANEL_LEDGER): {} at {} within a minute", what, servers));
+}
+
+Result<NatsConnection> wait_for_connection(const EngineAddress& address) {
     auto connection = keep_trying([&] { return connect(address.servers); });
-    if (!connection) return unreachable("no server answers");
-    std::string silent;
-    if (!address.unchecked) silent = ANEL_TRY(check_nats_servers(address.servers));
-    jsCtx* context = nullptr;
-    natsConnection_JetStream(&context, connection.get(), nullptr);
-    JetStream jetstream{context};
-    const auto stream = "ANEL_" + address.name;
+    if (!connection) return unreachable(address, "no server answers");
+    return connection;
+}
+
+/// @param new_log  if there is no stream, one is made with this description; none: the stream must exist
+Result<JetStreamInfo> find_stream(jsCtx* jetstream, const EngineAddress& address, const std::optional<About>& new_log) {
     JetStreamInfo info;
     int denials = 0;
     keep_trying([&] {
         jsStreamInfo* found = nullptr;
         jsErrCode problem{};
-        js_GetStreamInfo(&found, context, stream.c_str(), nullptr, &problem);
+        js_GetStreamInfo(&found, jetstream, stream_of(address).c_str(), nullptr, &problem);
         info.reset(found);
         if (problem != JSStreamNotFoundErr) denials = 0;
-        else if (new_log) make_stream(context, stream, address.name, {*new_log, format}, address.servers.size());
+        else if (new_log) make_stream(jetstream, address, *new_log);
         else ++denials;
         return info || denials == denials_to_believe;
     });
     if (denials == denials_to_believe) {
-        return failure(
-            ErrorCode::bad_configuration,
-            fmt::format("ledger (ANEL_LEDGER): the servers have no ledger {}, and this node's folder belongs to "
-                        "one: check the name. If it is right, {}",
-                        address.name, keep_this_folder));
+        return wrong_ledger(fmt::format(
+            "the servers have no ledger {}, and this node's folder belongs to one: check the name. If it is right, {}",
+            address.name, keep_this_folder));
     }
-    if (!info) return unreachable("JetStream does not answer, or cannot make a stream,");
-    const auto about = parse_about(info->Config->Description);
+    if (!info) return unreachable(address, "JetStream does not answer, or cannot make a stream,");
+    return info;
+}
+
+/// Checks that this node can use the stream. @return what its ledger began with
+Result<LogStart> check_stream(const jsStreamConfig& stream, const EngineAddress& address, OutputFormat format) {
+    const auto about = parse_about(stream.Description);
     if (!about) {
-        return failure(
-            ErrorCode::bad_configuration,
-            fmt::format("ledger (ANEL_LEDGER): the stream {} is not of this version of Anel; allowed is another name",
-                        stream));
+        return wrong_ledger(
+            fmt::format("the stream {} is not of this version of Anel; choose another name", stream.Name));
     }
     if (about->format != format) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("format (ANEL_FORMAT): allowed is the one that the replicated ledger has: {}",
+                       fmt::format("format (ANEL_FORMAT): it must be that of the replicated ledger: {}",
                                    about->format == OutputFormat::classic ? "classic" : "jsonl"));
     }
-    if (!address.unchecked && std::cmp_less(info->Config->Replicas, nats_servers_least)) {
-        return failure(
-            ErrorCode::bad_configuration,
-            fmt::format("ledger (ANEL_LEDGER): the stream {} has too few replicas, {}: allowed are {} at least", stream,
-                        info->Config->Replicas, nats_servers_least));
+    if (!address.unchecked && std::cmp_less(stream.Replicas, nats_servers_least)) {
+        return wrong_ledger(fmt::format("the stream {} has too few replicas, {}: it needs at least {}", stream.Name,
+                                        stream.Replicas, nats_servers_least));
     }
-    if (!silent.empty()) silent = ANEL_TRY(check_nats_servers(address.servers));  // they may have started since
-    if (!silent.empty()) spdlog::warn("ledger (ANEL_LEDGER): {}", silent);
-    // The register has a connection of its own: it must be heard while the log sends megabytes.
-    auto second = keep_trying([&] { return connect(address.servers); });
-    if (!second) return unreachable("no server answers");
-    const auto subject = subject_of(address.name, about->start.id);
+    return about->start;
+}
+
+}  // namespace
+
+Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogStart>& new_log, OutputFormat format) {
+    auto connection = ANEL_TRY(wait_for_connection(address));
+    std::string warning;
+    if (!address.unchecked) warning = ANEL_TRY(check_nats_servers(address.servers));
+    jsCtx* context = nullptr;
+    natsConnection_JetStream(&context, connection.get(), nullptr);
+    JetStream jetstream{context};
+    const auto info =
+        ANEL_TRY(find_stream(context, address, new_log ? std::optional{About{*new_log, format}} : std::nullopt));
     Engine engine;
-    engine.start = about->start;
+    engine.start = ANEL_TRY(check_stream(*info->Config, address, format));
+    if (!warning.empty()) warning = ANEL_TRY(check_nats_servers(address.servers));  // they may have started since
+    if (!warning.empty()) spdlog::warn("ledger (ANEL_LEDGER): {}", warning);
+    // The register has a connection of its own: it must be heard while the log sends megabytes.
+    auto second = ANEL_TRY(wait_for_connection(address));
     engine.nodes = std::make_unique<NatsRegister>(std::move(second), fmt::format("anel.nodes.{}", address.name));
-    engine.log = std::make_unique<NatsLog>(std::move(connection), std::move(jetstream), stream, subject);
+    engine.log = std::make_unique<NatsLog>(std::move(connection), std::move(jetstream), stream_of(address),
+                                           subject_of(address.name, engine.start.id));
     return engine;
 }
 

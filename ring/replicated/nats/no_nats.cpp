@@ -4,9 +4,7 @@
 namespace anel {
 
 Result<Engine> open_nats(const EngineAddress&, const std::optional<LogStart>&, OutputFormat) {
-    return failure(
-        ErrorCode::bad_configuration,
-        "ledger (ANEL_LEDGER): this program was built without NATS; build it where libnats-dev is installed");
+    return wrong_ledger("this program was built without NATS; build it where libnats-dev is installed");
 }
 
 }  // namespace anel
