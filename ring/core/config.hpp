@@ -20,27 +20,27 @@ enum class OutputFormat { classic, jsonl };
 /// ms, and a node that is in no ring refuses its clients after 900 ms.
 struct Timing {
     Duration token_timeout;  ///< the token is overdue when neither it nor its holder gave a sign of life for this long
-    Duration hop_resend;     ///< after it, a hop without an ack is sent again to the same successor
-    Duration keep_token;     ///< without work for so long, a holder sends the token round that it kept
-    Duration wake_resend;    ///< after it, a wake without an answer is sent again, to all members
+    Duration hop_resend;     ///< how long a hop may go without an ack before it is sent again
+    Duration keep_token;     ///< a holder that keeps the token sends it round after this long without work
+    Duration wake_resend;    ///< how long a wake may go unanswered before it is sent to all members
     Duration wake_patience;  ///< a member that knows that the token is on its way waits this long before it wakes
     Duration link_hello_resend;  ///< while a view is entered: how often link hello, view and ready are repeated
     Duration call_stagger;       ///< the k-th node in line to call waits k times this long
     Duration late_answers;       ///< after most living nodes have answered a call: the wait for the others
-    Duration call_again;         ///< after it, a call that too few have answered is repeated
+    Duration call_again;         ///< how long until a call that too few have answered is repeated
     Duration answer_patience;    ///< a node that answered a call does not call itself for this long
     Duration admit_after;        ///< a ring admits a node when its epoch is this old, so that others can join with it
-    Duration ring_beat;          ///< how often a ring that not all living nodes are in says in the ledger that it works
-    Duration ring_silent;        ///< if no ring has said so for this long, a few nodes may form one without the others
-    Duration no_ring_after;      ///< after this time without a ring, clients are refused
-    Duration durable_recheck;    ///< after it, a node whose clients wait for acks reads what is durable from the ledger
-    Duration ledger_patience;    ///< a sync or a remote ledger that takes longer is taken to hang
-    Duration look_for_room;      ///< between two looks whether a full disk has room again
-    Duration bids_travel;        ///< after a bid was lost on the volume, bids stay on the token for this long
-    Duration asleep;             ///< if a step comes this much later than it was due, this process was not running
-    Duration heartbeat;          ///< between two heartbeats on a connection to a node
-    Duration heartbeat_timeout;  ///< after it, a silent connection is closed. The token has been overdue long before
-    Duration leave_patience;     ///< a node that leaves tries for this long to finish what it took
+    Duration ring_beat;          ///< how often a ring that lacks some living nodes signals that it works
+    Duration ring_silent;      ///< if no ring has signalled for this long, a few nodes may form one without the others
+    Duration no_ring_after;    ///< after this time without a ring, clients are refused
+    Duration durable_recheck;  ///< how long acks may be late before a node reads from the ledger what is durable
+    Duration ledger_patience;  ///< a sync or a remote ledger that takes longer counts as hung
+    Duration look_for_room;    ///< how often a full disk is checked for free space
+    Duration bids_travel;      ///< after a bid was lost on the volume, bids stay on the token for this long
+    Duration asleep;           ///< if a step comes this much later than it was due, this process was not running
+    Duration heartbeat;        ///< between two heartbeats on a connection to a node
+    Duration heartbeat_timeout;  ///< a connection that is silent for this long is closed
+    Duration leave_patience;     ///< how long a leaving node tries to finish the requests that it accepted
 
     [[nodiscard]] static constexpr Timing from(Duration token_timeout) {
         return Timing{
@@ -86,13 +86,13 @@ struct NodeConfig {
     bool remote_ledger = false;
     /// Bids of this size and above are left on the volume and not sent with the token; 0: none.
     std::size_t place_bids_from = 16 * 1024;
-    /// Of messages that this node took and that are not written yet, of all its clients.
+    /// Limit of the messages that this node has accepted from all its clients and that are not written yet.
     std::size_t pending_bytes = 64 * 1024 * 1024;
     std::size_t clients = 65'536;    ///< how many clients this node remembers
-    std::size_t sessions = 100'000;  ///< how many the ledger keeps. For one more, the idlest retires
+    std::size_t sessions = 100'000;  ///< how many the ledger keeps; beyond that the idlest one is retired
     /// A session retires only after it was idle for this long.
     std::int64_t session_idle_us = std::int64_t{24} * 3600 * 1'000'000;
-    std::uint64_t segment_bytes = 64 * 1024 * 1024;     ///< when a segment is longer, the journal goes on in a new one
+    std::uint64_t segment_bytes = 64 * 1024 * 1024;     ///< size at which the journal continues in a new segment
     std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;  ///< how much journal may be written between two checkpoints
     std::uint64_t checkpoint_rounds = 10'000;
 

@@ -32,17 +32,17 @@ struct Context {
     void bid_was_lost() { place_bids_after = now.steady + config.timing.bids_travel; }
     Instant place_bids_after{};
 
-    /// A round found no space. From now on this node says that it takes no messages, but it goes on trying them. That
-    /// ends with the next round that is written, or when a look finds space.
+    /// A round found no space. From now on this node says that it takes no messages, but it still tries to write them.
+    /// That ends when a round is written, or when a check finds space.
     ///
-    /// For example, the disk fills up, and the one client there is hears `disk_full` and gives up. No round would ever
+    /// For example, the disk fills up, and the only client is told `disk_full` and gives up. No round would ever
     /// show that an operator has made room. So this node looks for room itself, every 900 ms.
     void found_no_room() { look_for_room_at = now.steady + config.timing.look_for_room; }
-    std::optional<Instant> look_for_room_at{};  ///< when to look next; none: the last round found space
+    std::optional<Instant> look_for_room_at{};  ///< when to check next; none: the last round found space
 
     LedgerWait ledger_wait{};
     /// This node has waited for a remote ledger for longer than an engine needs to elect a leader. So it may be cut off
-    /// from the ledger alone, or the disk of its folder hangs, and the others should go on without it.
+    /// from the ledger alone, or the disk of its folder hangs, and the others should continue without it.
     [[nodiscard]] bool may_be_cut_off() const {
         const auto since = ledger_wait.since();
         return since && now.steady >= *since + config.timing.ledger_patience;

@@ -27,7 +27,7 @@ struct Connection {
     bool has_key = false;  ///< it came over the port for clients with keys
     friend auto operator<=>(const Connection&, const Connection&) = default;
 
-    /// Whether the client can be told what it has not asked for. A REQ socket would take that for its answer.
+    /// Whether the client can be sent a message that it did not ask for. A REQ socket would mistake it for its answer.
     [[nodiscard]] bool takes_news() const { return envelope.empty(); }
 
     /// Whether both are the same socket of a client. A REQ socket may give each request another number.
@@ -37,7 +37,7 @@ struct Connection {
     }
 
 private:
-    /// The envelope without the number of the request, which has 4 bytes and stands right before the empty frame.
+    /// The envelope without the number of the request, which has 4 bytes and comes right before the empty frame.
     [[nodiscard]] std::string_view route() const {
         std::size_t last = 0;
         std::size_t at = 0;
@@ -78,7 +78,7 @@ struct ClientArrived {
     Blob frame;
     Rate rate{};  ///< of the sender's key
 };
-/// SIGTERM: this node is to finish what it took, and to leave the ring.
+/// SIGTERM: this node should finish the requests that it accepted, and leave the ring.
 struct LeaveAsked {};
 /// Every round up to `round` is durable. This node's own sync has shown it.
 struct BecameDurable {
@@ -86,14 +86,15 @@ struct BecameDurable {
 };
 /// The ledger has room again. Comes some time after LookForRoom, if it does.
 struct RoomFound {};
-/// Who lives, as the ledger's register says. Comes soon after LookWhoLives, and by itself when another node signs on.
+/// The living nodes, according to the ledger's register. Comes soon after LookWhoLives, and by itself when another node
+/// signs on.
 struct LivingNodes {
-    std::set<NodeId> nodes;   ///< a frozen node lives, a node that is still reading the ledger does not yet
+    std::set<NodeId> nodes;   ///< includes frozen nodes, but not those that are still reading the ledger
     std::uint64_t beats = 0;  ///< changes whenever any node performs a Beat
 };
 
 // Outcomes. Each is the answer to one action, and they come in the order of those actions. A ledger of files answers
-// before any other input comes. One that other machines keep answers later, so its outcome may find this node in
+// before any other input comes. A ledger on other machines answers later, so its outcome may find this node in
 // another epoch than its action did.
 struct Granted {
     Grant grant;
@@ -186,7 +187,7 @@ struct MakeDurable {
 struct RotateSegment {
     SegmentNumber current;
     Round last;
-    /// The time of the round that begins a new file of the output; none: the present file goes on.
+    /// The time of the round that begins a new file of the output; none: the current file stays in use.
     std::optional<WallTime> new_output;
 };
 /// Ledger::checkpoint with Node::snapshot().

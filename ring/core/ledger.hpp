@@ -40,7 +40,7 @@ struct Session {
     friend bool operator==(const Session&, const Session&) = default;
 };
 
-/// What a round made of one session. To apply it twice changes nothing more.
+/// How a round changed one session. Applying it twice is the same as applying it once.
 struct SessionChange {
     std::string client_id;
     std::optional<Session> session;  ///< none: it has ended
@@ -59,7 +59,8 @@ struct RoundRecord {
     friend bool operator==(const RoundRecord&, const RoundRecord&) = default;
 };
 
-/// A decided round as nodes tell it to each other: all but its text. Or several rounds in a row: token/results.hpp.
+/// A decided round as nodes report it to each other: everything but its text. Or several rounds in a row:
+/// token/results.hpp.
 struct RoundResult {
     SegmentNumber segment;
     Round round;  ///< of several, the last
@@ -69,7 +70,7 @@ struct RoundResult {
     std::uint64_t output_bytes = 0;
     std::vector<SessionChange> changes;
     std::uint64_t rounds = 1;
-    /// Whether it tells the round after `applied`.
+    /// Whether it covers the round after `applied`.
     [[nodiscard]] bool continues(Round applied) const {
         return round > applied && round.value - applied.value <= rounds;
     }
@@ -96,7 +97,7 @@ struct Snapshot {
     friend bool operator==(const Snapshot&, const Snapshot&) = default;
 };
 
-/// What was decided after a given round. If the journal does not reach back so far, it begins with the snapshot of a
+/// What was decided after a given round. If the journal does not reach back that far, it begins with the snapshot of a
 /// checkpoint.
 struct History {
     std::optional<Snapshot> snapshot;
@@ -139,10 +140,10 @@ public:
     /// @param highest_named  the highest epoch that the candidate knows, from the answers to its call or from before
     [[nodiscard]] virtual Result<Grant> grant(Epoch highest_named) = 0;
 
-    /// Goes on in a new segment of the same epoch, after round `last`. `fenced`: the segment was sealed by another
-    /// node, or by this one, which then could not go on. `disk_full`: there is no room for a new segment, and the
-    /// present one stays in use.
-    /// @param new_output  the output goes on in a new file, too, whose first round has this time
+    /// Continues in a new segment of the same epoch, after round `last`. `fenced`: the segment was sealed by another
+    /// node, or by this one, which then failed to make the next one. `disk_full`: there is no room for a new segment,
+    /// and the present one stays in use.
+    /// @param new_output  the output continues in a new file, too, whose first round has this time
     [[nodiscard]] virtual Result<SegmentNumber> rotate(SegmentNumber current, Round last,
                                                        std::optional<WallTime> new_output) = 0;
 
@@ -167,7 +168,8 @@ public:
     /// The node has left the ring in good order. If its folder follows other machines, this completes it up to the
     /// round `applied`, as far as those answer. May be called while another call runs.
     [[nodiscard]] virtual Result<void> finish(Round /*applied*/) { return {}; }
-    /// The node ends. A call that waits for other machines returns `fenced`. May be called while another call runs.
+    /// The node is exiting. A call that waits for other machines returns `fenced`. May be called while another call
+    /// runs.
     virtual void stop() {}
 };
 

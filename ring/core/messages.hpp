@@ -20,7 +20,7 @@ struct Member {
     friend bool operator==(const Member&, const Member&) = default;
 };
 
-/// The place of a node in a set of nodes that is kept as 64 bits, such as the votes of a round.
+/// A node's bit in a set of nodes that is kept as 64 bits, such as the votes of a round.
 [[nodiscard]] constexpr std::uint64_t bit_of(NodeId node) { return std::uint64_t{1} << node.value; }
 
 /// The members of an epoch in ascending id order, which is the order of the ring.
@@ -61,7 +61,7 @@ struct BidEntry {
 
 // --- control messages: each may be lost, repeated, late -----------------------------------------
 
-/// Candidate to all living nodes: who answers?
+/// Candidate to all living nodes: answer if you want to be in the next view.
 struct Call {
     CallId call;             ///< a random number; each answer repeats it
     Epoch highest;           ///< the highest epoch the candidate knows
@@ -117,8 +117,8 @@ struct Wake {
     bool all = false;  ///< the sender has no other work, so the token need not come
     friend bool operator==(const Wake&, const Wake&) = default;
 };
-/// The holder's answer to a member that needs the token: I live, and it will go on. A member whose whole work came with
-/// the wake hears instead that its round is durable.
+/// The holder's answer to a member that needs the token: I am alive, and will forward it. A member whose whole work
+/// came with the wake hears instead that its round is durable.
 struct WakeAck {
     Epoch epoch;
     friend bool operator==(const WakeAck&, const WakeAck&) = default;
@@ -127,7 +127,7 @@ struct WakeAck {
 struct DurableNotice {
     Round round;
     Epoch epoch;
-    /// If the sender still holds the token: the results on it that the sender has not told this receiver yet.
+    /// If the sender still holds the token: the results on it that this receiver has not been sent yet.
     std::vector<RoundResult> results;
     friend bool operator==(const DurableNotice&, const DurableNotice&) = default;
 };
@@ -197,7 +197,7 @@ struct OpenRound {
 struct ClosedRound {
     Hop opened;  ///< the round's name, by which a bidder knows its own
     NodeId writer;
-    /// The one that the writer uses now. The next round is decided there, even if this one was not.
+    /// The writer's current segment. The next round is decided there, even if this round was not.
     SegmentNumber segment;
     bool disk_full = false;             ///< there was no space, and nothing was written
     std::optional<RoundResult> result;  ///< none: nothing in the round was new, so nothing was decided

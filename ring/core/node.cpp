@@ -172,7 +172,7 @@ private:
     }
     /// A token of an older epoch, from another link, or at a hop that was seen already is dropped, so it does no harm
     /// if a token is sent twice. A hop is acked when it came twice, and when the token comes to rest here. A token that
-    /// goes on at once comes round, which shows more than an ack.
+    /// is forwarded at once needs no ack: it soon comes round to its sender.
     void handle_token(LinkId link, const Token& token) {
         if (!membership_.is_inbound(link) || !membership_.may_take_token()) return;
         if (token.epoch != membership_.view()->epoch) return;
@@ -229,7 +229,7 @@ private:
             return;
         }
         raise_durable(read.state.durable);
-        // If the segment is sealed, the epoch is over, or goes on in another segment. The holder knows.
+        // If the segment is sealed, the epoch is over, or continues in another segment. The holder knows.
         if (read.state.sealed) token_handler_.found_sealed();
         clients_.segment_state_read(read.state.sealed ? std::nullopt : std::optional{read.state.decided});
         // The holder keeps the token, and a client waits here for what was decided meanwhile.
@@ -267,7 +267,7 @@ private:
         context_.tip.epoch = std::max(context_.tip.epoch, history.tip.epoch);
     }
 
-    /// Does what any input may make necessary for the node as a whole.
+    /// Runs after every input, and does whatever is now due for the node as a whole.
     void finish_step() {
         if (!awaits_outcome()) clients_.judge_if_caught_up();
         if (operational()) {
@@ -297,8 +297,8 @@ private:
         context_.act(ReadSegmentState{token_handler_.segment()});
     }
 
-    /// The holder may be waiting for a remote ledger. Then this node asks that, too, to know what to tell its clients.
-    /// It asks once in each wait: a look gets in the way of the holder's append, which then begins anew.
+    /// The holder may be waiting for a remote ledger. Then this node asks the ledger as well, to know what to tell its
+    /// clients. It asks only once in each wait, because asking makes the holder repeat its append.
     [[nodiscard]] bool holder_is_slow() const {
         const auto since = token_handler_.waits_since();
         if (!context_.config.remote_ledger || !since) return false;
@@ -331,7 +331,7 @@ private:
     void serve_or_refuse() {
         if (leave_until_) return;
         if (ledger_is_away()) {
-            // What was taken stays, and is decided when the ledger is back.
+            // Accepted requests stay queued, and are decided when the ledger is back.
             if (clients_.refusing_with() != RejectCode::ledger_away) {
                 clients_.refuse_new(RejectCode::ledger_away,
                                     "the servers that keep the ledger do not answer now, perhaps because they elect a "
@@ -367,12 +367,13 @@ private:
     TokenHandler token_handler_;
     Membership membership_;
     /// This step brought work, and more may wait at the sockets. So that one round takes it all, the node calls
-    /// TokenHandler::act_on_work() only in the next step that brings none. It asks for a Ticked at once to have one.
-    /// For example, 50 pushes wait where the token rests: 50 steps queue them, and step 51 closes one round.
+    /// TokenHandler::act_on_work() only in the next step that brings none. It asks for an immediate Ticked, so that
+    /// such a step comes. For example, 50 pushes wait where the token rests: 50 steps queue them, and step 51 closes
+    /// one round.
     bool work_waits_ = false;
     bool looks_ = false;  ///< it has asked for the state of the segment, and has no answer yet
     std::optional<Instant> leave_until_;
-    std::optional<Instant> due_;  ///< when the next step is due, as the last one found
+    std::optional<Instant> due_;  ///< what next_wakeup() returned after the last step
 };
 
 Node::Node(NodeConfig config, Incarnation incarnation, const History& loaded, std::mt19937_64 random, Moment now)

@@ -13,7 +13,7 @@ namespace {
 constexpr std::string_view classic_separator = "########################################################\n";
 static_assert(classic_separator.size() == 57);
 
-/// What stands before a message, for each container.
+/// The text in front of a message, for each container.
 const auto classic_heads = [] {
     std::array<std::string, limits::nodes_max> heads;
     for (std::size_t id = 0; id < heads.size(); ++id) heads[id] = fmt::format("Container {} \nMensagem: ", id);

@@ -1,4 +1,4 @@
-// When the output goes on in a new file. The holder asks this before each round that has text.
+// When the output continues in a new file. The holder asks this before each round that has text.
 #pragma once
 
 #include "ring/core/ledger.hpp"
@@ -16,9 +16,9 @@ struct OutputFill {
 struct OutputRotation {
     std::uint64_t bytes = 0;
     std::uint64_t seconds = 0;  ///< length of a period; each file has rounds of one period only, counted from 1970, UTC
-    /// A file that is younger than this grows beyond `bytes`. Otherwise a program that looks at the name output.txt now
-    /// and then could miss a whole file. For example, with bytes = 1 MiB and seconds_min = 10, a ring that writes 1 MiB
-    /// a second makes files of 10 MiB.
+    /// A file that is younger than this grows beyond `bytes`. Otherwise a program that polls the name output.txt could
+    /// miss a whole file. For example, with bytes = 1 MiB and seconds_min = 10, a ring that writes 1 MiB a second makes
+    /// files of 10 MiB.
     std::uint64_t seconds_min = 0;
 
     /// Whether the round's text begins a new file. An empty file is never finished, so there are no empty files.

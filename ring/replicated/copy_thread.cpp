@@ -5,9 +5,10 @@ namespace {
 
 /// How often the copy is made durable. Its disk may be the one of an engine's server, which syncs each append.
 constexpr std::chrono::milliseconds sync_every{100};
-/// So much is synced at once. After a round the token makes its lap, and meanwhile that server does not need the disk.
+/// This much is synced without delay. The token makes its lap after a round, and meanwhile that server leaves the disk
+/// idle.
 constexpr std::uint64_t sync_from_bytes = 1024 * 1024;
-/// The thread rests for so long when it has written all. To wake it for each small round would slow down each ack.
+/// The thread sleeps this long when it has written everything. Waking it for each small round would slow down each ack.
 constexpr std::chrono::milliseconds rest{5};
 
 }  // namespace

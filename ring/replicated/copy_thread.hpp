@@ -51,7 +51,7 @@ private:
     std::uint64_t waiting_bytes_ = 0;  ///< of their records, and of the one that is being written
     std::optional<Error> error_;
     bool stop_ = false;
-    std::thread thread_;  ///< last: starts when all else stands
+    std::thread thread_;  ///< last: starts after all other members are constructed
 };
 
 }  // namespace anel

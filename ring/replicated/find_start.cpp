@@ -30,7 +30,7 @@ auto until_answered(Ask ask) {
     }
 }
 
-/// None: it is so old that the engine has removed it. No other entry is ever passed over.
+/// None: it is so old that the engine has removed it. No other entry is ever skipped.
 /// @param read  what the engine gave at the first try
 MaybeFound decode_at(ReplicatedLog& log, std::uint64_t position, std::optional<ReplicatedLog::Entry> read) {
     const auto unreadable = [&](ErrorCode code) {
@@ -103,7 +103,7 @@ Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const P
     const auto misfit = [&](std::string_view why, std::string_view remedy = copy_another_machine) {
         return unusable(fmt::format("this node's folder has {} rounds, and {}: {}", copy.round.value, why, remedy));
     };
-    constexpr auto too_old = "the log does not reach back so far";
+    constexpr auto too_old = "the log does not reach back that far";
     constexpr auto differs = "the replicated log has other ones";
     if (next) {
         const auto& entry = next->entry;

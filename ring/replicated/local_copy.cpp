@@ -22,8 +22,8 @@ Result<std::unique_ptr<LocalCopy>> LocalCopy::open(Options options) {
     return copy;
 }
 
-/// A ledger of files refuses a copied folder, because the rings on both folders would go on with the same numbers. Here
-/// the log decides for all copies.
+/// A ledger of files refuses a copied folder, because the rings on both folders would continue with the same numbers.
+/// Here the log decides for all copies.
 bool LocalCopy::take_over() const {
     RepairOptions options;
     options.folder = options_.folder;

@@ -21,7 +21,7 @@ public:
         std::filesystem::path folder;
         LedgerId id;  ///< the ledger that the folder has, or is to have
         OutputFormat format = OutputFormat::classic;
-        /// A checkpoint is due after so much journal or so many rounds; a segment may have twice as much.
+        /// A checkpoint is due after this much journal or this many rounds; a segment may have twice as much.
         std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;
         std::uint64_t checkpoint_rounds = 10'000;
         SyncTookCallback sync_took;

@@ -1,4 +1,4 @@
-// What stands in a replicated log. docs/SCALE.md has the layout.
+// The entries of a replicated log. docs/SCALE.md has the layout.
 #pragma once
 
 #include <optional>
@@ -21,7 +21,7 @@ struct LogEntry {
     Kind kind = Kind::mark;
     Epoch epoch;                ///< as its writer knew it; for a grant, the new one
     std::uint64_t granted = 0;  ///< position of that epoch's grant
-    std::uint64_t writer = 0;   ///< of a grant: a random number, by which its writer knows it again
+    std::uint64_t writer = 0;   ///< of a grant: a random number, by which its writer recognises it
     Round round;                ///< of a part: its round. Otherwise the last round that its writer had read
     std::uint64_t hash = 0;     ///< of the record of the round before, or of that last round (record.hpp)
     bool begins_file = false;   ///< the round begins a new file of the output

@@ -14,11 +14,12 @@ constexpr std::chrono::milliseconds look_every{200};  ///< whether the node ends
 /// An append without an answer is tried again after this, and each time later, up to `again_at_most`.
 constexpr std::chrono::milliseconds again_after{20};
 constexpr std::chrono::milliseconds again_at_most{250};
-/// After so many tries in vain a mark shows where the log ends. One that has lost its end would refuse them for ever.
+/// After this many failed tries a mark shows where the log ends. A log that has lost its end would refuse them for
+/// ever.
 constexpr unsigned tries_before_mark = 20;
 
 constexpr std::chrono::milliseconds marks_apart{10};
-/// A node that ends waits so long for rounds that it knows of and has not read. Otherwise its next life reads them.
+/// An exiting node waits this long for rounds that it knows of and has not read. Otherwise its next life reads them.
 constexpr std::chrono::seconds finish_patience{2};
 
 }  // namespace
@@ -119,7 +120,7 @@ Result<void> LogLedger::take_part(const LogEntry& part) {
         return failure(ErrorCode::ledger_damaged, fmt::format("round {} of the replicated log is missing, {} came: {}",
                                                               next.value, part.round.value, copy_another_machine));
     }
-    // Of a holder that was fenced, or here already: appends are sent again, and some copies come late.
+    // The part is from a fenced holder, or is a duplicate: appends are sent again, and some copies come late.
     if (part.epoch < epoch_ || part.round != next || part.part != next_part_) return {};
     if (part.part == 0) pieces_.clear();
     if (!own_) ANEL_TRY(add_piece(part, pieces_));
@@ -255,7 +256,7 @@ Result<void> LogLedger::catch_up(Lock& lock) {
         moved_.wait_until(lock, next_mark_);
     }
     next_mark_ = std::chrono::steady_clock::now() + marks_apart;
-    // In a quiet ring it stands right after what was read here, and nothing is left to read.
+    // In a quiet ring the mark lands right after what was read here, and nothing is left to read.
     auto exact = entry(LogEntry::Kind::mark);
     exact.exact = next_part_ == 0;  // a node that began to read inside a round would miss that round
     if (ANEL_TRY(try_append(lock, encode(exact)))) return {};

@@ -27,7 +27,7 @@ public:
         OutputRotation rotation;
         DurableCallback durable;  ///< called with the error if the copy cannot follow the log any more
     };
-    /// Goes on where the copy ends. The errors are those of find_start().
+    /// Continues where the copy ends. The errors are those of find_start().
     [[nodiscard]] static Result<std::unique_ptr<LogLedger>> open(std::unique_ptr<ReplicatedLog> log,
                                                                  std::unique_ptr<LocalCopy> copy, const LogStart& start,
                                                                  Options options);
@@ -73,7 +73,7 @@ private:
     std::optional<std::uint64_t> append_mark(Lock& lock);
     /// Reads everything that was in the log when this was called.
     [[nodiscard]] Result<void> catch_up(Lock& lock);
-    /// Why nothing can go on: an error of the copy, or `fenced` after stop().
+    /// Why the ledger cannot be used any more: an error of the copy, or `fenced` after stop().
     [[nodiscard]] Result<void> check() const;
     void fail(Error error);
     [[nodiscard]] LogEntry entry(LogEntry::Kind kind) const;
@@ -94,7 +94,7 @@ private:
     std::chrono::steady_clock::time_point next_mark_;
     std::optional<Error> error_;
     bool stopped_ = false;
-    std::thread follower_;  ///< reads the log; starts when all else stands
+    std::thread follower_;  ///< reads the log; starts after all other members are constructed
 };
 
 }  // namespace anel

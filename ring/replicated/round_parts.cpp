@@ -13,8 +13,7 @@ constexpr std::size_t piece_bytes = 960 * 1024;
 /// A smaller piece takes one block of a disk anyway.
 constexpr std::size_t compress_from = 4096;
 
-/// The engine sends and writes each byte some ten times, so a smaller piece is worth much. None: this one would hardly
-/// get smaller.
+/// The engine sends and writes each byte some ten times, so compression pays off. None: this piece would hardly shrink.
 std::optional<Bytes> compress(BytesView piece) {
     if (piece.size() < compress_from) return std::nullopt;
     constexpr int quickest_level = 1;

@@ -1,6 +1,6 @@
-// Why a client is refused. Whatever a session says against a hello or a push is decided here, with its code and its
-// text. (A request that cannot be read is refused where it is read, and refuse_all() has the reasons of the node as a
-// whole.)
+// Why a client is refused. Every refusal of a hello or a push that depends on its session is made here, with its code
+// and text. (A request that cannot be read is refused where it is read, and refuse_all() has the reasons of the node as
+// a whole.)
 #include <fmt/format.h>
 
 #include "ring/core/clients/clients.hpp"
@@ -21,7 +21,7 @@ std::string expected_text(ClientSequence next) { return fmt::format("expected cl
 
 // --- hello ---------------------------------------------------------------------------------------
 
-/// The hello is not welcome to the session that the ledger has of its client id, and may not make a new one.
+/// Refuses a hello that can neither continue the session of its client id nor create a new one.
 /// @param session  of that client id; null: there is none
 void Clients::refuse_hello(Client& client, const Session* session) {
     client.greeting = Greeting::none;
@@ -140,7 +140,7 @@ void Clients::refuse_untaken(const Pending& pending, bool disk_full, std::set<co
         }
         return;
     }
-    if (pending.birth != client.birth) return;  // of an earlier session of this instance; the present one goes on
+    if (pending.birth != client.birth) return;  // it belongs to an earlier session of this instance
     if (!told.insert(&client).second) return;
     start_over(client);
     if (refuse_by_session(client, pending.first)) return;
@@ -148,8 +148,8 @@ void Clients::refuse_untaken(const Pending& pending, bool disk_full, std::set<co
     else reject(client, pending.first, RejectCode::gap, expected_text(client.accepted.next()));
 }
 
-/// After a refusal the client's later batches are dropped in silence, until one continues where it has to. Where its
-/// session is in question, it has to say hello first.
+/// After a refusal the client's later batches are dropped silently, until one has the expected client sequence. If its
+/// session is in doubt, it has to say hello first.
 void Clients::reject(Client& client, ClientSequence sequence, RejectCode code, std::string text) {
     client.dropping = true;
     if (code == RejectCode::conflict || code == RejectCode::session_retired || code == RejectCode::hello_first) {

@@ -48,7 +48,7 @@ void Clients::handle_push(const Connection& connection, const Blob& frame, const
     clients_.splice(clients_.end(), clients_, client->self);
     const auto* session = session_of(*client);
     if (session) client->accepted = std::max(client->accepted, session->last);
-    // The client was refused and told where to go on. Batches that were already on their way get no answer.
+    // The client was refused and told where to continue. Batches that were already on their way get no answer.
     if (client->dropping && push.first > client->accepted.next()) return;
     if (session && push.first > session->inherited && push.last() <= session->last) {
         // All of it is written, so it is acked again, at once if it is durable.
@@ -93,7 +93,7 @@ void Clients::handle_hello(const Connection& connection, const HelloRequest& hel
         reply(connection, Busy{hello.client_id, {}, 1000});
         return;
     }
-    // A hello that is said again on a connection that was welcomed goes on with the same session, even if it names no
+    // A hello that is repeated on a welcomed connection continues the same session, even if it names no
     // birth: pushes that the client sent after that welcome may come right after it.
     const bool said_again = !own && client->connection.same_socket(connection);
     client->continues = hello.birth.value == 0 && said_again ? client->birth : hello.birth;
@@ -107,13 +107,13 @@ void Clients::handle_hello(const Connection& connection, const HelloRequest& hel
     }
 }
 
-/// A hello has to be judged by a table that has every decided round. This node asks for the segment's words first,
-/// which show whether its table is such a one.
+/// A hello has to be judged by a table that has every decided round. So this node first reads the segment's state,
+/// which shows whether its table is up to date.
 ///
 /// For example, node 1 was paused and has applied rounds up to 8, by which client "tea" has written up to 6. Meanwhile
 /// round 9 wrote its message 7. If node 1 answered a hello with "the last one written is 6", the client could give the
-/// number 7 to its next message, which would then count as a repeat and never be written. The words say that round 9 is
-/// decided, so the hello waits until node 1 has applied it.
+/// number 7 to its next message, which would then count as a repeat and never be written. The segment says that round 9
+/// is decided, so the hello waits until node 1 has applied it.
 void Clients::judge_later(Client& client, Greeting greeting) {
     client.greeting = greeting;
     client.look = looks_ + 1;
@@ -152,7 +152,7 @@ void Clients::segment_state_read(std::optional<Round> decided) {
             --client->references;
             judge_hello(*client);
         }
-        // A hello that has to wait on is judged after the next round, or at the recheck.
+        // A hello that still has to wait is judged after the next round, or at the recheck.
         segment_state_due_ = more_came;
     }
     if (!to_judge_.empty() || !owed_.empty()) {
@@ -236,7 +236,7 @@ Clients::Client* Clients::find_or_make(const HelloRequest& hello) {
     }
     if (clients_.size() >= context_.config.clients) {
         // Forgets the client that was silent for longest and waits for nothing. Nearly all clients wait for nothing, so
-        // a few looks are enough.
+        // only the first few are checked.
         auto idlest = clients_.begin();
         for (int looks = 0; looks < 64 && idlest != clients_.end() && idlest->references > 0; ++looks) ++idlest;
         if (idlest == clients_.end() || idlest->references > 0) return nullptr;

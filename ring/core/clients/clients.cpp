@@ -124,8 +124,8 @@ void Clients::bid_again() {
     serve_own_client();
 }
 
-/// Looks in the session table whether a round has decided this request, and answers a hello or a bye. A push needs no
-/// answer here: apply_round() owes its ack since it changed the table.
+/// Checks in the session table whether a round has decided this request, and answers a hello or a bye. A push needs no
+/// answer here: apply_round() scheduled its ack when it changed the table.
 /// @return false if no round has decided it: it has to be bid (again), or refused.
 bool Clients::answer_if_decided(const Pending& pending) {
     auto& client = *pending.client;
@@ -148,12 +148,13 @@ bool Clients::answer_if_decided(const Pending& pending) {
     return false;
 }
 
-/// Drops what waits of this client and is in no bid.
+/// Drops this client's queued requests that are in no bid.
 void Clients::purge(const Client& client) {
     drop_waiting([&](const Pending& pending) { return pending.client == &client; });
 }
 
-/// Forgets what was taken from this client and not written. It goes on after what is written.
+/// Forgets this client's requests that were accepted but not written. It has to continue after its last written
+/// message.
 void Clients::start_over(Client& client) {
     if (const auto* session = session_of(client)) client.accepted = session->last;
     purge(client);
@@ -210,9 +211,9 @@ void Clients::note_ended_sessions() {
 
 /// Drops the hellos that wait while their session changes, and asks their clients to say hello again.
 ///
-/// Such a hello says what its client had sent at that time. Since then the client may have gone on at another node, and
-/// its session may even have ended. Nothing tells that hello from a new one. For example, "tea" says hello at node 1,
-/// which is frozen. It goes on at node 2, pushes 1 to 5 and says bye. If node 1 now bid the old hello, that would make
+/// Such a hello says what its client had sent at that time. Since then the client may have continued at another node,
+/// and its session may even have ended. Such a hello looks just like a new one. For example, "tea" says hello at node
+/// 1, which is frozen. It moves to node 2, pushes 1 to 5 and says bye. If node 1 now bid the old hello, that would make
 /// a new session that has written nothing, and a copy of message 1 that is still under way would be written twice.
 /// @param changed  says whether the session of a client id may have changed.
 template <class Changed>
@@ -333,7 +334,7 @@ void Clients::reply(const Connection& connection, ClientReply answer) {
     else context_.act(ReplyClient{connection, std::move(answer)});
 }
 
-/// Hands the answers for this node's own client to it, and handles what it says to them.
+/// Hands the answers for this node's own client to it, and handles the requests that it sends in return.
 void Clients::serve_own_client() {
     while (!own_replies_.empty()) {
         const auto answer = std::move(own_replies_.front());

@@ -1,4 +1,5 @@
-// The clients of this node: what was taken from them, what of it is in the open round, and which answers they are owed.
+// The clients of this node: which requests were accepted, which of those are in the open round, and which answers they
+// are owed.
 #pragma once
 
 #include <deque>
@@ -32,8 +33,9 @@ namespace anel {
 /// drop_written() takes the batch out of the queue. If "tea" sends 4 and 5 again later, they are covered by the table,
 /// and arrived() acks them once more.
 ///
-/// Every decision about a message looks at the session table alone. Once a round is applied, a batch either is covered
-/// by its session or was not taken. So it does not matter which node's copy of a batch was written, or in which epoch.
+/// Every decision about a message depends on the session table alone. Once a round is applied, a batch either is
+/// covered by its session or was not taken. So it does not matter which node's copy of a batch was written, or in which
+/// epoch.
 ///
 /// The functions are in three files: client_requests.cpp has what happens to a request when it comes,
 /// client_refusals.cpp why a client is refused, and clients.cpp the rest.
@@ -55,7 +57,7 @@ public:
     /// @return none if nothing waits or nothing fits: the vote is "none".
     [[nodiscard]] std::optional<Bid> make_bid(std::size_t room, bool token_is_empty, bool is_opener = false);
 
-    /// Copies the first pushes that wait into a wake, as far as they are small. They go on waiting.
+    /// Copies the first pushes that wait into a wake, as many as fit. They stay in the queue.
     void add_copies(Wake& wake) const;
 
     /// The round that has this node's bid is closed and applied. @param disk_full  nothing of it was written.
@@ -70,7 +72,7 @@ public:
 
     /// Applies the next decided round to the session table, and owes acks to the clients whose messages it wrote.
     void apply_round(const RoundResult& result);
-    /// Does the same where the journal does not reach back so far, and a checkpoint takes the place of many rounds.
+    /// Does the same where the journal does not reach back that far, and a checkpoint takes the place of many rounds.
     void apply_snapshot(const Snapshot& snapshot);
     /// `context.durable` was raised: sends the answers that waited for it.
     void durable_raised();
@@ -88,7 +90,7 @@ public:
     /// Answers have waited for a whole token time-out, and nothing became durable. The writer may have been frozen
     /// before its sync. Then any member may sync instead (docs/decisions/0010).
     [[nodiscard]] bool wants_sync() const { return stalled_for(context_.config.timing.token_timeout); }
-    /// Answers have waited for so long that this node looks for itself, and nothing became durable.
+    /// Answers have waited long enough that this node reads the segment's state itself, and nothing became durable.
     [[nodiscard]] bool misses_sync() const { return stalled_for(context_.config.timing.durable_recheck); }
     /// Answers have waited for far longer than a slow disk takes. This node serves nobody.
     [[nodiscard]] bool without_sync() const { return stalled_for(context_.config.timing.ledger_patience); }
@@ -127,7 +129,7 @@ private:
         Connection connection;  ///< the one that said the last hello, with the envelope of the last request
         Greeting greeting = Greeting::none;
         ClientSequence sent;           ///< the highest one it ever pushed, as its hello said
-        Round continues;               ///< the birth of the session that its hello goes on with; 0: it may begin anew
+        Round continues;               ///< the birth of the session that its hello continues; 0: it may start a new one
         Round birth;                   ///< of the session under which its batches are accepted
         std::optional<Session> ended;  ///< if that session is over: as it was at its end
         ClientSequence accepted;       ///< the last one that was taken or written
@@ -222,19 +224,19 @@ private:
     OwnClient own_client_;
     std::deque<ClientReply> own_replies_;
 
-    std::list<Client> clients_;                                             ///< the one heard of last is at the end
+    std::list<Client> clients_;                                             ///< the most recently active one is last
     std::unordered_map<Key, std::list<Client>::iterator, KeyHash> by_key_;  ///< keys point into clients_
     std::deque<Pending> queue_;
     std::size_t in_bid_ = 0;                   ///< how many at the front of queue_ are in the open round
     std::uint64_t turn_ = 0;                   ///< of the request at which the last bid stopped
     std::size_t hellos_ = 0;                   ///< how many of queue_ are hellos
-    std::vector<Pending> closed_bid_;          ///< used by bid_round_closed() alone; keeps its room
+    std::vector<Pending> closed_bid_;          ///< used by bid_round_closed() alone; keeps its capacity
     std::map<Round, std::vector<Owed>> owed_;  ///< answers, by the round that has to be durable first
     std::vector<Client*> to_judge_;            ///< their hellos wait for a table that is known to be fresh
     bool segment_state_due_ = false;
-    std::uint64_t looks_ = 0;  ///< how often this node has looked at the segment's words
-    /// The last look found this round decided, and the session table did not have it yet. This node waits for that round
-    /// instead of looking again: under a busy holder, every new look would find still more rounds.
+    std::uint64_t looks_ = 0;  ///< how often this node has read the segment's state
+    /// The last look found this round decided, and the session table did not have it yet. This node waits for that
+    /// round instead of looking again: under a busy holder, every new look would find still more rounds.
     std::optional<Round> fresh_at_;
     std::optional<Instant> recheck_at_;     ///< when to look again if clients still wait
     std::optional<Instant> stalled_since_;  ///< answers wait for a round to become durable, and since then none did
@@ -243,7 +245,7 @@ private:
     std::optional<Refusal> refusal_;  ///< why this node takes nothing at all now
 };
 
-/// Takes out of the queue what `drop` says, as far as it is in no bid.
+/// Removes the queued requests for which `drop` returns true, except those in a bid.
 template <class Drop>
 void Clients::drop_waiting(Drop drop) {
     std::deque<Pending> kept;

@@ -27,7 +27,7 @@ class OwnClient {
 public:
     OwnClient(Context& context, Rates& rates);
 
-    /// One frame of plain text. @return the frames that this client says to its node now.
+    /// One frame of plain text. @return the frames that this client now sends to its node.
     [[nodiscard]] std::vector<Blob> text_arrived(const Connection& connection, const Blob& text, const Rate& rate);
     [[nodiscard]] std::vector<Blob> replied(const ClientReply& reply);
     /// A round was applied. Notes which ledger sequences it gave to the messages of this client.

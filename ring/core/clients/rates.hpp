@@ -21,7 +21,7 @@ struct Rate {
 /// A batch of any size is taken while the bucket holds less than a second's worth.
 ///
 /// For example, alice may push 100,000 bytes a second, and pushes three batches of 60,000 at once. The first two are
-/// taken. Then her bucket needs 1.2 s to get empty, and the third is told to wait for so long.
+/// taken. Then her bucket needs 1.2 s to get empty, and the third is told to wait that long.
 class Rates {
 public:
     /// Counts the bytes if they may be taken now. @return zero, or how long the client has to wait.

@@ -142,7 +142,7 @@ void Calling::call_arrived(NodeId from, const Call& call) {
     disk_full_ = call.disk_full;
     if (phase_ == Phase::granting) return;
     if (phase_ == Phase::calling) {
-        if (from > context_.config.self) return;  // the lower id goes on: that candidate will answer this node's call
+        if (from > context_.config.self) return;  // the lower id wins: that candidate will answer this node's call
         again(context_.config.timing.answer_patience);
     }
     if (const auto* offer = offer_by_call(call.call)) {
@@ -194,7 +194,7 @@ bool Calling::all_answered() const {
 
 bool Calling::most_answered() const { return 2 * (answers_.size() + 1) > expected().size(); }
 
-/// Nobody else will answer this call, and this node has looked again who lives.
+/// Nobody else will answer this call, and this node has read the register again.
 void Calling::answers_are_over() {
     if (all_answered() || most_answered() ||
         context_.now.steady >= silent_since_ + context_.config.timing.ring_silent) {

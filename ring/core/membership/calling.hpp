@@ -1,5 +1,5 @@
-// How a node that is in no ring finds the next one: who lives, who calls the others, and when the candidate asks the
-// ledger for an epoch.
+// How a node that is in no ring finds the next one: which nodes are alive, which of them calls the others, and when the
+// candidate asks the ledger for an epoch.
 #pragma once
 
 #include <deque>
@@ -16,18 +16,18 @@ namespace anel {
 
 /// The search for the next epoch, from the end of one until a view is entered.
 ///
-/// The ledger's register says who lives, and a node that died is gone from it at once. So there is no fixed number of
-/// nodes that a ring needs. The rules:
+/// The ledger's register lists the living nodes, and a node that died is gone from it at once. So there is no fixed
+/// number of nodes that a ring needs. The rules:
 /// 1. The living nodes call in the order of their ids, 20 ms apart, so that as a rule one calls and the others answer.
-/// 2. When all that live have answered, the candidate asks the ledger for an epoch.
+/// 2. When all living nodes have answered, the candidate asks the ledger for an epoch.
 /// 3. When more than half have answered, the others get 20 ms more. Nodes that are still silent then are left out.
 /// 4. With half or fewer, the silent ones may have a ring themselves. Such a ring says so in the ledger, every 100 ms.
 ///    Only if nothing was said there for 600 ms, the candidate asks for an epoch.
 ///
-/// For example, nodes 0 to 4 have a ring, and 0, 3 and 4 are killed at once. Nodes 1 and 2 see links drop and look who
-/// lives: only they do. Node 1 calls, node 2 answers, and these are all. Had the same three nodes been frozen, nodes 1
-/// and 2 would be two of five, and go on after 600 ms. Had a network cut them off, the three would have a ring at once
-/// and say so, and nodes 1 and 2 would send their clients there.
+/// For example, nodes 0 to 4 have a ring, and 0, 3 and 4 are killed at once. Nodes 1 and 2 see links drop, and find
+/// only themselves in the register. Node 1 calls, node 2 answers, and that is everyone. Had the same three nodes been
+/// frozen, nodes 1 and 2 would be two of five, and would continue after 600 ms. Had a network cut them off, the three
+/// would have a ring at once and say so, and nodes 1 and 2 would send their clients there.
 ///
 /// None of this is needed for safety: the ledger grants each epoch once, and nobody can write under an older one.
 class Calling {
@@ -46,7 +46,8 @@ public:
     void ring_lives() { silent_since_ = context_.now.steady; }
 
     void living_nodes(const LivingNodes& found);
-    /// Takes the next step now that this node knows who lives: waits for its turn, calls, or ends the wait for answers.
+    /// Takes the next step now that this node has read the register: waits for its turn, calls, or ends the wait for
+    /// answers.
     void go_on();
     /// Another candidate calls, and this node is in no epoch.
     void call_arrived(NodeId from, const Call& call);
@@ -104,12 +105,12 @@ private:
     Context& context_;
     Exclusions& excluded_;
     Phase phase_ = Phase::seeking;
-    std::set<NodeId> living_;     ///< when this node looked last, and who was heard of since
+    std::set<NodeId> living_;     ///< as last read from the register, plus the nodes heard from since
     std::uint64_t beats_ = 0;     ///< LivingNodes::beats at that look; a change means that some ring works
     Instant silent_since_;        ///< no other ring has given a sign of life since then
     Instant not_before_;          ///< when the turns begin
-    Instant look_at_;             ///< seeking: when to look next who lives
-    bool looks_ = false;          ///< it has asked who lives, and goes on when it knows
+    Instant look_at_;             ///< seeking: when to read the register next
+    bool looks_ = false;          ///< it has asked for the living nodes, and waits for the answer
     bool first_ = false;          ///< this node need not wait for its turn
     bool disk_full_ = false;      ///< the last grant found no space: seen here, or told by a candidate
     Instant others_first_until_;  ///< this node found no space for an epoch, so until then all others may call first

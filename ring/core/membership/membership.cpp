@@ -34,7 +34,7 @@ Phase Membership::phase() const {
 
 // --- without a ring ------------------------------------------------------------------------------
 
-/// Whatever this node held of the epoch's token is worth nothing any more.
+/// Drops the epoch's token and this node's bid in it.
 void Membership::leave_epoch() {
     if (stage_ == Stage::operational) without_ring_since_ = context_.now.steady;
     token_handler_.end();
@@ -65,7 +65,8 @@ void Membership::call_arrived(NodeId from, Incarnation incarnation, const Call& 
     if (excluded(from)) return;
     calling_.heard_of(from);
     if (in_epoch()) {
-        // A member that calls has left this epoch. `highest` tells its call from one that it made before it entered.
+        // A member that calls has left this epoch. `highest` distinguishes this call from one that it made before it
+        // entered.
         const bool left_it = view_->has(from, incarnation) && call.highest >= view_->epoch;
         if (left_it || call.highest > view_->epoch) {
             seek();
@@ -105,7 +106,7 @@ void Membership::ring_works_arrived(const RingWorks& works) {
         // would answer a `join` with the same message for ever. It tells them that the epoch has to end.
         tell_members(Suspect{view_->epoch, SuspectReason::join, context_.config.self});
     } else if (!excluded(works.coordinator)) {  // this node would not answer the call of an excluded coordinator
-        // From the `join` on the ring stands still until this node has read what was decided without it. So it reads
+        // After a `join` the ring is stopped until this node has read what was decided without it. So it reads
         // most of that first, and then asks in ask_to_join().
         const bool reads = std::exchange(coordinator_to_join_, works.coordinator).has_value();
         if (!reads) context_.act(CatchUp{context_.tip.round});
@@ -362,7 +363,7 @@ void Membership::join_arrived(NodeId from, Incarnation incarnation) {
     if (*admit_at_ <= context_.now.steady) admit(from);
 }
 
-/// Ends the epoch on purpose, and calls all that live.
+/// Ends the epoch on purpose, and calls all living nodes.
 void Membership::admit(NodeId joiner) {
     suspect({SuspectReason::join, joiner});
     calling_.begin_first();

@@ -1,4 +1,4 @@
-// Who is in the ring: how the members of a view enter it until the token can start, and how an epoch ends.
+// The members of the ring: how the members of a view enter it until the token can start, and how an epoch ends.
 #pragma once
 
 #include <optional>
@@ -20,8 +20,8 @@ namespace anel {
 /// For example, nodes 0, 1 and 2 are in epoch 4, and node 0 is killed while it holds the token:
 /// 1. The links of nodes 1 and 2 to node 0 drop: link_dropped(). Each tells the other with `suspect`, leaves the epoch
 ///    and seeks the next one (Calling).
-/// 2. Node 1 has the lowest id of those that live, so it calls. Node 2 answers, and the ledger grants epoch 5 to node 1
-///    alone: granted(). The grant also syncs and writes what node 0 had decided (ring/ledger/grant.cpp).
+/// 2. Node 1 has the lowest id of the living nodes, so it calls. Node 2 answers, and the ledger grants epoch 5 to node
+///    1 alone: granted(). The grant also syncs and writes what node 0 had decided (ring/ledger/grant.cpp).
 /// 3. Nodes 1 and 2 enter the view {1, 2}, read what was decided since, and say hello over the new links: enter(),
 ///    caught_up().
 /// 4. Node 2 says that it is ready. Node 1 coordinates, and starts the token: start_if_all_ready().
@@ -54,12 +54,13 @@ public:
     void grant_refused(const GrantRefused& refused) {
         if (calling_.takes_answer()) calling_.grant_refused(refused);
     }
-    /// This node has read the ledger. If it did so in order to join a working ring, it now asks that ring's coordinator.
+    /// This node has read the ledger. If it did so in order to join a working ring, it now asks that ring's
+    /// coordinator.
     void ask_to_join();
     /// This node has read the ledger. If it is entering a view, it is now ready as soon as both its links work.
     void caught_up();
 
-    /// The epoch cannot go on: tells all members, leaves it and seeks the next one.
+    /// The epoch cannot continue: tells all members, leaves it and seeks the next one.
     void suspect(const Trouble& trouble);
     /// The token is here. The first time in an epoch, this makes the node operational.
     void token_came();

@@ -2,8 +2,8 @@
 // every member can read, and the token carries their length and hash.
 //
 // A node has one bid in the ring at a time, so it has one file for them and overwrites it with its next bid. Nothing
-// depends on what is in it: the member that closes a round takes the bytes only if they have the hash that the token
-// tells. If they do not, because a paused process wrote or read too late, the epoch ends and all bids are made again
+// depends on what is in it: the member that closes a round takes the bytes only if they match the hash on the token. If
+// they do not, because a paused process wrote or read too late, the epoch ends and all bids are made again
 // (docs/decisions/0014).
 #pragma once
 
@@ -30,8 +30,8 @@ public:
 /// Moves the frames of this node's own bid from the token to its file.
 void place_bid(Token& token, NodeId self, BidStore& store);
 
-/// Reads the frames back when the token is at the member that closes the round. A bid whose bytes are not what its
-/// bidder wrote stays away.
+/// Reads the frames back when the token is at the member that closes the round. A bid whose bytes do not match its hash
+/// is left without frames (Bid::is_away()).
 void fetch_bids(Token& token, NodeId self, BidStore& store);
 
 }  // namespace anel

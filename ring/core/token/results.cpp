@@ -5,11 +5,11 @@
 namespace anel {
 namespace {
 
-/// A member that waits for its round is told the whole result that has it.
+/// Keeps merged results small: a member that waits for one round is sent the whole result that contains it.
 constexpr std::size_t merged_changes_max = 16;
 
-/// Whether a later change of each session says all that this one says. It does not if the session begins or ends here,
-/// or if a node's own client needs the sequence of each message.
+/// Whether a later change of each session would make this result's changes redundant. It would not if the session
+/// begins or ends here, or if a node's own client needs the sequence of each message.
 bool only_advances_sessions(const RoundResult& result) {
     return std::ranges::all_of(result.changes, [](const SessionChange& change) {
         return change.session && change.session->birth < change.session->round && change.each.empty();

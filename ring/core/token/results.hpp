@@ -9,11 +9,12 @@
 
 namespace anel {
 
-/// Makes `result` tell the round after it, too. @return false, and nothing has changed: members have to see that round
-/// by itself, or the result would become large.
+/// Extends `result` to cover the next round. @return false, with nothing changed, if members have to see that round
+/// separately or the result would become too large.
 [[nodiscard]] bool merge(RoundResult& result, const RoundResult& next);
 
-/// Drops the changes of rounds up to `applied`. This member has applied them already, and would take them for new.
+/// Drops the changes of rounds up to `applied`. This member has applied them already, and would mistake them for new
+/// ones.
 [[nodiscard]] RoundResult without_applied_changes(RoundResult result, Round applied);
 
 }  // namespace anel

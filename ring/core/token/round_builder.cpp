@@ -28,7 +28,7 @@ struct Batch {
     PushRequest push;
 };
 
-/// What all bids together have of one client.
+/// One client's requests from all bids.
 struct ClientShare {
     const Session* session = nullptr;
     std::vector<Batch> batches;
@@ -42,10 +42,10 @@ struct ClientShare {
 /// The messages of one client that are still to be written.
 struct Run {
     std::span<const Item> items;
-    std::size_t place = 0;  ///< of the client id among those of the round, in their order
+    std::size_t place = 0;  ///< index of the client id among the sorted ids of the round
     std::string_view client_id;
     ClientShare* share = nullptr;
-    /// By this the first message is ordered.
+    /// The sort key of the first message.
     [[nodiscard]] auto key() const { return std::tuple{items.front().time, items.front().rank.value, place}; }
 };
 
@@ -82,8 +82,8 @@ private:
             const auto frame = bid.chunks[chunk].bytes().subspan(offset, entry.bytes);
             offset += entry.bytes;
             // Only the node that writes the round reads the frames. The others apply what it decided. If this node
-            // cannot read a frame that a newer program took, the frame is not written, and its client is told to go on
-            // after the last message that was.
+            // cannot read a frame that a newer program took, the frame is not written, and its client is told to
+            // continue after the last message that was.
             const auto request = decode_taken(frame);
             if (request) read(bid.node, entry, *request);
         }
@@ -257,8 +257,8 @@ private:
         return true;
     }
 
-    /// When a session was used last, at the latest. A wrong clock may have put that into the future. But the list is in
-    /// the order of last use, so the next session with a possible time bounds it.
+    /// An upper bound of when a session was last used. A wrong clock may have put its own time into the future. But the
+    /// list is in the order of last use, so the next session with a possible time bounds it.
     [[nodiscard]] WallTime last_use(std::list<SessionTable::Entry>::const_iterator session) const {
         const auto end = context_.sessions.by_idleness().end();
         const auto known = std::find_if(

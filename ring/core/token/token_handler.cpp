@@ -9,11 +9,11 @@ namespace {
 
 /// After this many rounds in a row that held nothing but the copies of one other member, the token goes to rest there.
 constexpr unsigned hand_over_after = 3;
-/// A token that is kept goes round when its results have changed so many sessions. A member may be told all of them in
-/// one control message.
+/// A token that is kept goes round when its results have changed this many sessions. A member may be told all of them
+/// in one control message.
 constexpr std::size_t kept_changes_max = 256;
 static_assert(kept_changes_max * (limits::client_id_bytes_max + 128) < limits::control_bytes_max);
-/// It also goes round after so many rounds, so that no member's status is far behind. One message waits for that lap.
+/// It also goes round after this many rounds, so that no member's status is far behind. One message waits for that lap.
 constexpr std::uint64_t kept_rounds_max = 1024;
 
 RoundResult result_of(const RoundRecord& record, SegmentNumber segment) {
@@ -129,7 +129,7 @@ void TokenHandler::serve(bool handed_over) {
 }
 
 /// This node's open round has come back, so the lap is complete. If it gathered nothing, it stays open while the token
-/// rests here. The others' votes stand: each of them has voted "none".
+/// rests here. The others' votes remain valid: each of them has voted "none".
 ///
 /// For example, node 0 parks the token with the round that it opened at hop 9. A minute later a client pushes at node
 /// 0. All votes but its own are there, so it closes the round at once, without another lap. The same happens when node
@@ -144,7 +144,7 @@ void TokenHandler::serve_own_round() {
     } else {
         // With `linger`, the wait for other members starts at a round's first message. So the empty round is dropped,
         // and a new one is opened when there is a message. Results of other members cannot be here, because they made
-        // their lap while this round made its own; if there are any all the same, they go on.
+        // their lap while this round made its own; if there are any all the same, they are forwarded.
         if (context_.config.linger > Duration::zero() || !held_->closed.empty()) held_->open.reset();
         held_->closed.empty() ? park() : forward();
     }
@@ -473,7 +473,7 @@ void TokenHandler::ticked() {
 }
 
 void TokenHandler::became_durable(Round round) {
-    // The wait for more work begins anew: until now the clients were silent only because they waited for their acks.
+    // The wait for more work restarts: until now the clients were silent only because they waited for their acks.
     keep_until_ = context_.now.steady + context_.config.timing.keep_token;
     std::uint64_t waiting = 0;
     while (!undurable_.empty() && undurable_.front().first <= round) {
@@ -503,7 +503,7 @@ void TokenHandler::results_told(NodeId holder, const std::vector<RoundResult>& r
     if (held_ || results.empty() || results.back().round <= context_.tip.round) return;
     for (const auto& result : results) {
         if (result.round <= context_.tip.round) continue;
-        // What the holder told before was lost. This node goes on waking it, and then the token brings all results.
+        // An earlier notice of the holder was lost. This node keeps waking it, and then the token brings all results.
         if (!result.continues(context_.tip.round)) return;
         enter(result.segment);
         apply_round(result);

@@ -35,7 +35,7 @@ struct Trouble {
 /// 4. finish_round() puts the round's result on the token and forwards it. Node 1, which was waiting with more work,
 ///    opens the next round. So one lap tells the result and gathers the next bids.
 /// 5. If no other member had a bid on the token, node 0 keeps it: keep(). The others have voted "none", and those votes
-///    stand for its next rounds, too. A member that gets work sends a copy to node 0, and is told the result there:
+///    count for its next rounds, too. A member that gets work sends a copy to node 0, and is told the result there:
 ///    wake_arrived(), became_durable(), results_told().
 ///
 /// If the token is overdue or a step is fenced, this class only notes it: take_trouble(). Membership ends the epoch.
@@ -46,7 +46,7 @@ public:
 
     /// The node enters a view. @param outbound  the link to the successor; none where this node is the only member.
     void begin(const View& view, std::optional<LinkId> outbound);
-    /// The epoch is over: a token that was held is worth nothing any more.
+    /// The epoch is over: a token that is held here is dropped.
     void end();
     /// The coordinator makes the epoch's only token.
     void start();
@@ -61,7 +61,7 @@ public:
     void ticked();
     /// There is a reason to doubt that the token's holder still runs: asks it for a sign of life.
     void probe();
-    /// The segment is sealed. Either the holder did it, and goes on in another segment, or the epoch is over.
+    /// The segment is sealed. Either the holder did it, and continues in another segment, or the epoch is over.
     void found_sealed();
 
     // What the ledger answers. An answer that comes after the end of its epoch changes nothing: this node reads in the
@@ -153,7 +153,7 @@ private:
     [[nodiscard]] bool takes_answer() { return --asked_ == 0 && (hold_ == Hold::deciding || hold_ == Hold::rotating); }
     /// There is something for a round that closes here beside the bids on the token.
     [[nodiscard]] bool has_bids_here() const { return clients_.has_work() || reported_.has_copies(); }
-    /// Somebody is known to have something for a round, here or elsewhere.
+    /// This node or another member is known to have something for a round.
     [[nodiscard]] bool has_work() const { return has_bids_here() || reported_.wants_token(); }
     void count_lone_bidder(const OpenRound& open);
 

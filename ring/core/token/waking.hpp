@@ -52,7 +52,7 @@ public:
     [[nodiscard]] std::optional<Instant> since() const { return since_; }
     /// The token was here, or its holder gave a sign of life, within the last token time-out.
     [[nodiscard]] bool token_is_alive() const;
-    /// This process did not run for a while, so the silence may be its own fault: the wait begins anew.
+    /// This process did not run for a while, so the silence may be its own fault: the wait restarts.
     void forgive() { sign_of_life_at_ = context_.now.steady; }
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
@@ -85,7 +85,7 @@ public:
     void forget_members() { members_ = 0; }
 
     [[nodiscard]] bool has_copies() const { return !copies_.empty(); }
-    /// Adds each copy as its member's bid. A member that has a bid in the round already is passed over: that bid holds
+    /// Adds each copy as its member's bid. A member that has a bid in the round already is skipped: that bid holds
     /// the same messages, or the member's next one will.
     void move_copies_to(std::vector<Bid>& bids);
     void forget_copies() { copies_.clear(); }

@@ -19,8 +19,8 @@ inline constexpr std::size_t nats_servers_least = 3;
 /// one power cut of all machines can remove the whole stream (seen with nats-server 2.15.1). And before version 2.14, a
 /// replaced disk could take acked messages with it (seen with 2.10.27).
 ///
-/// Both are told by the monitoring page of a server alone. Its port is taken to be 4000 above the one for clients, as
-/// in the usual 4222 and 8222. Servers that do not answer are left out, as long as one does.
+/// Only a server's monitoring page shows these two facts. Its port is assumed to be 4000 above the one for clients, as
+/// in the usual 4222 and 8222. Servers that do not answer are skipped, as long as one does.
 /// @return a warning that names those; empty: all have answered. `bad_configuration`: a server is too old, or does not
 /// sync, or none tells, or there are too few for a majority to outlive one of them
 [[nodiscard]] Result<std::string> check_nats_servers(const std::vector<std::string>& servers);

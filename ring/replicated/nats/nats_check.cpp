@@ -25,7 +25,7 @@ std::optional<Endpoint> endpoint_of(std::string_view server) {
     return endpoint ? std::optional{*endpoint} : parse_endpoint(fmt::format("{}:4222", server));
 }
 
-/// What a server says of itself; null: nothing. One that has just started says nothing of JetStream for a moment.
+/// A server's monitoring data; null: no answer. For a moment after its start, a server leaves out JetStream.
 nlohmann::json ask(httplib::Client& client) {
     constexpr int tries = 25;
     nlohmann::json about;

@@ -22,7 +22,8 @@ using Clock = std::chrono::steady_clock;
 /// Servers that start together need some seconds to elect a leader.
 constexpr auto engine_patience = 60s;
 constexpr auto ask_every = 200ms;
-/// So often in a row the servers must say that a stream is not there. One that has just started may not know it yet.
+/// The servers must say this many times in a row that a stream does not exist. One that has just started may not know
+/// it yet.
 constexpr int denials_to_believe = 25;
 /// How far back a machine can follow after it was away. Older rounds are in the folders alone.
 constexpr std::int64_t log_bytes = std::int64_t{4} * 1024 * 1024 * 1024;
@@ -60,7 +61,7 @@ NatsConnection connect(const std::vector<std::string>& servers) {
     return NatsConnection{connection};
 }
 
-/// What a ledger's stream says of itself.
+/// The description that is stored with a ledger's stream.
 struct About {
     LogStart start;
     OutputFormat format = OutputFormat::classic;

@@ -10,9 +10,9 @@ namespace {
 using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
-/// After it, an append without an answer counts as unknown. An engine that elects a leader takes longer.
+/// An append that has no answer after this long counts as unknown. An engine that elects a leader takes longer.
 constexpr std::chrono::milliseconds answer_patience{1000};
-/// If nothing came for so long, the subscription itself may have ended, which the library does not always tell.
+/// If nothing came for this long, the subscription itself may have ended, which the library does not always report.
 constexpr std::chrono::seconds silence_max{2};
 constexpr std::int64_t unread_bytes_max = std::int64_t{256} * 1024 * 1024;
 

@@ -29,7 +29,7 @@ private:
         ReplyTo reply_to;
         std::uint64_t position = 0;  ///< that the entry is to have
     };
-    /// Sends an entry that shall stand right after `position`; none: anywhere.
+    /// Sends an entry to be appended right after `position`; none: anywhere.
     [[nodiscard]] ReplyTo send(const Blob& entry, std::optional<std::uint64_t> position);
     /// @return the position of the entry, if it is acked
     [[nodiscard]] std::optional<std::uint64_t> wait_for_ack(const ReplyTo& reply_to);

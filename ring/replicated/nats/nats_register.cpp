@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 constexpr auto tell_every = 500ms;
 constexpr auto news_within = 25ms;
 constexpr auto silent_max = 2s;
-/// All nodes that live are heard within this time.
+/// All living nodes are heard within this time.
 constexpr auto listen_first = 700ms;
 /// Nodes that claim the same id at once hear of each other within this time.
 constexpr auto claim_settles = 200ms;
@@ -120,10 +120,11 @@ Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
             listen(claim_settles);
         }
         if (node.value == limits::nodes_max || is_taken(node)) {
-            return failure(ErrorCode::id_taken,
-                           fmt::format("id = {}: a living node has it; allowed is an id that no living "
-                                       "node has, or none for the lowest free one",
-                                       node.value));
+            return failure(
+                ErrorCode::id_taken,
+                fmt::format(
+                    "id = {}: a living node has it; choose another id, or leave it out to get the lowest free one",
+                    node.value));
         }
         self_ = node;
         has_news_ = true;
@@ -132,7 +133,7 @@ Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
         listen(claim_settles);
         if (!lost_) return node;
         self_.reset();
-        listen(claim_settles);  // and hears who has it
+        listen(claim_settles);  // and hears which node has it
     }
 }
 

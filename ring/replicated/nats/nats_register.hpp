@@ -1,5 +1,5 @@
-// Who lives, over NATS: each node tells all others twice a second where it is. A node that is silent for two seconds
-// counts as dead. Neighbours in the ring notice that much earlier, by their links.
+// The register of living nodes over NATS: each node tells all others twice a second where it is. A node that is silent
+// for two seconds counts as dead. Neighbours in the ring notice that much earlier, by their links.
 #pragma once
 
 #include <condition_variable>
@@ -59,7 +59,7 @@ private:
     bool lost_ = false;       ///< another node with a lower number has this id
     std::uint64_t beats_ = 0;
     Registrations known_;  ///< of the loop's thread
-    std::jthread thread_;  ///< last: starts when all else stands, and ends first
+    std::jthread thread_;  ///< last: starts after all other members are constructed, and ends first
 };
 
 }  // namespace anel
