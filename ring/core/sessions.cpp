@@ -9,19 +9,29 @@ const Session* SessionTable::find(std::string_view client_id) const {
     return found == by_id_.end() ? nullptr : &found->second->second;
 }
 
+std::size_t SessionTable::size_of(std::string_view family) const {
+    const auto found = families_.find(family);
+    return found == families_.end() ? 0 : found->second;
+}
+
 void SessionTable::change(const SessionChange& change) {
+    const auto family = family_of(change.client_id);
     const auto found = by_id_.find(change.client_id);
     if (found == by_id_.end()) {
         if (!change.session) return;
         entries_.emplace_back(change.client_id, *change.session);
         by_id_.emplace(entries_.back().first, std::prev(entries_.end()));
         if (change.client_id.starts_with(anonymous_prefix)) anonymous_.insert(change.client_id);
+        if (!family.empty()) ++families_[std::string{family}];
         return;
     }
     const auto entry = found->second;
     if (!change.session || change.session->birth != entry->second.birth) end(*entry, change.session);
     if (!change.session) {
         anonymous_.erase(change.client_id);
+        if (const auto counted = families_.find(family); counted != families_.end() && --counted->second == 0) {
+            families_.erase(counted);
+        }
         by_id_.erase(found);
         entries_.erase(entry);
         return;
@@ -43,6 +53,7 @@ void SessionTable::end(Entry entry, const std::optional<Session>& heir) {
 
 void SessionTable::reset(const Snapshot& snapshot) {
     anonymous_.clear();
+    families_.clear();
     by_id_.clear();
     entries_.clear();
     for (const auto& [client_id, session] : snapshot.sessions) change({client_id, session, {}});

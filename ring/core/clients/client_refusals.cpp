@@ -26,17 +26,21 @@ std::string expected_text(ClientSequence next) { return fmt::format("expected cl
 void Clients::refuse_hello(Client& client, const Session* session) {
     client.greeting = Greeting::none;
     const bool has_pushed = client.continues.value != 0 || client.sent.value > 0;
+    const auto family = family_of(client.client_id);
+    const auto sessions = context_.sessions.size();
+    const auto of_family = context_.sessions.size_of(family);
     if (session && session->instance != client.instance) {
         reject(client, {}, RejectCode::conflict, another_instance(*session));
     } else if (has_pushed) {
         // Its session has ended. If its instance has a session all the same, that one was made by an old hello that
         // had waited in a paused node, and it does not know what this client pushed.
         reject(client, {}, RejectCode::session_retired, no_session);
-    } else if (context_.sessions.size() < context_.config.sessions) {
+    } else if (may_add_session(sessions, of_family, context_.config.sessions)) {
         reject(client, {}, RejectCode::hello_first, session_changed);  // its session was made, and has ended again
     } else {
-        reject(client, {}, RejectCode::too_many_sessions,
-               fmt::format("the ledger has {} sessions and none that is idle", context_.sessions.size()));
+        auto text = fmt::format("the ledger has {} sessions and none that is idle", sessions);
+        if (of_family > 0) text += fmt::format("; {} of them begin with '{}'", of_family, family);
+        reject(client, {}, RejectCode::too_many_sessions, std::move(text));
     }
 }
 

@@ -251,8 +251,11 @@ private:
             change.session->inherited = change.session->last;
             return true;
         }
-        if (sessions_after_ >= context_.config.sessions && !retire_idlest()) return false;
+        const std::string family{family_of(change.client_id)};
+        const auto of_family = context_.sessions.size_of(family) + added_[family];
+        if (!may_add_session(sessions_after_, of_family, context_.config.sessions) && !retire_idlest()) return false;
         ++sessions_after_;
+        if (!family.empty()) ++added_[family];
         change.session = Session{*share.hello, record_.round, {}, {}, record_.round, record_.wall_us, {}};
         return true;
     }
@@ -302,6 +305,7 @@ private:
     RoundRecord record_;
     std::map<std::string, ClientShare, std::less<>> shares_;
     std::size_t sessions_after_ = 0;
+    std::map<std::string, std::size_t> added_;  ///< new sessions of this round, by their family
     std::list<SessionTable::Entry>::const_iterator idle_ = context_.sessions.by_idleness().begin();
 };
 

@@ -206,4 +206,26 @@ BOOST_AUTO_TEST_CASE(all_client_ids_and_texts_of_a_key_share_its_rate) {
     BOOST_TEST(desk.context.sessions.find("alice/1")->last.value == 3U);
 }
 
+BOOST_AUTO_TEST_CASE(the_ids_of_one_key_leave_sessions_for_others) {
+    auto config = one_of_three();
+    config.sessions = 90;
+    Desk desk{config};
+    for (int number = 0; number < 100; ++number) desk.arrive("a", hello("alice/" + std::to_string(number), 1));
+    desk.run();
+    BOOST_TEST(desk.said_of<Welcome>().size() == 80U);
+    desk.arrive("a", hello("alice/late", 1));
+    desk.run();
+    BOOST_TEST(desk.only<Reject>().text ==
+               "the ledger has 80 sessions and none that is idle; 80 of them begin with 'alice/'");
+
+    desk.arrive("a", bye("alice/0", 1));
+    desk.run();
+    desk.greet("a", "alice/after a bye", 1);
+    desk.greet("b", "bob/1", 1);
+    desk.greet("t", "tea", 1);
+    desk.tick(std::chrono::hours{25});
+    desk.greet("a", "alice/instead of an idle one", 1);
+    BOOST_TEST(desk.context.sessions.size() == 82U);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
