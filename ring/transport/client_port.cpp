@@ -53,7 +53,7 @@ std::optional<ClientArrived> ClientPort::next() {
         }
         arrived->connection.has_key = has_keys_;
         if (!admits(*arrived, client, descriptor)) continue;
-        if (client != nullptr && client->rights.rate != 0) arrived->rate = {client->name, client->rights.rate};
+        if (client != nullptr) arrived->rate = {client->name, client->rights.rate};
         return arrived;
     }
     readable_ = false;

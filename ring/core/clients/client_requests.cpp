@@ -61,6 +61,7 @@ void Clients::handle_push(const Connection& connection, const Blob& frame, const
     }
     if (refuse_by_session(*client, push.first)) return;
     if (push.last() <= client->accepted) return;  // taken already: its ack will come
+    if (client->pending_bytes == 0) client->key = rate.key_name.empty() ? nullptr : &keys_[rate.key_name];
     if (refuse_new_push(*client, push, rate)) return;
     client->dropping = false;
     client->accepted = push.last();

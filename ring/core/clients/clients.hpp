@@ -122,6 +122,11 @@ private:
         decided,   ///< in `to_judge_`: the hello's round is closed, and the next look says whether it is welcome
         welcomed,  ///< may push
     };
+    /// What the clients of one key have in the queue together.
+    struct KeyShare {
+        std::size_t clients = 0;  ///< with at least one request there
+        std::size_t bytes = 0;
+    };
     /// One instance of a client id at this node.
     struct Client {
         std::string client_id;
@@ -138,6 +143,7 @@ private:
         std::uint64_t look = 0;        ///< for a client in `to_judge_`: the first look that can judge its hello
         Round ack_owed_for;            ///< the last round for which it was owed an ack
         std::size_t pending_bytes = 0;
+        KeyShare* key = nullptr;     ///< under which `pending_bytes` are counted; null: it has no key
         std::uint64_t turn = 0;      ///< of its last request
         std::size_t references = 0;  ///< from queue_, owed_ and to_judge_
         std::list<Client>::iterator self;
@@ -226,6 +232,7 @@ private:
 
     std::list<Client> clients_;                                             ///< the most recently active one is last
     std::unordered_map<Key, std::list<Client>::iterator, KeyHash> by_key_;  ///< keys point into clients_
+    std::map<std::string, KeyShare> keys_;                                  ///< by their names
     std::deque<Pending> queue_;
     std::size_t in_bid_ = 0;                   ///< how many at the front of queue_ are in the open round
     std::uint64_t turn_ = 0;                   ///< of the request at which the last bid stopped

@@ -12,7 +12,7 @@ namespace anel {
 
 /// All connections and client ids of a key share its rate.
 struct Rate {
-    std::string key_name{};
+    std::string key_name{};              ///< empty: the client has no key
     std::uint64_t bytes_per_second = 0;  ///< 0: no limit
     friend auto operator<=>(const Rate&, const Rate&) = default;
 };

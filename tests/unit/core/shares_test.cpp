@@ -206,6 +206,44 @@ BOOST_AUTO_TEST_CASE(all_client_ids_and_texts_of_a_key_share_its_rate) {
     BOOST_TEST(desk.context.sessions.find("alice/1")->last.value == 3U);
 }
 
+BOOST_AUTO_TEST_CASE(a_key_with_many_ids_gets_no_more_bytes_than_a_key_with_one) {
+    Desk desk;
+    const std::vector<std::string> ids{"alice/1", "alice/2", "alice/3", "alice/4", "alice/5", "alice/6"};
+    for (const auto& id : ids) desk.greet(id, id, 1);
+    desk.greet("bob", "bob", 1);
+    const std::string payload(10'000, 'x');
+    for (std::uint64_t first = 1; first <= 400; ++first) {
+        for (const auto& id : ids) desk.clients.arrived(Desk::line(id), push(id, 1, first, {payload}), {"alice"});
+        desk.clients.arrived(Desk::line("bob"), push("bob", 1, first, {payload}), {"bob"});
+    }
+    BOOST_TEST(desk.silent());
+    while (desk.context.sessions.find("bob")->last.value < 300) desk.round();
+    const auto of_bob = desk.context.sessions.find("bob")->last.value;
+    for (const auto& id : ids) {
+        const auto six_times = 6 * desk.context.sessions.find(id)->last.value;
+        BOOST_TEST((six_times + 20 > of_bob && six_times < of_bob + 20), id << ": " << six_times << " to " << of_bob);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_key_with_many_ids_leaves_half_of_the_memory_and_gets_its_part_back) {
+    auto config = small_limits();
+    config.clients = 100;
+    Desk desk{config};
+    for (int number = 0; number < 50; ++number) desk.greet("a", "alice/" + std::to_string(number), 1);
+    const auto flood = [&] {
+        for (int number = 0; number < 50; ++number) {
+            const auto id = "alice/" + std::to_string(number);
+            const auto first = desk.context.sessions.find(id)->last.value + 1;
+            desk.clients.arrived(Desk::line("a"), push(id, 1, first, {std::string(500, 'x')}), {"alice"});
+        }
+        return desk.clients.pending_bytes();
+    };
+    const auto taken = flood();
+    BOOST_TEST((taken > 9000U && taken < 11'000U), taken);
+    while (desk.clients.has_work()) desk.round();
+    BOOST_TEST(flood() == taken);
+}
+
 BOOST_AUTO_TEST_CASE(the_ids_of_one_key_leave_sessions_for_others) {
     auto config = one_of_three();
     config.sessions = 90;
