@@ -3,7 +3,8 @@ if(NOT ANEL_SANITIZE MATCHES fuzzer)
   return()
 endif()
 
-add_executable(fuzz main.cpp messages.cpp files.cpp http.cpp no_checksums.cpp ../unit/transport/random_messages.cpp)
+add_executable(fuzz main.cpp conversations.cpp files.cpp http.cpp messages.cpp no_checksums.cpp
+  ../unit/transport/random_messages.cpp)
 target_link_libraries(fuzz PRIVATE PkgConfig::xxhash)
 target_link_libraries(fuzz PRIVATE anel_client ring_http ring_settings ring_ledger ring_replicated ring_transport fmt::fmt
                                    nlohmann_json::nlohmann_json)

@@ -17,6 +17,7 @@ fuzz::Target chosen;
 std::vector<fuzz::Target> all_targets() {
     auto all = fuzz::message_targets();
     for (auto& target : fuzz::file_targets()) all.push_back(std::move(target));
+    for (auto& target : fuzz::conversation_targets()) all.push_back(std::move(target));
     all.push_back(fuzz::http_target());
     return all;
 }

@@ -18,6 +18,7 @@ struct Target {
 
 std::vector<Target> message_targets();
 std::vector<Target> file_targets();
+std::vector<Target> conversation_targets();
 Target http_target();
 
 inline void require(bool holds, const char* what) {
