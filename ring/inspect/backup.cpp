@@ -26,8 +26,7 @@ struct Moment {
 };
 
 Result<Moment> hold_moment(const LedgerView& view) {
-    constexpr int attempts = 100;
-    for (int attempt = 0; attempt < attempts; ++attempt) {
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
         auto kept = ANEL_TRY(find_kept_journal(view));
         Moment moment{.kept = kept, .checkpoint = {}, .segments = {}, .end = {}, .anel = view.folders.anel.get()};
         SegmentNumber number = kept.lowest;
@@ -121,10 +120,9 @@ Result<void> copy_journal(FileSystem& files, Moment& moment, const Folders& to) 
         ANEL_TRY(copy_whole(files, moment.checkpoint.get(), to.checkpoint.get(), name));
     }
     for (const auto& segment : moment.segments) {
-        const auto slots = ANEL_TRY(segment->slots());
-        const auto end = ANEL_TRY(segment->position_at(slots));
+        const auto end = ANEL_TRY(segment->tip());
         const std::uint64_t sealed = segment->final_slots() ? Segment::sealed_bit : 0;
-        const Bytes words = page_of({{0, slots | sealed}, {1, slots}});
+        const Bytes words = page_of({{0, end.slots | sealed}, {1, end.slots}});
         const auto name = std::to_string(segment->number().value);
         ANEL_TRY(copy_bytes(files, reader_of(segment->fd(), name), end.file_offset, words, to.journal.get(), name));
         moment.end = end;

@@ -10,14 +10,13 @@ namespace anel {
 
 Result<DurableMark> DurableEnd::look() {
     output_.forget_finished();  // files that were removed must be closed, or the disk does not get their space back
-    constexpr int attempts = 100;
     for (int attempt = 0;; ++attempt) {
         auto found = look_once();
         const bool touched = !found && found.error().code == ErrorCode::modified_externally;
         // The output may have gone on in a new file meanwhile.
         const bool moved =
             segment_ && (segment_->sealed() || segment_->header().output.number > output_.newest().number);
-        if (!touched || !moved || attempt == attempts) return found;
+        if (!touched || !moved || attempt == attempts_max) return found;
     }
 }
 
@@ -40,8 +39,7 @@ Result<DurableMark> DurableEnd::look_once() {
 }
 
 Result<void> DurableEnd::follow() {
-    constexpr int attempts = 100;
-    for (int attempt = 0; attempt < attempts; ++attempt) {
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
         if (segment_ && !segment_->sealed() && !segment_->from_earlier_boot()) return {};
         SegmentNumber wanted;
         if (segment_) {
@@ -57,10 +55,7 @@ Result<void> DurableEnd::follow() {
             written_slots_ = 0;
             continue;
         }
-        auto mark = ANEL_TRY(view_.newest_mark());
-        if (segment_ && !(mark && mark->segment > segment_->number())) {
-            return {};  // sealed, and nobody has gone on yet
-        }
+        if (segment_ && !ANEL_TRY(view_.is_trimmed(segment_->number()))) return {};  // sealed, and no successor yet
         segment_.reset();  // the journal was trimmed beyond it since the last look
     }
     return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be read");
@@ -77,7 +72,7 @@ Result<DurableMark> DurableEnd::look_at_checkpoint() const {
 Result<DurableMark> DurableEnd::look_at_words() {
     // Read in this order, because a round is decided before it is durable.
     const std::uint64_t durable = segment_->durable();
-    const std::uint64_t decided = segment_->word() & ~Segment::sealed_bit;
+    const std::uint64_t decided = segment_->decided();
     std::uint64_t slots = std::min(durable, decided);
     // The text of a round is written before the next round is decided. But the holder may be paused before it writes
     // the last.

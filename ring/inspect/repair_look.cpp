@@ -114,8 +114,7 @@ Result<void> Repairer::walk_segment(Segment& segment) {
 
 Result<bool> Repairer::counts(Segment& segment, std::uint64_t slot, const Record& record) {
     if (writing_) return Round{record.header.round} <= report_.last_round;
-    const bool certain =
-        !segment.from_earlier_boot() || segment.final_slots() || slot <= (segment.word() & ~Segment::sealed_bit);
+    const bool certain = !segment.from_earlier_boot() || segment.final_slots() || slot <= segment.decided();
     if (!report_.restored() || certain || size_ <= record.header.output_offset) return true;
     return !ANEL_TRY(audit_->difference(record.text, record.header.output_offset));
 }

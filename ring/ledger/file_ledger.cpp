@@ -34,8 +34,7 @@ Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes
     auto status = ANEL_TRY(status_of(segment.fd(), "the journal"));
     const std::string name = fmt::format(".anel/journal/{}", segment.number().value);
     if (status.names == 0) {
-        auto mark = view().newest_mark();
-        if (mark && *mark && (*mark)->segment > segment.number()) {
+        if (view().is_trimmed(segment.number()).value_or(false)) {
             return failure(ErrorCode::fenced, "the segment is sealed and trimmed");  // this node was paused
         }
         return failure(ErrorCode::modified_externally,
@@ -51,9 +50,9 @@ Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes
 
 Result<void> FileLedger::fenced_if_slept(const Segment& segment, Result<void> same) const {
     if (same || same.error().code != ErrorCode::modified_externally) return same;
-    const auto mark = ANEL_TRY(view().newest_mark());
+    // Check the file first and then the checkpoint, as LedgerView::open_segment() does.
     const bool next = ANEL_TRY(is_named(folders_.journal.get(), std::to_string(segment.number().next().value)));
-    if (next || (mark && mark->segment > segment.number())) {
+    if (next || ANEL_TRY(view().is_trimmed(segment.number()))) {
         return failure(ErrorCode::fenced, "the ring went on after this segment");
     }
     return same;
@@ -66,8 +65,7 @@ OutputFill FileLedger::fill_at(const Segment& segment, const Position& position)
 
 Result<FileLedger::End> FileLedger::end() {
     ANEL_ASSERT(newest() != nullptr);
-    const auto slots = ANEL_TRY(newest()->slots());
-    const auto position = ANEL_TRY(newest()->position_at(slots));
+    const auto position = ANEL_TRY(newest()->tip());
     return End{position, fill_at(*newest(), position)};
 }
 

@@ -32,9 +32,7 @@ Result<void> FileLedger::follow_segments() {
             continue;
         }
         auto status = ANEL_TRY(status_of(newest()->fd(), "the journal"));
-        auto mark = ANEL_TRY(view().newest_mark());
-        const bool passed = mark && mark->segment > newest()->number();
-        if (status.names > 0 && !passed) {
+        if (status.names > 0 && !ANEL_TRY(view().is_trimmed(newest()->number()))) {
             return named > newest()->number() ? missing_segment(folders_, named) : Result<void>{};
         }
         break;  // it was trimmed meanwhile, or is about to be
@@ -43,8 +41,7 @@ Result<void> FileLedger::follow_segments() {
 }
 
 Result<void> FileLedger::find_newest() {
-    constexpr int attempts = 100;
-    for (int attempt = 0; attempt < attempts; ++attempt) {
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
         auto kept = ANEL_TRY(find_kept_journal(view()));
         if (kept.newest.value == 0) {
             return newest() != nullptr ? missing_segment(folders_, newest()->number()) : Result<void>{};
@@ -92,12 +89,8 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
     if (!entered && entered.error().code != ErrorCode::disk_full) return entered;
     // Records that are older than `own` are written again before its first sync counts (sync_thread.hpp). For example,
     // with 7 slots decided that is up to slot 8, whose record may be written and not decided yet.
-    std::uint64_t to_write_again = 0;
-    if (!made_here) {
-        const std::uint64_t slots = own->word() & ~Segment::sealed_bit;
-        to_write_again = segment->from_earlier_boot() ? std::numeric_limits<std::uint64_t>::max() : slots + 1;
-    }
-    sync_->watch(std::move(own), to_write_again);
+    const auto older = segment->from_earlier_boot() ? std::numeric_limits<std::uint64_t>::max() : own->decided() + 1;
+    sync_->watch(std::move(own), made_here ? 0 : older);
     sync_->forget_below(number);
     reservation_ = Reservation{Reservation::FileSize::grows};
     segments_.emplace(number, std::move(segment));

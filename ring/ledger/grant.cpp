@@ -106,13 +106,12 @@ Result<SegmentHeader> FileLedger::complete_sealed(const PreparedSegment& prepare
     }
     Segment& last = *newest();
     header.output = last.header().output;
-    auto slots = ANEL_TRY(last.slots());
-    auto tip = ANEL_TRY(last.position_at(slots));
+    const auto tip = ANEL_TRY(last.tip());
     ANEL_TRY(sync_->wait_durable(last.number(), tip.round));
     fail_points::pass("grant.durable");
     ANEL_TRY(recover_output(last, tip));
     header.number = last.number().next().value;
-    header.previous_slots = slots;
+    header.previous_slots = tip.slots;
     header.base_round = tip.round.value;
     header.base_sequence = tip.sequence.value;
     header.base_wall_us = tip.wall_us;
@@ -159,8 +158,7 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, const Segm
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
     // If this node was paused for long, the number may have been used and trimmed before: then this segment does not
     // count.
-    auto mark = ANEL_TRY(view().newest_mark());
-    if (mark && mark->segment > number) {
+    if (ANEL_TRY(view().is_trimmed(number))) {
         files_.unlink(folders_.journal.get(), name.c_str());
         return failure(ErrorCode::fenced, fmt::format("the journal up to segment {} was trimmed already", name));
     }

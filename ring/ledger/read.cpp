@@ -19,8 +19,7 @@ tl::unexpected<Error> FileLedger::lost_after(Round round) const {
 }
 
 Result<History> FileLedger::read(Round applied) {
-    constexpr int attempts = 100;
-    for (int attempt = 0; attempt < attempts; ++attempt) {
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
         History history;
         ANEL_TRY(follow());
         if (newest() == nullptr) return history;
@@ -46,8 +45,7 @@ Result<History> FileLedger::read(Round applied) {
         }
         if (ANEL_TRY(read_rounds(from, *lowest, history))) return history;
         // A segment vanished meanwhile. If no newer checkpoint explains that, it is lost.
-        auto mark = ANEL_TRY(view().newest_mark());
-        if (!mark || mark->segment <= *lowest) return lost_after(from);
+        if (!ANEL_TRY(view().is_trimmed(*lowest))) return lost_after(from);
     }
     // Nobody makes so many checkpoints meanwhile. So the header of the newest one is whole, and the sessions in it are
     // not.

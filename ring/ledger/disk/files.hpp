@@ -22,6 +22,9 @@
 
 namespace anel {
 
+/// How often a reader starts over when a running ring changes the files under it.
+inline constexpr int attempts_max = 100;
+
 /// Lets a unique_ptr own what mmap returned.
 struct Unmap {
     std::size_t bytes = 0;

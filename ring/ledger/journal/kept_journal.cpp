@@ -12,13 +12,17 @@ Result<std::optional<CheckpointMark>> LedgerView::newest_mark() const {
     return anel::newest_mark(files, folders, id());
 }
 
+Result<bool> LedgerView::is_trimmed(SegmentNumber number) const {
+    const auto mark = ANEL_TRY(newest_mark());
+    return mark && mark->segment > number;
+}
+
 Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, Access access) const {
     auto segment = ANEL_TRY(Segment::open(files, folders.journal.get(), number, id(), boot, access));
     if (!segment) return nullptr;
     // The file first, then the checkpoint: that was made before the number was removed, and so before it could be used
     // again.
-    auto mark = ANEL_TRY(newest_mark());
-    if (mark && mark->segment > number) return nullptr;
+    if (ANEL_TRY(is_trimmed(number))) return nullptr;
     return segment;
 }
 
@@ -30,10 +34,8 @@ tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber numb
 
 Result<KeptJournal> find_kept_journal(const LedgerView& view) {
     const Folders& folders = view.folders;
-    constexpr int attempts = 100;
-    for (int attempt = 0; attempt < attempts; ++attempt) {
-        const SegmentNumber named =
-            view.file.named_segment();  // read before the folder is listed, so the list must have it
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+        const auto named = view.file.named_segment();  // read before the folder is listed, so the list must have it
         const auto mark = ANEL_TRY(view.newest_mark());
         const auto numbers = ANEL_TRY(list_numbers(folders.journal.get(), ".anel/journal"));
         KeptJournal kept{.mark = mark, .lowest = {}, .newest = {}};
@@ -74,8 +76,7 @@ Result<Segment*> JournalWalk::next() {
         return segment_.get();
     }
     // Nothing follows it: either it is the newest, or a checkpoint has trimmed it and more since the walk began.
-    auto mark = ANEL_TRY(view_.newest_mark());
-    if (!segment_ || (mark && mark->segment > segment_->number())) {
+    if (!segment_ || ANEL_TRY(view_.is_trimmed(segment_->number()))) {
         return failure(ErrorCode::fenced, fmt::format("segment {} was trimmed meanwhile", next_.value - 1));
     }
     at_newest_ = true;

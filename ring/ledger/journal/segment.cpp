@@ -112,7 +112,7 @@ void Segment::raise_durable(std::uint64_t slots) {
 
 Result<std::uint64_t> Segment::slots() {
     if (final_slots_) return *final_slots_;
-    if (!from_earlier_boot_) return word() & ~sealed_bit;
+    if (!from_earlier_boot_) return decided();
     if (!valid_records_) {
         Bytes buffer;
         Position at = end_;

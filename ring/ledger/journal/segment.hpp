@@ -66,6 +66,7 @@ public:
     [[nodiscard]] bool from_earlier_boot() const { return from_earlier_boot_; }
 
     [[nodiscard]] std::uint64_t word() const { return words_.load(0); }
+    [[nodiscard]] std::uint64_t decided() const { return word() & ~sealed_bit; }
     [[nodiscard]] bool sealed() const { return (word() & sealed_bit) != 0; }
     [[nodiscard]] std::uint64_t durable() const { return words_.load(1); }
     /// How much is decided and not durable, whoever wrote it, as far as this object has read the segment.
@@ -90,6 +91,8 @@ public:
 
     /// The position after that many slots. Reads headers that were not read before. `ledger_damaged`.
     [[nodiscard]] Result<Position> position_at(std::uint64_t slots);
+    /// The position after the last decided slot.
+    [[nodiscard]] Result<Position> tip() { return position_at(ANEL_TRY(slots())); }
     [[nodiscard]] Result<RecordHeader> header_at(std::uint64_t slot);
     /// Reads and checks a whole record; the first slot is 1. The record points into `buffer`. `ledger_damaged`.
     [[nodiscard]] Result<Record> read(std::uint64_t slot, Bytes& buffer);

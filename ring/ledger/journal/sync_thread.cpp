@@ -134,7 +134,7 @@ void SyncThread::answer(std::unique_lock<std::mutex>& lock) {
 
 Result<Round> SyncThread::sync(Watched& watched) {
     Segment& segment = *watched.segment;
-    const std::uint64_t slots = segment.word() & ~Segment::sealed_bit;  // read before the sync, so it covers them
+    const std::uint64_t slots = segment.decided();  // read before the sync, so it covers them
     const Round last{segment.base_round().value + slots};
     if (slots <= segment.durable()) {
         return last;  // another node has synced it, or we have

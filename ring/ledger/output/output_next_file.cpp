@@ -51,8 +51,7 @@ Result<std::optional<Output>> Output::open(FileSystem& files, const Folders& fol
     output.journal_ = folders.journal.get();
     output.path_ = folders.path;
     output.writable_ = writable;
-    constexpr int attempts = 100;
-    for (int attempt = 0; attempt < attempts; ++attempt) {
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
         auto found = ANEL_TRY(output.open_newest());
         if (found != Found::another) return found == Found::it ? std::optional{std::move(output)} : std::nullopt;
     }
@@ -60,8 +59,7 @@ Result<std::optional<Output>> Output::open(FileSystem& files, const Folders& fol
 }
 
 Result<void> Output::follow(const OutputFile& file) {
-    constexpr int attempts = 100;
-    for (int attempt = 0; file.number > newest().number && attempt < attempts; ++attempt) {
+    for (int attempt = 0; file.number > newest().number && attempt < attempts_max; ++attempt) {
         auto found = ANEL_TRY(open_newest());
         if (found == Found::none) {
             return failure(ErrorCode::modified_externally, "output.txt was removed while the ring ran");
