@@ -22,10 +22,8 @@ CheckpointThread::~CheckpointThread() {
 }
 
 void CheckpointThread::follow(Output output) {
-    {
-        const std::scoped_lock guard{mutex_};
-        newer_outputs_.push_back(std::move(output));
-    }
+    const std::scoped_lock guard{mutex_};
+    newer_outputs_.push_back(std::move(output));
     changed_.notify_all();
 }
 
@@ -33,8 +31,9 @@ Result<void> CheckpointThread::catch_up() {
     auto mark = ANEL_TRY(view_.newest_mark());
     const Round written = output_.unheard();
     if (written > (mark ? mark->round : Round{})) {
-        auto walk = ANEL_TRY(begin_walk(mark));
-        if (!walk || !ANEL_TRY(walk_to(*walk, written))) return {};  // trimmed meanwhile: the next checkpoint does it
+        auto walk = walk_to(written, mark);
+        // If the journal was trimmed meanwhile, the next checkpoint writes the text.
+        if (!walk) return walk.error().code == ErrorCode::fenced ? Result<void>{} : forward_error(walk);
     }
     output_.opened_before({});
     return {};
@@ -50,30 +49,26 @@ void CheckpointThread::close_finished() {
 }
 
 void CheckpointThread::begin(SegmentNumber segment, Snapshot snapshot) {
-    {
-        const std::scoped_lock guard{mutex_};
-        waiting_ = Job{segment, std::move(snapshot)};
-    }
+    const std::scoped_lock guard{mutex_};
+    waiting_ = Job{segment, std::move(snapshot)};
     changed_.notify_all();
 }
 
 void CheckpointThread::close(std::unique_ptr<Segment> segment) {
-    {
-        const std::scoped_lock guard{mutex_};
-        unneeded_.push_back(std::move(segment));
-    }
+    const std::scoped_lock guard{mutex_};
+    unneeded_.push_back(std::move(segment));
     changed_.notify_all();
 }
 
 void CheckpointThread::wait_idle() {
     std::unique_lock lock{mutex_};
-    changed_.wait(lock, [this] { return !waiting_ && unneeded_.empty() && newer_outputs_.empty() && !busy_; });
+    changed_.wait(lock, [this] { return !has_work() && !busy_; });
 }
 
 void CheckpointThread::run() {
     std::unique_lock lock{mutex_};
     while (true) {
-        const auto is_asked = [this] { return stop_ || waiting_ || !unneeded_.empty() || !newer_outputs_.empty(); };
+        const auto is_asked = [this] { return stop_ || has_work(); };
         if (!freeing_.done()) {
             changed_.wait_for(lock, Freeing::pause, is_asked);
         } else if (output_.has_finished()) {
@@ -114,34 +109,48 @@ Result<void> CheckpointThread::write(Job& job) {
     while (true) {
         auto previous = ANEL_TRY(view_.newest_mark());
         if (previous && previous->round >= round) return {};
-        auto walk = ANEL_TRY(begin_walk(previous));
-        if (!walk || !ANEL_TRY(walk_to(*walk, round))) {
-            ANEL_TRY(explain_trimmed(previous));
-            continue;
+        auto walk = walk_to(round, previous);
+        if (walk) return finish(*walk, previous, std::move(job.snapshot));
+        if (walk.error().code != ErrorCode::fenced) return forward_error(walk);
+        if (ANEL_TRY(view_.newest_mark()) == previous) {
+            return failure(ErrorCode::ledger_damaged,
+                           fmt::format("the journal in {} after the newest checkpoint is missing: {}",
+                                       view_.folders.path.string(), remedy::put_back(view_.folders.path)));
         }
-        const Position& at = walk->position;
-        const auto there = ANEL_TRY(output_.size_of(output_.file_before(at.output_end)));
-        if (!there) return {};  // finished and removed since: the next one will do
-        ANEL_TRY(check_tail(walk->sums));
-        auto tail = ANEL_TRY(output_.tail_hash(at.output_end));
-        ANEL_TRY(make_output_durable(*walk, previous));
-        const CheckpointMark mark{{.round = round,
-                                   .sequence = at.sequence,
-                                   .wall_us = at.wall_us,
-                                   .segment = walk->segment->number(),
-                                   .output_end = at.output_end,
-                                   .hash = at.hash,
-                                   .tail_hash = tail},
-                                  walk->sums.partial()};
-        // The node that made this segment may be paused before it syncs the folder. The checkpoint needs the segment,
-        // and everything below is about to be removed, so its name must be durable first.
-        ANEL_TRY(fsync_folder(view_.files, view_.folders.journal.get(), ".anel/journal"));
-        const Checkpoint checkpoint{.mark = mark, .snapshot = std::move(job.snapshot)};
-        ANEL_TRY(write_checkpoint(view_.files, view_.folders, view_.id(), checkpoint));
-        ANEL_TRY(check_folder());
-        ANEL_TRY(trim(mark));
-        return trim_waiting_outputs(view_.files, view_.folders, walk->segment->header().output);
     }
+}
+
+Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<CheckpointMark>& previous,
+                                      Snapshot snapshot) {
+    const Position& at = walk.position;
+    // If the file was finished and removed since, leave the work to the next checkpoint.
+    if (!ANEL_TRY(output_.size_of(output_.file_before(at.output_end)))) return {};
+    ANEL_TRY(check_tail(walk.sums));
+    const auto tail = ANEL_TRY(output_.tail_hash(at.output_end));
+    const CheckpointMark mark{{.round = at.round,
+                               .sequence = at.sequence,
+                               .wall_us = at.wall_us,
+                               .segment = walk.segment->number(),
+                               .output_end = at.output_end,
+                               .hash = at.hash,
+                               .tail_hash = tail},
+                              walk.sums.partial()};
+
+    const std::uint64_t durable = previous ? previous->output_end : 0;
+    ANEL_TRY(output_.make_durable(durable));
+    output_.evict_old_text(durable, at.output_end);
+    for (const auto& front : walk.fronts) ANEL_TRY(write_series_front(view_.files, view_.folders.anel.get(), front));
+    ANEL_TRY(write_block_sums(view_.files, view_.folders, walk.sums));
+    // The node that made this segment may be paused before it syncs the folder. The checkpoint needs the segment, and
+    // all older ones are about to be removed, so its name must be durable first.
+    ANEL_TRY(fsync_folder(view_.files, view_.folders.journal.get(), ".anel/journal"));
+    ANEL_TRY(write_checkpoint(view_.files, view_.folders, view_.id(), {.mark = mark, .snapshot = std::move(snapshot)}));
+
+    ANEL_TRY(check_folder());
+    auto removed = ANEL_TRY(trim_below(view_.files, view_.folders, mark));
+    if (!removed.empty()) ANEL_TRY(fsync_folder(view_.files, view_.folders.journal.get(), ".anel/journal"));
+    freeing_.take(std::move(removed));
+    return trim_waiting_outputs(view_.files, view_.folders, walk.segment->header().output);
 }
 
 Result<void> CheckpointThread::check_folder() const {
@@ -180,40 +189,9 @@ Result<void> CheckpointThread::check_tail(const BlockSums& sums) {
     return {};
 }
 
-Result<void> CheckpointThread::trim(const CheckpointMark& mark) {
-    auto removed = ANEL_TRY(trim_below(view_.files, view_.folders, mark));
-    if (removed.empty()) return {};
-    ANEL_TRY(fsync_folder(view_.files, view_.folders.journal.get(), ".anel/journal"));
-    freeing_.take(std::move(removed));
-    return {};
-}
-
-Result<void> CheckpointThread::make_output_durable(const Walk& walk, const std::optional<CheckpointMark>& previous) {
-    const std::uint64_t durable = previous ? previous->output_end : 0;
-    ANEL_TRY(output_.make_durable(durable));
-    output_.evict_old_text(durable, walk.position.output_end);
-    for (const auto& front : walk.fronts) {
-        ANEL_TRY(write_series_front(view_.files, view_.folders.anel.get(), front));
-    }
-    return write_block_sums(view_.files, view_.folders, walk.sums);
-}
-
-Result<bool> CheckpointThread::enter(Walk& walk) {
-    auto next = walk.journal.next();
-    if (!next && next.error().code == ErrorCode::fenced) return false;
-    if (!next) return forward_error(next);
-    walk.segment = *next;
-    return true;
-}
-
-Result<std::optional<CheckpointThread::Walk>> CheckpointThread::begin_walk(
-    const std::optional<CheckpointMark>& previous) {
-    Walk walk{.journal = {view_, previous ? previous->segment : SegmentNumber{1}},
-              .segment = nullptr,
-              .position = {},
-              .sums = BlockSums{0, 0},
-              .fronts = {}};
-    if (!ANEL_TRY(enter(walk))) return std::optional<Walk>{};
+Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<CheckpointMark>& previous) {
+    Walk walk{.journal = {view_, previous ? previous->segment : SegmentNumber{1}}};
+    walk.segment = ANEL_TRY(walk.journal.next());
     const std::uint64_t base = walk.segment->base_round().value;
     walk.position = ANEL_TRY(walk.segment->position_at(previous ? previous->round.value - base : 0));
     if (previous) {
@@ -223,19 +201,16 @@ Result<std::optional<CheckpointThread::Walk>> CheckpointThread::begin_walk(
         }
         walk.sums = BlockSums{previous->output_end, previous->block_crc};
     } else {
-        ANEL_TRY(add_from_output(walk.sums, view_.file.identity().adopted_bytes));
+        // Text that was there before the ledger has no records, so its checksums come from the file.
+        const std::uint64_t adopted = view_.file.identity().adopted_bytes;
+        while (walk.sums.offset() < adopted) {
+            buffer_.resize(std::min(block_bytes, adopted - walk.sums.offset()));
+            ANEL_TRY(output_.read(buffer_, walk.sums.offset()));
+            walk.sums.add(buffer_);
+        }
     }
     ANEL_TRY(take_gap(walk));
-    return std::optional{std::move(walk)};
-}
-
-Result<void> CheckpointThread::add_from_output(BlockSums& sums, std::uint64_t end) {
-    while (sums.offset() < end) {
-        buffer_.resize(std::min(block_bytes, end - sums.offset()));
-        ANEL_TRY(output_.read(buffer_, sums.offset()));
-        sums.add(buffer_);
-    }
-    return {};
+    return walk;
 }
 
 Result<void> CheckpointThread::take_gap(Walk& walk) {
@@ -253,7 +228,8 @@ Result<void> CheckpointThread::take_gap(Walk& walk) {
     });
 }
 
-Result<bool> CheckpointThread::walk_to(Walk& walk, Round round) {
+Result<CheckpointThread::Walk> CheckpointThread::walk_to(Round round, const std::optional<CheckpointMark>& previous) {
+    auto walk = ANEL_TRY(begin_walk(previous));
     while (true) {
         const auto slots = ANEL_TRY(walk.segment->slots());
         const std::uint64_t last = std::min(slots, round.value - walk.segment->base_round().value);
@@ -262,10 +238,10 @@ Result<bool> CheckpointThread::walk_to(Walk& walk, Round round) {
         }
         const bool at_end = walk.position.slots == slots;
         const bool at_newest = walk.journal.at_newest();
-        if (walk.position.round == round && (at_newest || !at_end)) return true;
-        if (at_newest) return false;
+        if (walk.position.round == round && (at_newest || !at_end)) return walk;
+        if (at_newest) return failure(ErrorCode::fenced, "the journal ends before the round of the checkpoint");
         const std::uint64_t hash = walk.position.hash;
-        if (!ANEL_TRY(enter(walk))) return false;
+        walk.segment = ANEL_TRY(walk.journal.next());
         auto begin = ANEL_TRY(walk.segment->position_at(0));
         if (begin.hash != hash || begin.round != walk.position.round) {
             return failure(
@@ -275,16 +251,6 @@ Result<bool> CheckpointThread::walk_to(Walk& walk, Round round) {
         walk.position = begin;
         ANEL_TRY(take_gap(walk));
     }
-}
-
-Result<void> CheckpointThread::explain_trimmed(const std::optional<CheckpointMark>& previous) {
-    auto now = ANEL_TRY(view_.newest_mark());
-    if (now == previous) {
-        return failure(ErrorCode::ledger_damaged,
-                       fmt::format("the journal in {} after the newest checkpoint is missing: {}",
-                                   view_.folders.path.string(), remedy::put_back(view_.folders.path)));
-    }
-    return {};
 }
 
 Result<void> CheckpointThread::take_slot(Walk& walk, std::uint64_t slot, Round last) {

@@ -42,11 +42,12 @@ private:
     struct Walk {
         JournalWalk journal;
         Segment* segment = nullptr;
-        Position position;
-        BlockSums sums;
-        std::vector<SeriesFront> fronts;  ///< of the output's files that began on the way
+        Position position{};
+        BlockSums sums{0, 0};
+        std::vector<SeriesFront> fronts{};  ///< of the output's files that began on the way
     };
     void run();
+    [[nodiscard]] bool has_work() const { return waiting_ || !unneeded_.empty() || !newer_outputs_.empty(); }
     /// Writes again the text that was written before this thread had the new file open (see Output::opened_before). The
     /// next checkpoint would do so, too, but by then the file may be finished, and others would take it for new.
     [[nodiscard]] Result<void> catch_up();
@@ -57,22 +58,16 @@ private:
     /// Compares the last one or two MiB of output.txt with the records. `modified_externally`: after a checkpoint, a
     /// start would take what is there for what the ring wrote.
     [[nodiscard]] Result<void> check_tail(const BlockSums& sums);
-    /// Removes what the checkpoint makes useless, and begins to free its space.
-    [[nodiscard]] Result<void> trim(const CheckpointMark& mark);
-    [[nodiscard]] Result<void> make_output_durable(const Walk& walk, const std::optional<CheckpointMark>& previous);
     [[nodiscard]] Result<void> write(Job& job);
-    /// None: the journal was trimmed meanwhile, because another node made a newer checkpoint.
-    [[nodiscard]] Result<std::optional<Walk>> begin_walk(const std::optional<CheckpointMark>& previous);
-    /// False: as above.
-    [[nodiscard]] Result<bool> walk_to(Walk& walk, Round round);
-    /// `ledger_damaged` if a part of the journal is missing and no newer checkpoint explains it.
-    [[nodiscard]] Result<void> explain_trimmed(const std::optional<CheckpointMark>& previous);
+    /// The steps of write() that follow the walk.
+    [[nodiscard]] Result<void> finish(const Walk& walk, const std::optional<CheckpointMark>& previous,
+                                      Snapshot snapshot);
+    /// Walks from the previous checkpoint to `round`. `fenced`: a part of the journal is gone, usually because another
+    /// node made a newer checkpoint meanwhile.
+    [[nodiscard]] Result<Walk> walk_to(Round round, const std::optional<CheckpointMark>& previous);
+    [[nodiscard]] Result<Walk> begin_walk(const std::optional<CheckpointMark>& previous);
     [[nodiscard]] Result<void> take_slot(Walk& walk, std::uint64_t slot, Round last);
-    /// Sums up text that no record has, up to `end`: it was there before the ledger.
-    [[nodiscard]] Result<void> add_from_output(BlockSums& sums, std::uint64_t end);
     [[nodiscard]] Result<void> take_gap(Walk& walk);
-    /// Goes to the next segment. False: as above.
-    [[nodiscard]] Result<bool> enter(Walk& walk);
 
     LedgerView view_;
     SyncThread& sync_;
