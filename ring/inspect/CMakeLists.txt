@@ -9,6 +9,5 @@ add_library(ring_inspect STATIC
   new_ledger.cpp
   opened_ledger.cpp
   repair.cpp
-  repair_look.cpp
   repair_report.cpp)
 target_link_libraries(ring_inspect PUBLIC ring_core ring_ledger)

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "ring/ledger/disk/crc32c.hpp"
-#include "ring/ledger/output/block_sums.hpp"
 
 namespace anel {
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "ring/ledger/disk/byte_range.hpp"
+#include "ring/ledger/output/block_sums.hpp"
 #include "ring/ledger/output/output.hpp"
 
 namespace anel {
@@ -16,6 +17,14 @@ struct BlocksAudit {
 struct Overlay {
     std::uint64_t begin = 0;
     Bytes bytes;
+
+    /// Appends text that continues it, up to the end of its MiB.
+    void extend(BytesView text, std::uint64_t offset) {
+        if (offset != begin + bytes.size()) return;
+        const std::uint64_t room = block_bytes - begin % block_bytes - bytes.size();
+        const auto part = text.first(std::min<std::uint64_t>(text.size(), room));
+        bytes.insert(bytes.end(), part.begin(), part.end());
+    }
 };
 
 /// Which files of the output exist. The oldest may be missing, but none between others.

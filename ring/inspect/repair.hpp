@@ -30,8 +30,7 @@ struct RepairOptions {
 };
 
 struct RepairReport {
-    std::vector<ByteRange>
-        rewritten;  ///< parts of output.txt that differ from the journal; written again if that is allowed
+    std::vector<ByteRange> rewritten;  ///< text that differs from the journal; written again if that is allowed
     std::vector<ByteRange> lost;       ///< missing text that is older than the journal; it becomes blanks when adopted
     std::vector<ByteRange> changed;    ///< text that differs and is older than the journal, in whole MiB
     std::vector<ByteRange> unchecked;  ///< text that no checksum covers: its MiB was cut, or the checksums are lost
@@ -49,6 +48,8 @@ struct RepairReport {
     std::optional<std::string> old_ledger;  ///< the folder that has the old one since
 
     [[nodiscard]] bool restored() const { return ledger_copied || output_replaced; }
+    /// A plain repair writes only to the ledger's own file, and never after a hole, which the next check would then miss.
+    [[nodiscard]] bool may_rewrite() const { return !output_missing && !restored() && lost.empty(); }
     /// All text is there as it was written, in the output or at least in the journal.
     [[nodiscard]] bool has_all_text() const {
         return !output_missing && lost.empty() && changed.empty() && unchecked.empty();

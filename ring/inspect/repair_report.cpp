@@ -1,7 +1,5 @@
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "ring/inspect/repair.hpp"
 #include "ring/ledger/disk/remedies.hpp"
 
@@ -72,9 +70,7 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
 std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options) {
     Lines lines;
     const bool adopted = options.mode == RepairMode::adopt;
-    const bool held_back =
-        report.output_missing || report.output_replaced || report.ledger_copied || !report.lost.empty();
-    const bool wrote = !options.dry_run && (adopted || !held_back);
+    const bool wrote = !options.dry_run && (adopted || report.may_rewrite());
     say_files(report, lines);
     say_ranges(lines, wrote ? "rewritten from the journal" : "the journal has", report.rewritten);
     say_ranges(lines,
