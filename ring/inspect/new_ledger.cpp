@@ -73,7 +73,7 @@ Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId 
     const auto segment = ANEL_TRY(open_unnamed(old.files, fresh.journal.get(), "a segment"));
     ANEL_TRY(name_file(old.files, segment.get(), {Segment::first_pages(header)}, fresh.journal.get(),
                        std::to_string(header.number), "repair", "a segment"));
-    ANEL_TRY(make_block_sums(old.files, fresh, sums));
+    ANEL_TRY(put_block_sums(old.files, fresh, 0, sums));
     return write_checkpoint(old.files, fresh, id, {.mark = mark, .snapshot = end.sessions});
 }
 

@@ -59,12 +59,11 @@ Result<void> FileLedger::enter_output(const Segment& segment) {
     output_.forget_finished();
     if (!checkpoints_) return output_.show_move();
     // Opened as soon as we know of the file, because only then failed writes are reported to it.
-    auto own = ANEL_TRY(Output::open(files_, folders_, true));
-    if (!own) return failure(ErrorCode::modified_externally, "output.txt was removed while the ring ran");
+    auto own = ANEL_TRY(Output::reopen(files_, folders_));
     if (newer_output_) {
-        newer_output_->take(std::move(*own));
+        newer_output_->take(std::move(own));
     } else {
-        newer_output_ = std::move(*own);
+        newer_output_ = std::move(own);
     }
     return output_.show_move();
 }

@@ -57,9 +57,8 @@ Result<void> make_ledger(FileSystem& files, Folders& folders, const LedgerOption
     ANEL_TRY(make_inner_folders(files, folders));
     ANEL_TRY(try_file_system(files, folders));
     ANEL_TRY(Output::create(files, folders));
-    auto output = ANEL_TRY(Output::open(files, folders, true));
-    if (!output) return failure(ErrorCode::modified_externally, "output.txt was removed while the ledger was made");
-    identity.output = output->identity();
+    const auto output = ANEL_TRY(Output::reopen(files, folders));
+    identity.output = output.identity();
     identity.id = options.copy_of ? *options.copy_of : LedgerId{random_number()};
     ANEL_TRY(LedgerFile::create(files, folders, identity));
     return {};
@@ -119,22 +118,21 @@ Result<void> FileLedger::start(const LedgerOptions& options) {
     is_copy_ = options.copy_of.has_value();
     auto callback = options.durable ? options.durable : [](const tl::expected<Round, Error>&) {};
     sync_ = std::make_unique<SyncThread>(files_, std::move(callback), options.sync_took);
-    auto own = ANEL_TRY(Output::open(files_, folders_, true));
-    if (!own) return failure(ErrorCode::modified_externally, "output.txt was removed while it was opened");
+    auto own = ANEL_TRY(Output::reopen(files_, folders_));
     ANEL_TRY(follow());
     // The output may have gone on in a new file since `own` was opened. Open that one, too, and then look at what is
     // decided.
-    while (own->newest().number < output_.newest().number) {
-        ANEL_TRY(own->follow(output_.newest()));
+    while (own.newest().number < output_.newest().number) {
+        ANEL_TRY(own.follow(output_.newest()));
         ANEL_TRY(follow());
     }
     Round written;
     if (newest() != nullptr) {
         written = {newest()->base_round().value + ANEL_TRY(newest()->slots())};
     }
-    own->opened_before(written);
+    own.opened_before(written);
     output_.forget_finished();
-    checkpoints_ = std::make_unique<CheckpointThread>(view(), *sync_, std::move(*own));
+    checkpoints_ = std::make_unique<CheckpointThread>(view(), *sync_, std::move(own));
     return {};
 }
 

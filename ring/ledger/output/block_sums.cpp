@@ -26,24 +26,15 @@ Result<Descriptor> open_blocks(FileSystem& files, const Folders& folders) {
     return open_existing(files, folders.anel.get(), blocks_name, O_RDWR);
 }
 
-/// @param first  number of the block that the first sum is of
-Result<void> put_sums(FileSystem& files, const Folders& folders, std::uint64_t first,
-                      const std::vector<std::uint32_t>& sums) {
-    auto fd = ANEL_TRY(open_blocks(files, folders));
-    ANEL_TRY(write_all(files, fd.get(), {std::as_bytes(std::span{sums})}, first * sizeof(std::uint32_t), "blocks.write",
-                       ".anel/blocks"));
-    if (files.fdatasync(fd.get()) != 0) return sync_failure(".anel/blocks", errno);
-    return {};
-}
-
 }  // namespace
 
 void BlockSums::add(std::uint32_t crc, std::uint64_t bytes) {
     ANEL_ASSERT(fits(bytes));
     partial_ = crc32c_joined(partial_, crc, bytes);
     offset_ += bytes;
-    if (bytes > 0) {
-        finish_if_full();
+    if (bytes > 0 && offset_ % block_bytes == 0) {
+        finished_.push_back(partial_);
+        partial_ = 0;
     }
 }
 
@@ -58,13 +49,6 @@ std::uint32_t BlockSums::add(BytesView bytes) {
         bytes = bytes.subspan(part.size());
     }
     return all;
-}
-
-void BlockSums::finish_if_full() {
-    if (offset_ % block_bytes == 0) {
-        finished_.push_back(partial_);
-        partial_ = 0;
-    }
 }
 
 Result<std::uint64_t> count_block_sums(FileSystem& files, const Folders& folders) {
@@ -83,11 +67,17 @@ Result<void> write_block_sums(FileSystem& files, const Folders& folders, const B
             fmt::format(".anel/blocks was removed or shortened: it has checksums of {} MiB, {} were written: {}",
                         before, sums.first_finished(), remedy::adopt(folders.path)));
     }
-    return put_sums(files, folders, sums.first_finished(), sums.finished());
+    return put_block_sums(files, folders, sums.first_finished(), sums.finished());
 }
 
-Result<void> make_block_sums(FileSystem& files, const Folders& folders, const std::vector<std::uint32_t>& sums) {
-    return sums.empty() ? Result<void>{} : put_sums(files, folders, 0, sums);
+Result<void> put_block_sums(FileSystem& files, const Folders& folders, std::uint64_t first,
+                            const std::vector<std::uint32_t>& sums) {
+    if (sums.empty()) return {};
+    auto fd = ANEL_TRY(open_blocks(files, folders));
+    ANEL_TRY(write_all(files, fd.get(), {std::as_bytes(std::span{sums})}, first * sizeof(std::uint32_t), "blocks.write",
+                       ".anel/blocks"));
+    if (files.fdatasync(fd.get()) != 0) return sync_failure(".anel/blocks", errno);
+    return {};
 }
 
 Result<std::vector<std::uint32_t>> read_block_sums(FileSystem& files, const Folders& folders, std::uint64_t count) {

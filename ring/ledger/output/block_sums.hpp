@@ -2,7 +2,6 @@
 // was trimmed. The sums are made from the records of the journal, never from output.txt itself.
 #pragma once
 
-#include "ring/ledger/disk/files.hpp"
 #include "ring/ledger/disk/folder.hpp"
 
 namespace anel {
@@ -28,7 +27,6 @@ public:
     [[nodiscard]] const std::vector<std::uint32_t>& finished() const { return finished_; }
 
 private:
-    void finish_if_full();
     std::uint64_t offset_;
     std::uint64_t first_;
     std::uint32_t partial_;
@@ -39,9 +37,10 @@ private:
 /// `ledger_damaged` if the sums before them are gone.
 [[nodiscard]] Result<void> write_block_sums(FileSystem& files, const Folders& folders, const BlockSums& sums);
 
-/// Makes `.anel/blocks` with the sums of the first blocks.
-[[nodiscard]] Result<void> make_block_sums(FileSystem& files, const Folders& folders,
-                                           const std::vector<std::uint32_t>& sums);
+/// The same without that check.
+/// @param first  number of the block that the first sum belongs to
+[[nodiscard]] Result<void> put_block_sums(FileSystem& files, const Folders& folders, std::uint64_t first,
+                                          const std::vector<std::uint32_t>& sums);
 
 /// The sums of blocks 0..count-1, as far as they are there.
 [[nodiscard]] Result<std::vector<std::uint32_t>> read_block_sums(FileSystem& files, const Folders& folders,

@@ -27,6 +27,8 @@ public:
 
     /// None: output.txt is missing.
     [[nodiscard]] static Result<std::optional<Output>> open(FileSystem& files, const Folders& folders, bool writable);
+    /// Opens output.txt for writing, after it was seen to exist. `modified_externally` if it is missing now.
+    [[nodiscard]] static Result<Output> reopen(FileSystem& files, const Folders& folders);
     /// Makes an empty, durable output.txt unless there is one.
     [[nodiscard]] static Result<void> create(FileSystem& files, const Folders& folders);
 
@@ -113,9 +115,8 @@ private:
         Reservation reservation;
         Round unheard{std::numeric_limits<std::uint64_t>::max()};  ///< see unheard()
     };
-    /// Whether output.txt is there, and was still the newest file after it was opened.
-    enum class Found { it, none, another };
-    [[nodiscard]] Result<Found> open_newest();
+    /// Reads the series and opens the file that is output.txt now. False: it is missing.
+    [[nodiscard]] Result<bool> open_newest();
     [[nodiscard]] std::size_t index_at(std::uint64_t offset) const;
     /// The file with this number, opened if need be; nullptr: it was removed.
     [[nodiscard]] Result<OpenFile*> opened(std::uint64_t number) const;

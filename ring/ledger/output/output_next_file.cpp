@@ -21,26 +21,28 @@ Result<bool> Output::waits(const OutputFile& file) const {
     return file.number == 1 ? Result<bool>{false} : is_named(data_, waiting_name(file));
 }
 
-Result<Output::Found> Output::open_newest() {
-    auto series = ANEL_TRY(read_series(*files_, anel_));
-    const bool waiting = ANEL_TRY(waits(series.back()));
-    auto fd = ANEL_TRY(open_existing(*files_, data_, name, writable_ ? O_RDWR : O_RDONLY));
-    if (!fd.valid()) return Found::none;
-    const auto identity = ANEL_TRY(identity_of(fd.get(), name));
-    if (!ANEL_TRY(status_of(fd.get(), name)).is_regular) {
-        return failure(ErrorCode::folder_unusable,
-                       fmt::format("{} is not a regular file: move it away", (path_ / name).string()));
+Result<bool> Output::open_newest() {
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+        auto series = ANEL_TRY(read_series(*files_, anel_));
+        const bool waiting = ANEL_TRY(waits(series.back()));
+        auto fd = ANEL_TRY(open_existing(*files_, data_, name, writable_ ? O_RDWR : O_RDONLY));
+        if (!fd.valid()) return false;
+        const auto identity = ANEL_TRY(identity_of(fd.get(), name));
+        if (!ANEL_TRY(status_of(fd.get(), name)).is_regular) {
+            return unusable(fmt::format("{} is not a regular file: move it away", (path_ / name).string()));
+        }
+        // A newer file is entered in the series before it gets the name. So if the series is the same before and after
+        // the open, this is the file that the series ends with.
+        const auto series_now = ANEL_TRY(read_series(*files_, anel_));
+        const bool waiting_now = ANEL_TRY(waits(series.back()));
+        if (waiting != waiting_now || series != series_now) continue;
+        if (waiting) series.pop_back();  // nothing is decided for it yet
+        series_ = std::move(series);
+        // A descriptor that is already open stays, because it reports failed writes that a new one would miss.
+        open_.try_emplace(newest().number, OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}});
+        return true;
     }
-    // A newer file is entered in the series before it gets the name. So if the series is the same before and after the
-    // open, this is the file that the series ends with.
-    const auto series_now = ANEL_TRY(read_series(*files_, anel_));
-    const bool waiting_now = ANEL_TRY(waits(series.back()));
-    if (waiting != waiting_now || series != series_now) return Found::another;
-    if (waiting) series.pop_back();  // nothing is decided for it yet
-    series_ = std::move(series);
-    // A descriptor that is open already stays: it reports failed writes that a new one would not hear of.
-    open_.try_emplace(newest().number, OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}});
-    return Found::it;
+    return failure(ErrorCode::io_failed, "new output files are started faster than they can be opened");
 }
 
 Result<std::optional<Output>> Output::open(FileSystem& files, const Folders& folders, bool writable) {
@@ -51,20 +53,19 @@ Result<std::optional<Output>> Output::open(FileSystem& files, const Folders& fol
     output.journal_ = folders.journal.get();
     output.path_ = folders.path;
     output.writable_ = writable;
-    for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        auto found = ANEL_TRY(output.open_newest());
-        if (found != Found::another) return found == Found::it ? std::optional{std::move(output)} : std::nullopt;
-    }
-    return failure(ErrorCode::io_failed, "the output goes on in new files faster than they can be opened");
+    if (!ANEL_TRY(output.open_newest())) return std::nullopt;
+    return output;
+}
+
+Result<Output> Output::reopen(FileSystem& files, const Folders& folders) {
+    auto output = ANEL_TRY(open(files, folders, true));
+    if (!output) return failure(ErrorCode::modified_externally, "output.txt was removed while the ring ran");
+    return std::move(*output);
 }
 
 Result<void> Output::follow(const OutputFile& file) {
-    for (int attempt = 0; file.number > newest().number && attempt < attempts_max; ++attempt) {
-        auto found = ANEL_TRY(open_newest());
-        if (found == Found::none) {
-            return failure(ErrorCode::modified_externally, "output.txt was removed while the ring ran");
-        }
-        if (found == Found::it) break;
+    if (file.number > newest().number && !ANEL_TRY(open_newest())) {
+        return failure(ErrorCode::modified_externally, "output.txt was removed while the ring ran");
     }
     // Each file is entered in the series before the next one can be begun.
     return file.number > newest().number + 1 ? series_is_cut(path_) : Result<void>{};

@@ -40,17 +40,14 @@ Result<Descriptor> open_series(FileSystem& files, int anel, int flags) {
     return anel >= 0 ? open_existing(files, anel, series_name, flags) : Descriptor{};
 }
 
-/// Opens the file, or makes it. A new one is empty, so it does not matter which node's file gets the name.
-Result<Descriptor> make_series(FileSystem& files, int anel) {
-    auto fd = open_series(files, anel, O_RDWR);
-    if (!fd || fd->valid()) return fd;
-    auto made = ANEL_TRY(open_unnamed(files, anel, ".anel/series"));
-    ANEL_TRY(link_file(files, made.get(), anel, series_name));
-    return open_series(files, anel, O_RDWR);
-}
-
 Result<void> put(FileSystem& files, int anel, BytesView bytes, std::uint64_t offset) {
-    auto fd = ANEL_TRY(make_series(files, anel));
+    auto fd = ANEL_TRY(open_series(files, anel, O_RDWR));
+    if (!fd.valid()) {
+        // A new file is empty, so it does not matter which node's file gets the name.
+        const auto made = ANEL_TRY(open_unnamed(files, anel, ".anel/series"));
+        ANEL_TRY(link_file(files, made.get(), anel, series_name));
+        fd = ANEL_TRY(open_series(files, anel, O_RDWR));
+    }
     ANEL_TRY(write_all(files, fd.get(), {bytes}, offset, "series.write", ".anel/series"));
     if (files.fdatasync(fd.get()) != 0) return sync_failure(".anel/series", errno);
     return fsync_folder(files, anel, ".anel");
@@ -65,22 +62,16 @@ Result<std::vector<OutputFile>> read_series(FileSystem& files, int anel) {
     const auto status = ANEL_TRY(status_of(fd.get(), ".anel/series"));
     Bytes bytes(status.bytes);
     auto got = ANEL_TRY(read_at(fd.get(), bytes, 0, ".anel/series"));
-    std::uint64_t last_good = 1;
     for (std::uint64_t at = 0; at + sizeof(Entry) <= got; at += entry_bytes) {
         Entry entry;
         std::memcpy(&entry, bytes.data() + at, sizeof entry);
-        const bool good = entry.crc == crc_of(entry) && offset_of(entry.file.number) == at;
-        series.push_back(entry.file);
-        last_good = good ? series.size() : last_good;
-        series.back().number = good ? entry.file.number : 0;
-    }
-    // A power cut may leave the last entry torn: nothing relied on it yet.
-    series.resize(last_good);
-    for (const auto& file : series) {
-        if (file.number == 0) {
-            return failure(ErrorCode::ledger_damaged, fmt::format(".anel/series is damaged (entry {}): {}",
-                                                                  &file - series.data() + 1, remedy::good_copy));
+        // A power cut may leave the last entry torn, and nothing relied on it yet. A bad entry before a good one is damage.
+        if (entry.crc != crc_of(entry) || offset_of(entry.file.number) != at) continue;
+        if (at != offset_of(series.size() + 1)) {
+            return failure(ErrorCode::ledger_damaged,
+                           fmt::format(".anel/series is damaged (entry {}): {}", series.size() + 1, remedy::good_copy));
         }
+        series.push_back(entry.file);
     }
     return series;
 }
@@ -108,11 +99,10 @@ Result<void> write_series_front(FileSystem& files, int anel, const SeriesFront& 
 
 Result<std::optional<std::uint32_t>> read_series_front(FileSystem& files, int anel, std::uint64_t file) {
     auto fd = ANEL_TRY(open_series(files, anel, O_RDONLY));
+    if (!fd.valid()) return std::nullopt;
     Front front;
-    Bytes bytes(sizeof front);
-    auto got = ANEL_TRY(fd.valid() ? read_at(fd.get(), bytes, offset_of(file) + front_offset, ".anel/series")
-                                   : Result<std::size_t>{0});
-    std::memcpy(&front, bytes.data(), sizeof front);
+    const auto bytes = std::as_writable_bytes(std::span{&front, 1});
+    const auto got = ANEL_TRY(read_at(fd.get(), bytes, offset_of(file) + front_offset, ".anel/series"));
     const bool good = got == sizeof front && front.file == file && front.crc == crc_of(front);
     return good ? std::optional{front.front_crc} : std::nullopt;
 }
