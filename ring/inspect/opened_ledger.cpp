@@ -12,7 +12,7 @@ Result<OpenedLedger> open_to_look(FileSystem& files, const std::filesystem::path
     auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, false)) : std::nullopt;
     if (!file) {
         ANEL_TRY(check_no_remains(files, folders));
-        return failure(ErrorCode::folder_unusable, fmt::format("there is no ledger in {}", folder.string()));
+        return unusable(fmt::format("there is no ledger in {}", folder.string()));
     }
     ANEL_TRY(check_inner_folders(folders));
     const auto boot = ANEL_TRY(this_boot());

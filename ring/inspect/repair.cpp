@@ -287,8 +287,7 @@ Result<RepairReport> repair(const RepairOptions& options) {
     const auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, !options.dry_run)) : std::nullopt;
     if (!file) {
         ANEL_TRY(check_no_remains(files, folders));
-        return failure(ErrorCode::folder_unusable,
-                       fmt::format("there is no ledger in {}: nothing to repair", options.folder.string()));
+        return unusable(fmt::format("there is no ledger in {}: nothing to repair", options.folder.string()));
     }
     if (!options.dry_run) ANEL_TRY(take_folder_lock_alone(file->fd(), folders));
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());

@@ -1,20 +1,11 @@
 #include "ring/ledger/bid_files.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
 
 namespace anel {
-namespace {
-
-constexpr std::string_view what = "a bid";
-
-std::string name_of(NodeId node) { return fmt::format("{}", node.value); }
-
-}  // namespace
 
 BidFiles::BidFiles(FileSystem& files, const std::filesystem::path& data, NodeId self)
     : files_{files}, self_{self}, path_{data / ".anel" / "bids"} {
@@ -27,7 +18,7 @@ void BidFiles::find_folder() {
 }
 
 Descriptor BidFiles::open(NodeId node, int flags) {
-    const auto name = name_of(node);
+    const auto name = std::to_string(node.value);
     const auto opened = [&] {
         return Descriptor{files_.open(folder_.get(), name.c_str(), flags | O_NOFOLLOW | O_CLOEXEC, 0666)};
     };
@@ -37,15 +28,13 @@ Descriptor BidFiles::open(NodeId node, int flags) {
     return opened();
 }
 
-bool BidFiles::own_file_has_its_name() {
-    struct stat status {};
-    if (own_.valid() && ::fstat(own_.get(), &status) == 0 && status.st_nlink > 0) return true;
-    own_ = open(self_, O_WRONLY | O_CREAT);
-    return own_.valid();
-}
-
 bool BidFiles::put(std::span<const Blob> chunks) {
-    if (!own_file_has_its_name()) return false;
+    // The others find the file by its name, so make a new one if it was removed.
+    struct stat status {};
+    if (!own_.valid() || ::fstat(own_.get(), &status) != 0 || status.st_nlink == 0) {
+        own_ = open(self_, O_WRONLY | O_CREAT);
+    }
+    if (!own_.valid()) return false;
     std::uint64_t offset = 0;
     std::array<iovec, 64> pieces{};
     while (!chunks.empty()) {
@@ -75,7 +64,7 @@ Blob BidFiles::get(NodeId node, std::size_t bytes) {
     if (::fstat(file.get(), &status) != 0) return {};
     bytes = std::min(bytes, static_cast<std::size_t>(status.st_size));
     const std::shared_ptr<std::byte[]> room{new std::byte[bytes]};  // not zeroed first
-    const auto read = read_at(file.get(), {room.get(), bytes}, 0, what);
+    const auto read = read_at(file.get(), {room.get(), bytes}, 0, "a bid");
     return {room, {room.get(), read.value_or(0)}};
 }
 

@@ -19,8 +19,6 @@ private:
     void find_folder();
     /// @return none where that cannot be done.
     [[nodiscard]] Descriptor open(NodeId node, int flags);
-    /// Its name is what the others find it by.
-    [[nodiscard]] bool own_file_has_its_name();
 
     FileSystem& files_;
     NodeId self_;

@@ -111,10 +111,10 @@ Result<void> check_start(FileSystem& files, const Folders& folders, const Ledger
 
 Result<void> check_format(const std::filesystem::path& folder, const LedgerIdentity& identity, OutputFormat format) {
     if (identity.format != format) {
-        return failure(ErrorCode::folder_unusable,
-                       fmt::format("the ledger in {} has output format {}, this node is configured with {}: use that "
-                                   "one, or another data folder",
-                                   folder.string(), name_of(identity.format), name_of(format)));
+        return unusable(
+            fmt::format("the ledger in {} has output format {}, this node is configured with {}: use that "
+                        "one, or another data folder",
+                        folder.string(), name_of(identity.format), name_of(format)));
     }
     return {};
 }

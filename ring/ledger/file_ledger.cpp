@@ -15,6 +15,11 @@ namespace {
 /// If no more of the journal than this waits for a sync, the main loop may do that sync itself.
 constexpr std::uint64_t small_sync_bytes = 4096;
 
+OutputFill fill_at(const Segment& segment, const Position& position) {
+    const auto& file = segment.header().output;
+    return {.bytes = position.output_end - file.base, .begun_us = file.begun_us, .last_us = position.wall_us};
+}
+
 }  // namespace
 
 FileLedger::FileLedger(FileSystem& files, Folders folders, LedgerFile file, Output output, const BootId& boot,
@@ -25,10 +30,6 @@ FileLedger::FileLedger(FileSystem& files, Folders folders, LedgerFile file, Outp
       output_{std::move(output)},
       boot_{boot},
       rotation_{rotation} {}
-
-FileLedger::~FileLedger() = default;
-
-LedgerId FileLedger::id() const { return file_.identity().id; }
 
 Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes) const {
     auto status = ANEL_TRY(status_of(segment.fd(), "the journal"));
@@ -56,11 +57,6 @@ Result<void> FileLedger::fenced_if_slept(const Segment& segment, Result<void> sa
         return failure(ErrorCode::fenced, "the ring went on after this segment");
     }
     return same;
-}
-
-OutputFill FileLedger::fill_at(const Segment& segment, const Position& position) {
-    const auto& file = segment.header().output;
-    return {.bytes = position.output_end - file.base, .begun_us = file.begun_us, .last_us = position.wall_us};
 }
 
 Result<FileLedger::End> FileLedger::end() {

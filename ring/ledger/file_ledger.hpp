@@ -38,9 +38,8 @@ public:
     /// Opens the ledger of a folder, or makes one. Several nodes may do so at once. `folder_unusable`,
     /// `modified_externally`, `ledger_damaged`, each with one line that says what is wrong, where, and what to do.
     [[nodiscard]] static Result<std::unique_ptr<FileLedger>> open(const LedgerOptions& options);
-    ~FileLedger() override;
 
-    [[nodiscard]] LedgerId id() const override;
+    [[nodiscard]] LedgerId id() const override { return file_.identity().id; }
     [[nodiscard]] Result<History> read(Round applied) override;
     [[nodiscard]] Result<Grant> grant(Epoch highest_named) override;
     [[nodiscard]] Result<SegmentNumber> rotate(SegmentNumber current, Round last,
@@ -89,9 +88,9 @@ private:
     [[nodiscard]] Result<void> start(const LedgerOptions& options);
 
     [[nodiscard]] LedgerView view() const { return {files_, folders_, file_, boot_}; }
+    [[nodiscard]] Segment* newest() const { return segments_.empty() ? nullptr : segments_.rbegin()->second.get(); }
 
     // follow.cpp
-    [[nodiscard]] Segment* newest() const;
     /// Goes on to the newest segment, from the newest one known here.
     [[nodiscard]] Result<void> follow();
     [[nodiscard]] Result<void> follow_segments();
@@ -104,8 +103,6 @@ private:
 
     // grant.cpp
     [[nodiscard]] Result<PreparedSegment> prepare_segment();
-    /// Lets the segment begin a new file of the output, whose first round was made at this time.
-    [[nodiscard]] Result<void> prepare_output(PreparedSegment& prepared, WallTime begun_us);
     [[nodiscard]] Result<SegmentNumber> make_next(PreparedSegment prepared, Epoch epoch);
     [[nodiscard]] Result<SegmentNumber> link_next(PreparedSegment prepared, const SegmentHeader& header);
     /// Removes a new file of the output, because no segment names it.
@@ -136,7 +133,6 @@ private:
     /// Explains a wrong output.txt. If the ring has gone on after `segment`, this node was paused meanwhile, and the
     /// file is not wrong but newer: `fenced`. Otherwise the error stays `modified_externally`.
     [[nodiscard]] Result<void> fenced_if_slept(const Segment& segment, Result<void> same) const;
-    [[nodiscard]] static OutputFill fill_at(const Segment& segment, const Position& position);
 
     FileSystem& files_;
     Folders folders_;

@@ -1,14 +1,10 @@
 // Finds the newest segment, however long this node was paused and whatever was trimmed meanwhile. (The journal
 // is trimmed when a checkpoint deletes the segments that it covers.)
-#include <fmt/format.h>
-
 #include <limits>
 
 #include "ring/ledger/file_ledger.hpp"
 
 namespace anel {
-
-Segment* FileLedger::newest() const { return segments_.empty() ? nullptr : segments_.rbegin()->second.get(); }
 
 Result<void> FileLedger::follow() {
     ANEL_TRY(follow_segments());

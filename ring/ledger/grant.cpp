@@ -57,7 +57,11 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
     ANEL_ASSERT(last >= newest()->base_round());
     ANEL_TRY(enter_output(*newest()));
     auto prepared = ANEL_TRY(prepare_segment());
-    if (new_output) ANEL_TRY(prepare_output(prepared, *new_output));
+    if (new_output) {
+        ANEL_TRY(fenced_if_slept(*newest(), output_.check_turn()));
+        prepared.output = ANEL_TRY(output_.prepare_next());
+        prepared.output->begun_us = *new_output;
+    }
     const auto sealed = newest()->try_seal(last.value - newest()->base_round().value);
     if (!sealed || !*sealed) {
         forget(prepared.output);
@@ -71,13 +75,6 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
         next.error().code = ErrorCode::fenced;  // it is sealed now, and only a grant can go on after that
     }
     return next;
-}
-
-Result<void> FileLedger::prepare_output(PreparedSegment& prepared, WallTime begun_us) {
-    ANEL_TRY(fenced_if_slept(*newest(), output_.check_turn()));
-    prepared.output = ANEL_TRY(output_.prepare_next());
-    prepared.output->begun_us = begun_us;
-    return {};
 }
 
 Result<FileLedger::PreparedSegment> FileLedger::prepare_segment() {

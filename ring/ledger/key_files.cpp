@@ -77,7 +77,7 @@ Result<Descriptor> make_key_folder(FileSystem& files, const Folders& folders, in
 Result<Folders> open_key_folders(const std::filesystem::path& data) {
     auto folders = ANEL_TRY(open_folder_to_read(data));
     if (ANEL_TRY(open_inner_folders(folders))) return folders;
-    return failure(ErrorCode::folder_unusable, fmt::format("there is no ledger in {}", data.string()));
+    return unusable(fmt::format("there is no ledger in {}", data.string()));
 }
 
 Result<Certificate> server_certificate(FileSystem& files, const Folders& folders, const Certificate& fresh) {

@@ -1,9 +1,6 @@
 // Opens the ledger of a data folder, or makes one, and checks it.
 #include <fmt/format.h>
 
-#include <algorithm>
-
-#include "common/assert.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/disk/folder_trouble.hpp"

@@ -84,10 +84,7 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
         switch (errno) {
             case ENOENT: return unusable(fmt::format("data folder {} is missing: make it, or name another", name));
             case ENOTDIR: return unusable(fmt::format("data folder {} is not a folder: name one", name));
-            case EACCES: {
-                Error error{ErrorCode::folder_unusable, "open it"};
-                return tl::unexpected<Error>{explain(folders, std::move(error), EACCES)};
-            }
+            case EACCES: return tl::unexpected<Error>{explain(folders, {}, EACCES)};
             default: return unusable(fmt::format("cannot open data folder {}: {}", name, std::strerror(errno)));
         }
     }

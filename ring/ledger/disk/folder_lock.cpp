@@ -34,7 +34,7 @@ std::set<std::uint64_t> holders_of(int fd) {
     return holders;
 }
 
-std::string told(int fd) {
+std::string describe_holders(int fd) {
     const auto holders = holders_of(fd);
     return holders.empty() ? "in another container" : fmt::format("process {}", fmt::join(holders, ", "));
 }
@@ -43,9 +43,8 @@ std::string told(int fd) {
 
 Result<void> share_folder_lock(int fd, const Folders& folders) {
     if (::flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-        return failure(ErrorCode::folder_unusable,
-                       fmt::format("anel repair or migrate is at work in {} ({}): start again when it has ended",
-                                   folders.path.string(), told(fd)));
+        return unusable(fmt::format("anel repair or migrate is at work in {} ({}): start again when it has ended",
+                                    folders.path.string(), describe_holders(fd)));
     }
     return {};  // on a file system without locks, a repair refuses to run
 }
@@ -54,14 +53,12 @@ Result<void> take_folder_lock_alone(int fd, const Folders& folders) {
     if (::flock(fd, LOCK_EX | LOCK_NB) == 0) return {};
     const std::string where = folders.path.string();
     if (errno == EWOULDBLOCK) {
-        return failure(
-            ErrorCode::folder_unusable,
+        return unusable(
             fmt::format("a node, a repair or a migration is at work in {} ({}): stop all nodes first, also those "
                         "that are paused",
-                        where, told(fd)));
+                        where, describe_holders(fd)));
     }
-    return failure(ErrorCode::folder_unusable,
-                   fmt::format("cannot tell whether a node lives in {}: lock it: {}", where, std::strerror(errno)));
+    return unusable(fmt::format("cannot tell whether a node lives in {}: lock it: {}", where, std::strerror(errno)));
 }
 
 }  // namespace anel

@@ -11,7 +11,6 @@
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/disk/file_header.hpp"
 #include "ring/ledger/disk/remedies.hpp"
-#include "ring/ledger/journal/record.hpp"
 
 namespace anel {
 namespace {

@@ -33,10 +33,9 @@ Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Fold
                        fmt::format("{} is not the file of a ledger: {}", what, remedy::good_copy));
     }
     if (header.version != ledger_version) {
-        return failure(
-            ErrorCode::folder_unusable,
-            fmt::format("{} was written by {} program (format version {}, this one knows {}): use that one", what,
-                        header.version > ledger_version ? "a newer" : "an older", header.version, ledger_version));
+        return unusable(fmt::format("{} was written by {} program (format version {}, this one knows {}): use that one",
+                                    what, header.version > ledger_version ? "a newer" : "an older", header.version,
+                                    ledger_version));
     }
     if (header.crc != crc_of_header(header) || header.identity.format > OutputFormat::jsonl) {
         return failure(ErrorCode::ledger_damaged,
@@ -72,8 +71,8 @@ Result<void> LedgerFile::check_name(const Folders& folders) const {
 
 SegmentNumber LedgerFile::named_segment() const { return {words_.load(named_segment_word)}; }
 void LedgerFile::raise_named_segment(SegmentNumber number) {
-    static_cast<void>(
-        words_.raise(named_segment_word, number.value));  // on a full disk it stays too low, which does no harm
+    // On a full disk the word stays too low, which does no harm.
+    static_cast<void>(words_.raise(named_segment_word, number.value));
 }
 
 }  // namespace anel

@@ -116,11 +116,7 @@ Result<std::uint64_t> Segment::slots() {
     if (!valid_records_) {
         Bytes buffer;
         Position at = end_;
-        while (true) {
-            auto next = ANEL_TRY(valid_after(at, buffer));
-            if (!next) break;
-            at = position_after(*next, at);
-        }
+        while (const auto next = ANEL_TRY(valid_after(at, buffer))) at = position_after(*next, at);
         if (at.slots < durable()) {
             return damaged(at.slots + 1, at.file_offset,
                            fmt::format("{} slots were durable before the restart of the machine", durable()));

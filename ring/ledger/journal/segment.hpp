@@ -9,7 +9,6 @@
 #pragma once
 
 #include <array>
-#include <functional>
 #include <memory>
 
 #include "ring/ledger/disk/files.hpp"
