@@ -25,7 +25,7 @@ public:
         ANEL_TRY(check_files(view_.folders, view_.file, output_.file()));
         const auto kept = ANEL_TRY(find_kept_journal(view_));
         checkpoint_ = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
-        if (checkpoint_ ? !kept.mark || checkpoint_->mark != *kept.mark : kept.mark.has_value()) {
+        if (checkpoint_ ? checkpoint_->mark != kept.mark : kept.mark.has_value()) {
             const auto now = ANEL_TRY(view_.newest_mark());
             if (now == kept.mark) return checkpoint_is_damaged(view_.folders);
             return failure(ErrorCode::fenced, "another checkpoint was made meanwhile");
@@ -71,7 +71,7 @@ private:
         SessionAudit sessions{kept.lowest.value == 1};
         JournalWalk segments{view_, kept.lowest};
         while (Segment* segment = ANEL_TRY(segments.next())) {
-            if (segment->number() == kept.lowest) ANEL_TRY(begin(*segment));
+            if (segment->number() == kept.lowest) ANEL_TRY(check_older_text(*segment));
             ANEL_TRY(check_segment(*segment, segments.at_newest(), sessions));
         }
         report_.last_round = at_.round;
@@ -85,20 +85,13 @@ private:
     }
 
     /// Checks the text that is older than the journal.
-    Result<void> begin(Segment& segment) {
-        at_ = {.slots = 0,
-               .file_offset = 0,
-               .round = segment.base_round(),
-               .sequence = {segment.header().base_sequence},
-               .wall_us = 0,
-               .output_end = segment.header().gap_begin,
-               .hash = segment.header().base_hash};
+    Result<void> check_older_text(Segment& segment) {
+        at_ = ANEL_TRY(segment.position_at(0));
+        at_.output_end = segment.header().gap_begin;
         report_.exact_from = std::max(segment.header().gap_begin, kept_from_);
-        const bool covered = checkpoint_ && scope_ == AuditScope::all;
-        const auto* mark = covered ? &checkpoint_->mark : nullptr;
-        report_.block_bytes_end = mark != nullptr ? mark->output_end : 0;
-        auto blocks = ANEL_TRY(output_.check_blocks(view_.files, view_.folders, report_.block_bytes_end,
-                                                    mark != nullptr ? mark->block_crc : 0, {}));
+        const auto mark = checkpoint_ && scope_ == AuditScope::all ? checkpoint_->mark : CheckpointMark{};
+        report_.block_bytes_end = mark.output_end;
+        auto blocks = ANEL_TRY(output_.check_blocks(view_.files, view_.folders, mark, {}));
         report_.faults = std::move(blocks.faults);
         if (blocks.sums_end) {
             return differs(

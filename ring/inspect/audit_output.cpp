@@ -83,8 +83,9 @@ Result<std::optional<std::uint32_t>> OutputAudit::crc_of(const ByteRange& range,
     return std::optional{crc};
 }
 
-Result<BlocksAudit> OutputAudit::check_blocks(FileSystem& files, const Folders& folders, std::uint64_t end,
-                                              std::uint32_t partial_crc, const Overlay& overlay) {
+Result<BlocksAudit> OutputAudit::check_blocks(FileSystem& files, const Folders& folders, const CheckpointMark& mark,
+                                              const Overlay& overlay) {
+    const std::uint64_t end = mark.output_end;
     BlocksAudit found;
     const std::uint64_t finished = end / block_bytes;
     auto sums = ANEL_TRY(read_block_sums(files, folders, finished));
@@ -97,9 +98,9 @@ Result<BlocksAudit> OutputAudit::check_blocks(FileSystem& files, const Folders& 
         const ByteRange range{std::max(block * block_bytes, kept_from), std::min((block + 1) * block_bytes, end)};
         const auto before = range.begin == block * block_bytes ? std::optional{std::uint32_t{0}} : front;
         if (range.begin >= range.end || !before) continue;
-        const bool known = block == finished || block < sums.size();
-        auto crc = ANEL_TRY(known ? crc_of(range, overlay, *before) : std::optional<std::uint32_t>{});
-        if (crc != std::optional{block == finished ? partial_crc : known ? sums[block] : 0U}) {
+        const bool has_sum = block == finished || block < sums.size();
+        if (!has_sum ||
+            ANEL_TRY(crc_of(range, overlay, *before)) != (block == finished ? mark.block_crc : sums[block])) {
             add_range(found.faults, range);
         }
     }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "ring/ledger/disk/byte_range.hpp"
+#include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 #include "ring/ledger/output/output.hpp"
 
@@ -50,11 +51,9 @@ public:
     [[nodiscard]] Result<bool> contradicts(std::string_view text, std::uint64_t offset) const;
 
     [[nodiscard]] Result<SeriesAudit> check_series() const;
-    /// Compares each MiB below `end` with its checksum, but for what was in finished files that were removed.
-    /// @param end          length of the output that the newest checkpoint covers, bytes
-    /// @param partial_crc  of the unfinished MiB there
-    [[nodiscard]] Result<BlocksAudit> check_blocks(FileSystem& files, const Folders& folders, std::uint64_t end,
-                                                   std::uint32_t partial_crc, const Overlay& overlay);
+    /// Compares each MiB that the checkpoint covers with its checksum, except for text in files that were removed.
+    [[nodiscard]] Result<BlocksAudit> check_blocks(FileSystem& files, const Folders& folders,
+                                                   const CheckpointMark& mark, const Overlay& overlay);
 
 private:
     /// The checksum of the part of a MiB that was in removed files; none: that MiB cannot be checked.

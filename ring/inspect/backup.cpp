@@ -2,13 +2,11 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 
 #include "ring/inspect/opened_ledger.hpp"
-#include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/key_files.hpp"
 #include "ring/ledger/output/block_sums.hpp"
@@ -21,25 +19,21 @@ struct Moment {
     KeptJournal kept;
     Descriptor checkpoint;
     std::vector<std::unique_ptr<Segment>> segments;
-    Position end;   ///< of the last decided round
-    int anel = -1;  ///< the folder
+    Position end;  ///< of the last decided round
 };
 
 Result<Moment> hold_moment(const LedgerView& view) {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
         auto kept = ANEL_TRY(find_kept_journal(view));
-        Moment moment{.kept = kept, .checkpoint = {}, .segments = {}, .end = {}, .anel = view.folders.anel.get()};
-        SegmentNumber number = kept.lowest;
+        Moment moment{.kept = kept, .checkpoint = {}, .segments = {}, .end = {}};
         if (kept.mark) {
-            auto fd = ANEL_TRY(open_existing(view.files, view.folders.checkpoint.get(),
-                                             std::to_string(kept.mark->round.value), O_RDONLY));
-            if (!fd.valid()) continue;
-            moment.checkpoint = std::move(fd);
-            number = kept.mark->segment;
+            moment.checkpoint = ANEL_TRY(open_existing(view.files, view.folders.checkpoint.get(),
+                                                       std::to_string(kept.mark->round.value), O_RDONLY));
+            if (!moment.checkpoint.valid()) continue;
         }
         moment.end.output_end = view.file.identity().adopted_bytes;
         if (kept.newest.value == 0) return moment;
-        JournalWalk walk{view, number};
+        JournalWalk walk{view, kept.lowest};
         auto segment = walk.next();
         for (; segment && *segment != nullptr; segment = walk.next()) moment.segments.push_back(walk.take());
         if (segment) return moment;
@@ -64,9 +58,7 @@ Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end
         if (got == 0) {
             break;  // the last round may not be written yet: a repair of the copy takes it from the journal
         }
-        if (at == 0 && !first.empty()) {
-            std::copy_n(first.begin(), std::min(first.size(), got), buffer.begin());
-        }
+        if (at == 0) std::copy_n(first.begin(), std::min(first.size(), got), buffer.begin());
         const auto part = BytesView{buffer}.first(got);
         ANEL_TRY(write_all(files, to.get(), {part}, at, "backup.write", name));
         at += got;
@@ -98,13 +90,6 @@ Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& t
     return {};
 }
 
-Result<Folders> make_target(FileSystem& files, const std::filesystem::path& target) {
-    ANEL_TRY(make_empty_folder(files, target));
-    auto folders = ANEL_TRY(open_folder_to_read(target));
-    ANEL_TRY(make_inner_folders(files, folders));
-    return folders;
-}
-
 /// A page with these words, for the copy.
 Bytes page_of(std::initializer_list<std::pair<std::size_t, std::uint64_t>> words) {
     Bytes page(MappedPage::bytes);
@@ -132,7 +117,8 @@ Result<void> copy_journal(FileSystem& files, Moment& moment, const Folders& to) 
 
 /// Copies all files of the output, up to the last round. If the newest one does not have output.txt's name yet, it gets
 /// that name in the copy.
-Result<void> copy_output(FileSystem& files, const Moment& moment, Output& output, const Folders& to) {
+Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders& from, Output& output,
+                         const Folders& to) {
     const OutputFile newest = moment.segments.empty() ? OutputFile{} : moment.segments.back()->header().output;
     ANEL_TRY(output.follow(newest));
     auto series = output.series();
@@ -149,7 +135,7 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, Output& output
                 copy_bytes(files, read, bytes, {}, to.data.get(), last ? Output::name : finished_name(one.number)));
         }
         if (one.number == 1) continue;
-        const auto front = ANEL_TRY(read_series_front(files, moment.anel, one.number));
+        const auto front = ANEL_TRY(read_series_front(files, from.anel.get(), one.number));
         ANEL_TRY(write_series_entry(files, to.anel.get(), one, front));
     }
     return {};
@@ -161,7 +147,7 @@ Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView
     if (blocks.valid()) {
         ANEL_TRY(copy_whole(files, blocks.get(), to.anel.get(), "blocks"));
     }
-    ANEL_TRY(copy_output(files, moment, output, to));
+    ANEL_TRY(copy_output(files, moment, view.folders, output, to));
     ANEL_TRY(copy_keys(files, view.folders, to));
     for (const int folder : {to.journal.get(), to.checkpoint.get(), to.data.get()}) {
         ANEL_TRY(fsync_folder(files, folder, "the copy"));
@@ -179,21 +165,19 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
     auto from = ANEL_TRY(open_to_look(files, folder));
     const LedgerView view = from.view(files);
     auto moment = ANEL_TRY(hold_moment(view));
-    auto to = ANEL_TRY(make_target(files, target));
+    ANEL_TRY(make_empty_folder(files, target));
+    auto to = ANEL_TRY(open_folder_to_read(target));
+    ANEL_TRY(make_inner_folders(files, to));
     ANEL_TRY(copy_journal(files, moment, to));
     ANEL_TRY(copy_rest(files, moment, view, from.output, to));
     auto check =
         ANEL_TRY(repair({.folder = target, .mode = RepairMode::adopt, .dry_run = true, .files = nullptr, .boot = {}}));
-    BackupReport report{.checkpoint = {},
+    return BackupReport{.checkpoint = moment.kept.mark ? std::optional{moment.kept.mark->round} : std::nullopt,
                         .segments = moment.segments.size(),
                         .last_round = moment.end.round,
                         .last_sequence = moment.end.sequence,
                         .output_bytes = moment.end.output_end,
                         .check = std::move(check)};
-    if (moment.kept.mark) {
-        report.checkpoint = moment.kept.mark->round;
-    }
-    return report;
 }
 
 tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder) {

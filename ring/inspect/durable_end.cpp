@@ -1,10 +1,6 @@
 #include "ring/inspect/durable_end.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-
-#include "ring/ledger/disk/bytes.hpp"
 
 namespace anel {
 
@@ -41,14 +37,8 @@ Result<DurableMark> DurableEnd::look_once() {
 Result<void> DurableEnd::follow() {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
         if (segment_ && !segment_->sealed() && !segment_->from_earlier_boot()) return {};
-        SegmentNumber wanted;
-        if (segment_) {
-            wanted = segment_->number().next();
-        } else {
-            auto kept = ANEL_TRY(find_kept_journal(view_));
-            if (kept.newest.value == 0) return {};
-            wanted = kept.newest;
-        }
+        const auto wanted = segment_ ? segment_->number().next() : ANEL_TRY(find_kept_journal(view_)).newest;
+        if (wanted.value == 0) return {};
         auto next = ANEL_TRY(view_.open_segment(wanted, Access::read));
         if (next) {
             segment_ = std::move(next);
@@ -76,10 +66,7 @@ Result<DurableMark> DurableEnd::look_at_words() {
     std::uint64_t slots = std::min(durable, decided);
     // The text of a round is written before the next round is decided. But the holder may be paused before it writes
     // the last.
-    if (slots > 0 && slots == decided) {
-        auto written = ANEL_TRY(is_written(slots));
-        slots -= written ? 0 : 1;
-    }
+    if (slots > 0 && slots == decided && !ANEL_TRY(is_written(slots))) --slots;
     if (slots == 0) {
         // The gap before the first round may not be filled yet.
         return DurableMark{

@@ -5,8 +5,6 @@
 #pragma once
 
 #include <memory>
-#include <optional>
-#include <string>
 
 #include "ring/inspect/opened_ledger.hpp"
 
@@ -29,13 +27,13 @@ public:
     [[nodiscard]] Result<DurableMark> look();
 
 private:
+    [[nodiscard]] Result<DurableMark> look_once();
     [[nodiscard]] Result<void> follow();
     [[nodiscard]] Result<DurableMark> look_at_words();
     [[nodiscard]] Result<DurableMark> look_at_checkpoint() const;
     [[nodiscard]] Result<bool> is_written(std::uint64_t slot);
 
     LedgerView view_;
-    [[nodiscard]] Result<DurableMark> look_once();
     Output& output_;
     std::unique_ptr<Segment> segment_;  ///< the newest
     std::uint64_t written_slots_ = 0;   ///< slots of it whose text is known to be in output.txt

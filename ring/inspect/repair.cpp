@@ -176,7 +176,6 @@ private:
 
     /// Compares text that is older than the journal with its checksums. If it differs, it cannot be restored.
     Result<void> check_older_text() {
-        const std::uint64_t end = kept_.mark ? kept_.mark->output_end : 0;
         if (!audit_) {
             auto series = ANEL_TRY(read_series(view_.files, view_.folders.anel.get()));
             if (const auto begin = series.back().base; begin < report_.journal_from) {
@@ -184,13 +183,13 @@ private:
             }
             return {};
         }
-        auto blocks = ANEL_TRY(
-            audit_->check_blocks(view_.files, view_.folders, end, kept_.mark ? kept_.mark->block_crc : 0, overlay_));
+        const auto mark = kept_.mark.value_or(CheckpointMark{});
+        const auto blocks = ANEL_TRY(audit_->check_blocks(view_.files, view_.folders, mark, overlay_));
         report_.sums_lost_from = blocks.sums_end;
         for (const auto& fault : blocks.faults) {
             report_damage(fault.begin, std::min(fault.end, report_.journal_from));
         }
-        report_damage(std::max(size_, end), report_.journal_from);
+        report_damage(std::max(size_, mark.output_end), report_.journal_from);
         return {};
     }
 
