@@ -8,7 +8,7 @@
 #include "ring/inspect/audit_output.hpp"
 #include "ring/inspect/audit_sessions.hpp"
 #include "ring/ledger/check_start.hpp"
-#include "ring/ledger/disk/remedies.hpp"
+#include "ring/ledger/disk/errors.hpp"
 
 namespace anel {
 namespace {
@@ -28,7 +28,7 @@ public:
         if (checkpoint_ ? checkpoint_->mark != kept.mark : kept.mark.has_value()) {
             const auto now = ANEL_TRY(view_.newest_mark());
             if (now == kept.mark) return checkpoint_is_damaged(view_.folders);
-            return failure(ErrorCode::fenced, "another checkpoint was made meanwhile");
+            return fenced("another checkpoint was made meanwhile");
         }
         if (checkpoint_) {
             report_.checkpoint = checkpoint_->mark.round;
@@ -44,16 +44,15 @@ public:
     [[nodiscard]] AuditReport& report() { return report_; }
 
 private:
-    static Result<void> differs(std::string what) { return failure(ErrorCode::modified_externally, std::move(what)); }
     Result<void> output_differs(std::string_view what) const {
-        return differs(fmt::format("{}: {}", what, remedy::repair(view_.folders.path)));
+        return modified_externally("{}: {}", what, remedy::repair(view_.folders.path));
     }
 
     /// The output may have gone on in new files since it was opened.
     Result<void> follow_output(SegmentNumber newest) {
         if (newest.value == 0) return {};
         auto segment = ANEL_TRY(view_.open_segment(newest, Access::read));
-        if (!segment) return failure(ErrorCode::fenced, "the newest segment was trimmed meanwhile");
+        if (!segment) return fenced("the newest segment was trimmed meanwhile");
         return output_.file().follow(segment->header().output);
     }
 
@@ -63,7 +62,7 @@ private:
         report_.removed_files = series.removed_files;
         report_.removed_bytes = series.removed_bytes;
         const auto& fault = series.missing ? series.missing : series.longer;
-        return fault ? differs(*fault) : Result<void>{};
+        return fault ? modified_externally("{}", *fault) : Result<void>{};
     }
 
     Result<void> walk(const KeptJournal& kept) {
@@ -94,10 +93,10 @@ private:
         auto blocks = ANEL_TRY(output_.check_blocks(view_.files, view_.folders, mark, {}));
         report_.faults = std::move(blocks.faults);
         if (blocks.sums_end) {
-            return differs(
-                fmt::format(".anel/blocks was removed or shortened: it has no checksums for output.txt from "
-                            "byte {} on: put it back, or {}",
-                            *blocks.sums_end, remedy::adopt(view_.folders.path)));
+            return modified_externally(
+                ".anel/blocks was removed or shortened: it has no checksums for output.txt from byte {} on: put it "
+                "back, or {}",
+                *blocks.sums_end, remedy::adopt(view_.folders.path));
         }
         if (!report_.faults.empty()) {
             return output_differs(fmt::format("output.txt differs somewhere in bytes {} to {} (checksum of the MiB)",
@@ -116,7 +115,7 @@ private:
         ++report_.segments;
         const auto& header = segment.header();
         const std::string name = fmt::format(".anel/journal/{}", header.number);
-        if (!continues(header)) return differs(fmt::format("{} does not continue the segment before it", name));
+        if (!continues(header)) return modified_externally("{} does not continue the segment before it", name);
         auto slots = ANEL_TRY(segment.slots());
         // The text of these rounds may be in a new file that got its name only after the first look.
         if (slots > 0) ANEL_TRY(output_.file().follow(header.output));
@@ -141,7 +140,7 @@ private:
             report_.first_round = {header.round};
         }
         if (const auto fault = sessions.take({header.round}, {header.first}, header.count, record.changes)) {
-            return differs(fmt::format("round {}: {}", header.round, *fault));
+            return modified_externally("round {}: {}", header.round, *fault);
         }
         if (header.output_offset < kept_from_) return {};
         auto found = ANEL_TRY(output_.difference(record.text, header.output_offset));
@@ -181,9 +180,9 @@ private:
         compared_ = true;
         const auto& mark = checkpoint_->mark;
         if (mark.hash != at_.hash || mark.sequence != at_.sequence) {
-            return differs(fmt::format("checkpoint {} does not agree with the journal", mark.round.value));
+            return modified_externally("checkpoint {} does not agree with the journal", mark.round.value);
         }
-        if (const auto fault = sessions.compare(checkpoint_->snapshot)) return differs(*fault);
+        if (const auto fault = sessions.compare(checkpoint_->snapshot)) return modified_externally("{}", *fault);
         return {};
     }
 

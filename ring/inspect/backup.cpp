@@ -7,6 +7,7 @@
 #include <cerrno>
 
 #include "ring/inspect/opened_ledger.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/key_files.hpp"
 #include "ring/ledger/output/block_sums.hpp"
@@ -181,9 +182,8 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
 }
 
 tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder) {
-    return failure(ErrorCode::modified_externally,
-                   fmt::format("output.txt differs from the ledger, so the copy does: anel verify {} says where",
-                               folder.string()));
+    return modified_externally("output.txt differs from the ledger, so the copy does: anel verify {} says where",
+                               folder.string());
 }
 
 Result<BackupReport> migrate(const std::filesystem::path& folder, const std::vector<std::filesystem::path>& targets) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "ring/ledger/check_start.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/key_files.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 
@@ -35,7 +36,7 @@ Result<BlockSums> copy_series(const LedgerView& old, const Folders& fresh, const
             part.resize(std::min(block_bytes, file_end - sums.offset()));
             auto got = ANEL_TRY(output.read(part, sums.offset()));
             if (got < part.size()) {
-                return failure(ErrorCode::modified_externally, "output.txt was shortened while it was repaired");
+                return modified_externally("output.txt was shortened while it was repaired");
             }
             sums.add(part);
         }

@@ -9,9 +9,9 @@
 #include "ring/inspect/audit_output.hpp"
 #include "ring/inspect/new_ledger.hpp"
 #include "ring/ledger/check_start.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/disk/random_number.hpp"
-#include "ring/ledger/disk/remedies.hpp"
 
 namespace anel {
 namespace {
@@ -50,7 +50,7 @@ private:
         size_ = ANEL_TRY(output_->size());
         kept_from_ = ANEL_TRY(output_->begin());
         const auto series = ANEL_TRY(audit_->check_series());
-        return series.missing ? failure(ErrorCode::modified_externally, *series.missing) : Result<void>{};
+        return series.missing ? modified_externally("{}", *series.missing) : Result<void>{};
     }
 
     /// A segment may name a new file that does not have output.txt's name yet.
@@ -77,21 +77,18 @@ private:
         }
         ANEL_TRY(walk());
         if (kept_.mark && end_.at.round < kept_.mark->round) {
-            return failure(
-                ErrorCode::ledger_damaged,
-                fmt::format("the journal ends with round {}, and a checkpoint has round {}: the files in {}/.anel "
-                            "are of two times: {}",
-                            end_.at.round.value, kept_.mark->round.value, view_.folders.path.string(),
-                            remedy::good_copy));
+            return ledger_damaged(
+                "the journal ends with round {}, and a checkpoint has round {}: the files in {}/.anel are of two "
+                "times: {}",
+                end_.at.round.value, kept_.mark->round.value, view_.folders.path.string(), remedy::good_copy);
         }
         // One round alone may have been edited. If none of several is as it was, nothing is written over what is there.
         if (!recognised_ && unrecognised_rounds_ > 1) {
-            return failure(
-                ErrorCode::modified_externally,
-                fmt::format("{}/output.txt has other text where the journal's rounds belong: something was "
-                            "inserted or removed before byte {}, or the file is of another time than .anel: put "
-                            "the right file back, or begin a new ledger (OPERATIONS.md, section 7)",
-                            view_.folders.path.string(), report_.journal_from));
+            return modified_externally(
+                "{}/output.txt has other text where the journal's rounds belong: something was inserted or removed "
+                "before byte {}, or the file is of another time than .anel: put the right file back, or begin a new "
+                "ledger (OPERATIONS.md, section 7)",
+                view_.folders.path.string(), report_.journal_from);
         }
         report_.output_end = end_.at.output_end;
         report_.last_round = end_.at.round;
@@ -168,9 +165,9 @@ private:
         const auto found = audit_ ? ANEL_TRY(audit_->difference(text, offset))
                                   : std::optional{ByteRange{offset, offset + text.size()}};
         if (!found || found->begin == found->end) return {};
-        if (writing_)
-            return output_->write(text.substr(found->begin - offset, found->end - found->begin), found->begin);
-        add_range(report_.rewritten, *found);
+        const auto [begin, end] = *found;
+        if (writing_) return output_->write(text.substr(begin - offset, end - begin), begin);
+        add_range(report_.rewritten, {begin, end});
         return {};
     }
 

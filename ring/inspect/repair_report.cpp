@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
 #include "ring/inspect/repair.hpp"
-#include "ring/ledger/disk/remedies.hpp"
+#include "ring/ledger/disk/errors.hpp"
 
 namespace anel {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "ring/ledger/disk/remedies.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 
@@ -15,8 +15,6 @@ constexpr const char* follower_name = "follower";
 
 std::string name_of(OutputFormat format) { return format == OutputFormat::classic ? "classic" : "jsonl"; }
 
-tl::unexpected<Error> touched(std::string text) { return failure(ErrorCode::modified_externally, std::move(text)); }
-
 /// @param mark  none: only what was there before the ledger is certain to have been written
 Result<void> check_output(const Folders& folders, const LedgerIdentity& identity,
                           const std::optional<CheckpointMark>& mark, const Output& output) {
@@ -24,14 +22,14 @@ Result<void> check_output(const Folders& folders, const LedgerIdentity& identity
     const std::uint64_t certain = mark ? mark->output_end : identity.adopted_bytes;
     auto size = ANEL_TRY(output.size());
     if (size < certain) {
-        return touched(fmt::format("{} has {} bytes, {} are certain to have been written: it was shortened: {}", where,
-                                   size, certain, remedy::repair(folders.path)));
+        return modified_externally("{} has {} bytes, {} are certain to have been written: it was shortened: {}", where,
+                                   size, certain, remedy::repair(folders.path));
     }
     if (!mark) return {};
     if (!ANEL_TRY(output.size_of(output.file_before(certain)))) return {};  // a finished file, which may be removed
     if (ANEL_TRY(output.tail_hash(certain)) != mark->tail_hash) {
-        return touched(fmt::format("{} was changed somewhere in the {} bytes before byte {}: {}", where,
-                                   std::min(certain, Output::tail_bytes), certain, remedy::repair(folders.path)));
+        return modified_externally("{} was changed somewhere in the {} bytes before byte {}: {}", where,
+                                   std::min(certain, Output::tail_bytes), certain, remedy::repair(folders.path));
     }
     return {};
 }
@@ -45,18 +43,17 @@ const FileIdentity& output_of(const LedgerIdentity& identity, const OutputFile& 
 Result<void> check_files(const Folders& folders, const LedgerFile& file, const Output& output) {
     const std::string where = folders.path.string();
     if (!same_file(file.present(), file.identity().file)) {
-        return touched(
-            fmt::format("{}/.anel was copied or restored (.anel/ledger is another file than the one made "
-                        "here): to go on with it, {}",
-                        where, remedy::adopt(folders.path)));
+        return modified_externally(
+            "{}/.anel was copied or restored (.anel/ledger is another file than the one made here): to go on with it, "
+            "{}",
+            where, remedy::adopt(folders.path));
     }
     auto finished = ANEL_TRY(is_named(folders.data.get(), finished_name(output.newest().number)));
     if (!same_file(output.identity(), output_of(file.identity(), output.newest()))) {
         if (finished) return series_is_cut(folders.path);
-        return touched(
-            fmt::format("{}/output.txt was replaced by another file: put the old file back, or, to go on with "
-                        "this one, {}",
-                        where, remedy::adopt(folders.path)));
+        return modified_externally(
+            "{}/output.txt was replaced by another file: put the old file back, or, to go on with this one, {}", where,
+            remedy::adopt(folders.path));
     }
     return {};
 }
@@ -64,18 +61,17 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
 Result<void> check_no_remains(FileSystem& files, const Folders& folders) {
     auto replaced = ANEL_TRY(is_named(folders.data.get(), fmt::format("{}/ledger", unfinished_ledger)));
     if (replaced && !folders.anel.valid()) {
-        return failure(ErrorCode::ledger_damaged, fmt::format("a repair of {} was interrupted: {}",
-                                                              folders.path.string(), remedy::repair(folders.path)));
+        return ledger_damaged("a repair of {} was interrupted: {}", folders.path.string(),
+                              remedy::repair(folders.path));
     }
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid() || ANEL_TRY(list_numbers(folder->get(), name)).empty()) continue;
         // Another node may have made the ledger since we looked for it.
         if (!ANEL_TRY(LedgerFile::open(files, folders, true))) {
-            return failure(
-                ErrorCode::ledger_damaged,
-                fmt::format("{}/.anel/ledger is missing, but .anel/{} is there: {}; a copy of that file will "
-                            "do if it is not older than the last repair with --adopt (then anel repair --adopt {})",
-                            folders.path.string(), name, remedy::put_back(folders.path), folders.path.string()));
+            return ledger_damaged(
+                "{}/.anel/ledger is missing, but .anel/{} is there: {}; a copy of that file will do if it is not older "
+                "than the last repair with --adopt (then anel repair --adopt {})",
+                folders.path.string(), name, remedy::put_back(folders.path), folders.path.string());
         }
     }
     return {};
@@ -86,8 +82,8 @@ Result<void> check_inner_folders(Folders& folders) {
     ANEL_TRY(open_inner_folders(folders));
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid()) {
-            return failure(ErrorCode::ledger_damaged, fmt::format("{}/.anel/{} is missing: {}", folders.path.string(),
-                                                                  name, remedy::put_back(folders.path)));
+            return ledger_damaged("{}/.anel/{} is missing: {}", folders.path.string(), name,
+                                  remedy::put_back(folders.path));
         }
     }
     return {};
@@ -100,11 +96,9 @@ Result<void> check_start(FileSystem& files, const Folders& folders, const Ledger
     const std::uint64_t finished = mark ? mark->output_end / block_bytes : 0;
     auto sums = ANEL_TRY(count_block_sums(files, folders));
     if (sums < finished) {
-        return failure(
-            ErrorCode::ledger_damaged,
-            fmt::format("{}/.anel/blocks has checksums of {} MiB of output.txt, {} are finished: put it back, or "
-                        "{}",
-                        folders.path.string(), sums, finished, remedy::adopt(folders.path)));
+        return ledger_damaged(
+            "{}/.anel/blocks has checksums of {} MiB of output.txt, {} are finished: put it back, or {}",
+            folders.path.string(), sums, finished, remedy::adopt(folders.path));
     }
     return {};
 }
@@ -112,8 +106,8 @@ Result<void> check_start(FileSystem& files, const Folders& folders, const Ledger
 Result<void> check_format(const std::filesystem::path& folder, const LedgerIdentity& identity, OutputFormat format) {
     if (identity.format != format) {
         return unusable(
-            fmt::format("the ledger in {} has output format {}, this node is configured with {}: use that "
-                        "one, or another data folder",
+            fmt::format("the ledger in {} has output format {}, this node is configured with {}: use that one, or "
+                        "another data folder",
                         folder.string(), name_of(identity.format), name_of(format)));
     }
     return {};
@@ -131,14 +125,14 @@ Result<void> note_follows_log(FileSystem& files, const Folders& folders) {
 Result<void> check_follows_no_log(const Folders& folders) {
     if (!ANEL_TRY(follows_log(folders))) return {};
     return unusable(
-        fmt::format("{} belongs to a ring on several machines: set ANEL_LEDGER. For a ring of its own, "
-                    "make a copy with anel backup, and run anel repair --adopt on that",
+        fmt::format("{} belongs to a ring on several machines: set ANEL_LEDGER. For a ring of its own, make a copy "
+                    "with anel backup, and run anel repair --adopt on that",
                     folders.path.string()));
 }
 
 tl::unexpected<Error> output_is_missing(const Folders& folders) {
-    return touched(fmt::format("{} is missing, but its ledger is there: put it back, or {}",
-                               (folders.path / Output::name).string(), remedy::adopt(folders.path)));
+    return modified_externally("{} is missing, but its ledger is there: put it back, or {}",
+                               (folders.path / Output::name).string(), remedy::adopt(folders.path));
 }
 
 }  // namespace anel

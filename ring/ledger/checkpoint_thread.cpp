@@ -1,11 +1,9 @@
 #include "ring/ledger/checkpoint_thread.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "ring/ledger/disk/crc32c.hpp"
-#include "ring/ledger/disk/remedies.hpp"
+#include "ring/ledger/disk/errors.hpp"
 
 namespace anel {
 
@@ -113,9 +111,8 @@ Result<void> CheckpointThread::write(Job& job) {
         if (walk) return finish(*walk, previous, std::move(job.snapshot));
         if (walk.error().code != ErrorCode::fenced) return forward_error(walk);
         if (ANEL_TRY(view_.newest_mark()) == previous) {
-            return failure(ErrorCode::ledger_damaged,
-                           fmt::format("the journal in {} after the newest checkpoint is missing: {}",
-                                       view_.folders.path.string(), remedy::put_back(view_.folders.path)));
+            return ledger_damaged("the journal in {} after the newest checkpoint is missing: {}",
+                                  view_.folders.path.string(), remedy::put_back(view_.folders.path));
         }
     }
 }
@@ -156,9 +153,8 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
 Result<void> CheckpointThread::check_folder() const {
     auto open = ANEL_TRY(status_of(view_.folders.checkpoint.get(), ".anel/checkpoint"));
     if (!status_if_same(view_.folders.anel.get(), "checkpoint", open.inode)) {
-        return failure(ErrorCode::modified_externally,
-                       fmt::format(".anel/checkpoint was removed or replaced while the ring ran: {}",
-                                   remedy::put_back(view_.folders.path)));
+        return modified_externally(".anel/checkpoint was removed or replaced while the ring ran: {}",
+                                   remedy::put_back(view_.folders.path));
     }
     return {};
 }
@@ -180,10 +176,9 @@ Result<void> CheckpointThread::check_tail(const BlockSums& sums) {
         buffer_.resize(part.end - part.begin);
         auto got = ANEL_TRY(output_.read(buffer_, part.begin));
         if (got < buffer_.size() || crc32c(buffer_) != part.crc) {
-            return failure(ErrorCode::modified_externally,
-                           fmt::format("output.txt was changed while the ring ran, somewhere in the {} bytes before "
-                                       "byte {}: {}",
-                                       buffer_.size(), part.end, remedy::repair(view_.folders.path)));
+            return modified_externally(
+                "output.txt was changed while the ring ran, somewhere in the {} bytes before byte {}: {}",
+                buffer_.size(), part.end, remedy::repair(view_.folders.path));
         }
     }
     return {};
@@ -196,8 +191,7 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
     walk.position = ANEL_TRY(walk.segment->position_at(previous ? previous->round.value - base : 0));
     if (previous) {
         if (walk.position.hash != previous->hash) {
-            return failure(ErrorCode::ledger_damaged,
-                           fmt::format("the journal does not continue checkpoint {}", previous->round.value));
+            return ledger_damaged("the journal does not continue checkpoint {}", previous->round.value);
         }
         walk.sums = BlockSums{previous->output_end, previous->block_crc};
     } else {
@@ -239,14 +233,12 @@ Result<CheckpointThread::Walk> CheckpointThread::walk_to(Round round, const std:
         const bool at_end = walk.position.slots == slots;
         const bool at_newest = walk.journal.at_newest();
         if (walk.position.round == round && (at_newest || !at_end)) return walk;
-        if (at_newest) return failure(ErrorCode::fenced, "the journal ends before the round of the checkpoint");
+        if (at_newest) return fenced("the journal ends before the round of the checkpoint");
         const std::uint64_t hash = walk.position.hash;
         walk.segment = ANEL_TRY(walk.journal.next());
         auto begin = ANEL_TRY(walk.segment->position_at(0));
         if (begin.hash != hash || begin.round != walk.position.round) {
-            return failure(
-                ErrorCode::ledger_damaged,
-                fmt::format(".anel/journal/{} does not continue the one before it", walk.segment->number().value));
+            return ledger_damaged(".anel/journal/{} does not continue the one before it", walk.segment->number().value);
         }
         walk.position = begin;
         ANEL_TRY(take_gap(walk));

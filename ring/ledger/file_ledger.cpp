@@ -6,8 +6,8 @@
 #include <array>
 
 #include "common/assert.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
-#include "ring/ledger/disk/remedies.hpp"
 
 namespace anel {
 namespace {
@@ -36,15 +36,13 @@ Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes
     const std::string name = fmt::format(".anel/journal/{}", segment.number().value);
     if (status.names == 0) {
         if (view().is_trimmed(segment.number()).value_or(false)) {
-            return failure(ErrorCode::fenced, "the segment is sealed and trimmed");  // this node was paused
+            return fenced("the segment is sealed and trimmed");  // this node was paused
         }
-        return failure(ErrorCode::modified_externally,
-                       fmt::format("{} was removed while the ring ran: {}", name, remedy::put_back(folders_.path)));
+        return modified_externally("{} was removed while the ring ran: {}", name, remedy::put_back(folders_.path));
     }
     if (status.bytes < bytes) {
-        return failure(ErrorCode::modified_externally,
-                       fmt::format("{} was shortened to {} bytes, {} were written: {}", name, status.bytes, bytes,
-                                   remedy::put_back(folders_.path)));
+        return modified_externally("{} was shortened to {} bytes, {} were written: {}", name, status.bytes, bytes,
+                                   remedy::put_back(folders_.path));
     }
     return file_.check_name(folders_);
 }
@@ -54,7 +52,7 @@ Result<void> FileLedger::fenced_if_slept(const Segment& segment, Result<void> sa
     // Check the file first and then the checkpoint, as LedgerView::open_segment() does.
     const bool next = ANEL_TRY(is_named(folders_.journal.get(), std::to_string(segment.number().next().value)));
     if (next || ANEL_TRY(view().is_trimmed(segment.number()))) {
-        return failure(ErrorCode::fenced, "the ring went on after this segment");
+        return fenced("the ring went on after this segment");
     }
     return same;
 }
@@ -80,13 +78,13 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
         found = segments_.find(number);
     }
     if (found == segments_.end() || found->second.get() != newest()) {
-        return failure(ErrorCode::fenced, fmt::format("segment {} is not the newest", number.value));
+        return fenced("segment {} is not the newest", number.value);
     }
     Segment& segment = *found->second;
     ANEL_ASSERT(record.round > segment.base_round());
     const std::uint64_t slots = record.round.value - segment.base_round().value - 1;
     if (segment.from_earlier_boot() || segment.word() != slots) {
-        return failure(ErrorCode::fenced, fmt::format("segment {} was sealed, or its next slot taken", number.value));
+        return fenced("segment {} was sealed, or its next slot taken", number.value);
     }
     auto before = ANEL_TRY(segment.position_at(slots));
     ANEL_ASSERT(record.first == before.sequence.next());
@@ -123,7 +121,7 @@ Result<void> FileLedger::decide(SegmentNumber number, Round round) {
     const auto found = segments_.find(number);
     fail_points::pass("decide.before");
     if (found == segments_.end() || !ANEL_TRY(found->second->try_decide(written_.slots))) {
-        return failure(ErrorCode::fenced, fmt::format("segment {} was sealed, or its slot taken", number.value));
+        return fenced("segment {} was sealed, or its slot taken", number.value);
     }
     found->second->append(written_.header);
     written_.decided = true;
@@ -184,7 +182,7 @@ Result<SegmentState> FileLedger::segment_state(SegmentNumber number) {
     const auto entry = segments_.find(number);
     if (entry == segments_.end()) {
         if (newest() == nullptr || number > newest()->number()) {
-            return failure(ErrorCode::modified_externally, fmt::format("segment {} is not there", number.value));
+            return modified_externally("segment {} is not there", number.value);
         }
         // It was trimmed, so it was sealed and durable. Where it ended is not known any more, but everything before our
         // oldest segment was decided.

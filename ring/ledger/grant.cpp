@@ -15,6 +15,7 @@
 #include <cerrno>
 
 #include "common/assert.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/file_ledger.hpp"
 
@@ -52,7 +53,7 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
     ANEL_TRY(sync_->check());
     ANEL_TRY(follow());
     if (newest() == nullptr || newest()->number() != current || newest()->from_earlier_boot()) {
-        return failure(ErrorCode::fenced, fmt::format("segment {} is not the newest", current.value));
+        return fenced("segment {} is not the newest", current.value);
     }
     ANEL_ASSERT(last >= newest()->base_round());
     ANEL_TRY(enter_output(*newest()));
@@ -66,7 +67,7 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
     if (!sealed || !*sealed) {
         forget(prepared.output);
         if (!sealed) return tl::unexpected{sealed.error()};
-        return failure(ErrorCode::fenced, fmt::format("segment {} was sealed, or goes on", current.value));
+        return fenced("segment {} was sealed, or goes on", current.value);
     }
     fail_points::pass("rotate.sealed");
     const Epoch epoch = newest()->epoch();
@@ -150,17 +151,17 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, const Segm
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
     fail_points::pass("grant.before_link");
     auto linked = ANEL_TRY(link_file(files_, prepared.fd.get(), folders_.journal.get(), name));
-    if (!linked) return failure(ErrorCode::fenced, fmt::format("another node made segment {} first", name));
+    if (!linked) return fenced("another node made segment {} first", name);
     fail_points::pass("grant.linked");
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
     // If this node was paused for long, the number may have been used and trimmed before: then this segment does not
     // count.
     if (ANEL_TRY(view().is_trimmed(number))) {
         files_.unlink(folders_.journal.get(), name.c_str());
-        return failure(ErrorCode::fenced, fmt::format("the journal up to segment {} was trimmed already", name));
+        return fenced("the journal up to segment {} was trimmed already", name);
     }
     auto segment = ANEL_TRY(view().open_segment(number, Access::write));
-    if (!segment) return failure(ErrorCode::fenced, fmt::format("segment {} was trimmed already", name));
+    if (!segment) return fenced("segment {} was trimmed already", name);
     ANEL_TRY(switch_to(std::move(segment), true));
     file_.raise_named_segment(number);
     ANEL_TRY(output_.write_filler(header.gap_begin, header.base_offset));

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "ring/ledger/check_start.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/disk/folder_trouble.hpp"
 #include "ring/ledger/disk/random_number.hpp"
@@ -29,10 +30,10 @@ Result<void> look_at_output(FileSystem& files, const Folders& folders, bool adop
     auto size = ANEL_TRY(output->size());
     if (size == 0) return {};
     if (!adopt) {
-        return unusable(fmt::format(
-            "{} is not empty ({} bytes), and no ledger stands beside it: if its .anel was removed, put that "
-            "back; else move it away, or start once with ANEL_ADOPT=true to go on after it",
-            (folders.path / Output::name).string(), size));
+        return unusable(
+            fmt::format("{} is not empty ({} bytes), and no ledger stands beside it: if its .anel was removed, put "
+                        "that back; else move it away, or start once with ANEL_ADOPT=true to go on after it",
+                        (folders.path / Output::name).string(), size));
     }
     auto whole = ANEL_TRY(output->ends_with_line_feed());
     identity.adopted_bytes = size;
@@ -70,7 +71,7 @@ Result<LedgerFile> open_or_make_ledger(FileSystem& files, Folders& folders, cons
         ANEL_TRY(make_ledger(files, folders, options));
         file = ANEL_TRY(LedgerFile::open(files, folders, true));
     }
-    if (!file) return failure(ErrorCode::modified_externally, ".anel/ledger was removed while it was opened");
+    if (!file) return modified_externally(".anel/ledger was removed while it was opened");
     return std::move(*file);
 }
 

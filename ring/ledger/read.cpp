@@ -1,11 +1,10 @@
 // How a node that starts or has missed rounds reads them: a checkpoint first if the journal begins too late, then
 // records.
-#include <fmt/format.h>
 
 #include <algorithm>
 
 #include "common/assert.hpp"
-#include "ring/ledger/disk/remedies.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/file_ledger.hpp"
 
 namespace anel {
@@ -13,9 +12,8 @@ namespace anel {
 tl::unexpected<Error> FileLedger::lost_after(Round round) const {
     // If the folder still shows which part is missing, that is the better error.
     ANEL_TRY(find_kept_journal(view()));
-    return failure(ErrorCode::ledger_damaged,
-                   fmt::format("the journal in {} after round {} is missing, and no checkpoint covers it: {}",
-                               folders_.path.string(), round.value, remedy::put_back(folders_.path)));
+    return ledger_damaged("the journal in {} after round {} is missing, and no checkpoint covers it: {}",
+                          folders_.path.string(), round.value, remedy::put_back(folders_.path));
 }
 
 Result<History> FileLedger::read(Round applied) {
@@ -81,10 +79,9 @@ Result<bool> FileLedger::read_rounds(Round applied, SegmentNumber from, History&
         ANEL_TRY(read_segment(**segment, applied, history));
     }
     if (history.tip.round < applied) {
-        return failure(ErrorCode::modified_externally,
-                       fmt::format("the ledger ends with round {}, but round {} was seen: it was exchanged or restored "
-                                   "while the ring ran",
-                                   history.tip.round.value, applied.value));
+        return modified_externally(
+            "the ledger ends with round {}, but round {} was seen: it was exchanged or restored while the ring ran",
+            history.tip.round.value, applied.value);
     }
     return true;
 }

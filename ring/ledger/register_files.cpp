@@ -12,8 +12,8 @@
 #include <sstream>
 #include <thread>
 
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/files.hpp"
-#include "ring/ledger/disk/remedies.hpp"
 
 namespace anel {
 namespace {
@@ -81,11 +81,10 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
         } else if (std::chrono::steady_clock::now() < until) {
             std::this_thread::sleep_for(death_asked_every);
         } else {
-            return failure(
-                ErrorCode::id_taken,
-                fmt::format("id = {}: a living node has it, perhaps a paused one ({}/{} says where); allowed "
-                            "is an id that no living node has, or none for the lowest free one",
-                            name, path_, name));
+            return failure(ErrorCode::id_taken,
+                           fmt::format("id = {}: a living node has it, perhaps a paused one ({}/{} says where); "
+                                       "allowed is an id that no living node has, or none for the lowest free one",
+                                       name, path_, name));
         }
     }
     return failure(ErrorCode::id_taken, fmt::format("{} nodes live already, which is the most", limits::nodes_max));
@@ -115,9 +114,8 @@ Result<void> RegisterFiles::sign_on(const Registration& own) {
     if (!is_in_place()) {
         const auto ledger = std::filesystem::path{path_}.parent_path();
         if (::access(ledger.c_str(), F_OK) != 0) {
-            return failure(ErrorCode::modified_externally,
-                           fmt::format("{} was removed while the ring ran: {}", ledger.string(),
-                                       remedy::put_back(ledger.parent_path())));
+            return modified_externally("{} was removed while the ring ran: {}", ledger.string(),
+                                       remedy::put_back(ledger.parent_path()));
         }
         auto again = ANEL_TRY(open(ledger.parent_path()));
         ANEL_TRY(again.take_id(self_));

@@ -9,6 +9,7 @@
 
 #include <cerrno>
 
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_trouble.hpp"
 #include "ring/ledger/disk/mapped_page.hpp"
 #include "ring/ledger/disk/random_number.hpp"
@@ -98,8 +99,8 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
     for (const auto& [bad, bad_name] : unfit) {
         if (found == static_cast<std::uint64_t>(bad)) {
             return unusable(
-                fmt::format("data folder {} is on {}, where shared maps and fsync cannot be relied on: put "
-                            "it on a file system of this machine (with Docker: a named volume)",
+                fmt::format("data folder {} is on {}, where shared maps and fsync cannot be relied on: put it on a "
+                            "file system of this machine (with Docker: a named volume)",
                             name, bad_name));
         }
     }
@@ -129,8 +130,7 @@ Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int pa
     ANEL_TRY(fsync_folder(files, parent, name));
     auto fd = open_folder(parent, name);
     if (fd && !fd->valid()) {
-        return failure(ErrorCode::modified_externally,
-                       fmt::format("the folder {} was removed while it was opened", name));
+        return modified_externally("the folder {} was removed while it was opened", name);
     }
     return fd;
 }
@@ -165,8 +165,8 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
     const auto lacks = [&](std::string_view what, int error) -> Result<void> {
         if (error == ENOSPC || error == EDQUOT) return {};
         return unusable(
-            fmt::format("the file system of {} cannot {} ({}), which the ledger needs: use ext4, xfs, btrfs "
-                        "or tmpfs of this machine (with Docker: a named volume)",
+            fmt::format("the file system of {} cannot {} ({}), which the ledger needs: use ext4, xfs, btrfs or tmpfs "
+                        "of this machine (with Docker: a named volume)",
                         folders.path.string(), what, std::strerror(error)));
     };
     const Descriptor fd{files.open(folders.anel.get(), ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0666)};

@@ -8,9 +8,9 @@
 
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/disk/crc32c.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/disk/file_header.hpp"
-#include "ring/ledger/disk/remedies.hpp"
 
 namespace anel {
 namespace {
@@ -126,8 +126,8 @@ Result<std::optional<CheckpointMark>> newest_mark(FileSystem& files, const Folde
 }
 
 tl::unexpected<Error> checkpoint_is_damaged(const Folders& folders) {
-    return failure(ErrorCode::ledger_damaged, fmt::format("the newest checkpoint in {}/.anel/checkpoint is damaged: {}",
-                                                          folders.path.string(), remedy::good_copy));
+    return ledger_damaged("the newest checkpoint in {}/.anel/checkpoint is damaged: {}", folders.path.string(),
+                          remedy::good_copy);
 }
 
 Result<std::vector<Descriptor>> trim_below(FileSystem& files, const Folders& folders, const CheckpointMark& mark) {

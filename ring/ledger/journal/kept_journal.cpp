@@ -1,10 +1,8 @@
 #include "ring/ledger/journal/kept_journal.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
-#include "ring/ledger/disk/remedies.hpp"
+#include "ring/ledger/disk/errors.hpp"
 
 namespace anel {
 
@@ -27,9 +25,8 @@ Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, 
 }
 
 tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber number) {
-    return failure(ErrorCode::ledger_damaged,
-                   fmt::format("{}/.anel/journal/{} is missing, and no checkpoint covers it: {}", folders.path.string(),
-                               number.value, remedy::put_back(folders.path)));
+    return ledger_damaged("{}/.anel/journal/{} is missing, and no checkpoint covers it: {}", folders.path.string(),
+                          number.value, remedy::put_back(folders.path));
 }
 
 Result<KeptJournal> find_kept_journal(const LedgerView& view) {
@@ -56,10 +53,10 @@ Result<KeptJournal> find_kept_journal(const LedgerView& view) {
         if (lowest <= needed) return kept;
         auto now = ANEL_TRY(view.newest_mark());
         if (now == mark && !mark && numbers.front() == lowest) {
-            return failure(ErrorCode::ledger_damaged,
-                           fmt::format("the journal in {} begins with segment {}, and .anel/checkpoint has no valid "
-                                       "checkpoint that covers what was before: {}",
-                                       folders.path.string(), lowest, remedy::put_back(folders.path)));
+            return ledger_damaged(
+                "the journal in {} begins with segment {}, and .anel/checkpoint has no valid checkpoint that covers "
+                "what was before: {}",
+                folders.path.string(), lowest, remedy::put_back(folders.path));
         }
         if (now == mark) return missing_segment(folders, {lowest - 1});
     }
@@ -77,7 +74,7 @@ Result<Segment*> JournalWalk::next() {
     }
     // Nothing follows it: either it is the newest, or a checkpoint has trimmed it and more since the walk began.
     if (!segment_ || ANEL_TRY(view_.is_trimmed(segment_->number()))) {
-        return failure(ErrorCode::fenced, fmt::format("segment {} was trimmed meanwhile", next_.value - 1));
+        return fenced("segment {} was trimmed meanwhile", next_.value - 1);
     }
     at_newest_ = true;
     return segment_.get();

@@ -5,8 +5,8 @@
 
 #include <array>
 
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/file_header.hpp"
-#include "ring/ledger/disk/remedies.hpp"
 
 namespace anel {
 namespace {
@@ -29,8 +29,7 @@ Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Fold
     const std::string what = (folders.path / ".anel/ledger").string();
     const auto header = ANEL_TRY(read_header<LedgerHeader>(fd.get(), MappedPage::bytes, what));
     if (header.magic != ledger_magic) {
-        return failure(ErrorCode::ledger_damaged,
-                       fmt::format("{} is not the file of a ledger: {}", what, remedy::good_copy));
+        return ledger_damaged("{} is not the file of a ledger: {}", what, remedy::good_copy);
     }
     if (header.version != ledger_version) {
         return unusable(fmt::format("{} was written by {} program (format version {}, this one knows {}): use that one",
@@ -38,8 +37,7 @@ Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Fold
                                     ledger_version));
     }
     if (header.crc != crc_of_header(header) || header.identity.format > OutputFormat::jsonl) {
-        return failure(ErrorCode::ledger_damaged,
-                       fmt::format("{} is damaged (its checksum is wrong): {}", what, remedy::good_copy));
+        return ledger_damaged("{} is damaged (its checksum is wrong): {}", what, remedy::good_copy);
     }
     LedgerFile file;
     file.identity_ = header.identity;
@@ -62,9 +60,8 @@ Result<bool> LedgerFile::create(FileSystem& files, const Folders& folders, const
 
 Result<void> LedgerFile::check_name(const Folders& folders) const {
     if (!status_if_same(folders.data.get(), ".anel/ledger", present_.inode)) {
-        return failure(
-            ErrorCode::modified_externally,
-            fmt::format(".anel/ledger was removed or replaced while the ring ran: {}", remedy::put_back(folders.path)));
+        return modified_externally(".anel/ledger was removed or replaced while the ring ran: {}",
+                                   remedy::put_back(folders.path));
     }
     return {};
 }

@@ -10,9 +10,9 @@
 #include "common/assert.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/disk/crc32c.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/disk/file_header.hpp"
-#include "ring/ledger/disk/remedies.hpp"
 
 namespace anel {
 namespace {
@@ -62,17 +62,15 @@ Result<std::unique_ptr<Segment>> Segment::open(FileSystem& files, int journal, S
     segment->fd_ = std::move(fd);
     auto& header = segment->header_ = ANEL_TRY(read_header<SegmentHeader>(segment->fd(), MappedPage::bytes, what));
     if (header.magic != segment_magic) {
-        return failure(ErrorCode::ledger_damaged,
-                       fmt::format("{} is not a segment of a journal: {}", what, remedy::good_copy));
+        return ledger_damaged("{} is not a segment of a journal: {}", what, remedy::good_copy);
     }
     if (header.version != segment_version) {
-        return failure(ErrorCode::unsupported, fmt::format("{} has format version {}, this program knows {}: use the "
-                                                           "program that wrote it",
-                                                           what, header.version, segment_version));
+        return failure(ErrorCode::unsupported,
+                       fmt::format("{} has format version {}, this program knows {}: use the program that wrote it",
+                                   what, header.version, segment_version));
     }
     if (header.crc != crc_of_header(header) || header.number != number.value || header.ledger != ledger.value) {
-        return failure(ErrorCode::ledger_damaged,
-                       fmt::format("the header of {} is damaged or of another ledger: {}", what, remedy::good_copy));
+        return ledger_damaged("the header of {} is damaged or of another ledger: {}", what, remedy::good_copy);
     }
     segment->words_ = ANEL_TRY(MappedPage::map(segment->fd(), write, what));
     segment->from_earlier_boot_ = header.boot != boot;
@@ -214,10 +212,8 @@ void Segment::append(const RecordHeader& header) {
 }
 
 tl::unexpected<Error> Segment::damaged(std::uint64_t slot, std::uint64_t offset, std::string_view why) const {
-    return failure(
-        ErrorCode::ledger_damaged,
-        fmt::format("the record of round {} (.anel/journal/{}, slot {}, byte {}) cannot be read back: {}: {}",
-                    header_.base_round + slot, header_.number, slot, offset, why, remedy::good_copy));
+    return ledger_damaged("the record of round {} (.anel/journal/{}, slot {}, byte {}) cannot be read back: {}: {}",
+                          header_.base_round + slot, header_.number, slot, offset, why, remedy::good_copy);
 }
 
 }  // namespace anel

@@ -1,14 +1,13 @@
 #include "ring/ledger/output/block_sums.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>
 
 #include "common/assert.hpp"
 #include "ring/ledger/disk/crc32c.hpp"
-#include "ring/ledger/disk/remedies.hpp"
+#include "ring/ledger/disk/errors.hpp"
 
 namespace anel {
 namespace {
@@ -62,10 +61,8 @@ Result<void> write_block_sums(FileSystem& files, const Folders& folders, const B
     if (sums.finished().empty()) return {};
     auto before = ANEL_TRY(count_block_sums(files, folders));
     if (before < sums.first_finished()) {
-        return failure(
-            ErrorCode::ledger_damaged,
-            fmt::format(".anel/blocks was removed or shortened: it has checksums of {} MiB, {} were written: {}",
-                        before, sums.first_finished(), remedy::adopt(folders.path)));
+        return ledger_damaged(".anel/blocks was removed or shortened: it has checksums of {} MiB, {} were written: {}",
+                              before, sums.first_finished(), remedy::adopt(folders.path));
     }
     return put_block_sums(files, folders, sums.first_finished(), sums.finished());
 }

@@ -1,7 +1,6 @@
 #include "ring/ledger/output/output.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
@@ -9,8 +8,8 @@
 #include <limits>
 
 #include "ring/core/xxh3.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
-#include "ring/ledger/disk/remedies.hpp"
 
 namespace anel {
 
@@ -199,8 +198,7 @@ Result<std::uint64_t> Output::tail_hash(std::uint64_t end) const {
     Bytes tail(std::min(end - file_before(end).base, tail_bytes));
     auto got = ANEL_TRY(read(tail, end - tail.size()));
     if (got < tail.size()) {
-        return failure(ErrorCode::modified_externally,
-                       fmt::format("output.txt is shorter than the {} bytes that are certain", end));
+        return modified_externally("output.txt is shorter than the {} bytes that are certain", end);
     }
     return XXH3_64bits(tail.data(), tail.size());
 }
@@ -208,17 +206,15 @@ Result<std::uint64_t> Output::tail_hash(std::uint64_t end) const {
 Result<std::uint64_t> Output::checked_size(std::uint64_t bytes) const {
     const auto status = status_if_same(data_, name, identity().inode);
     if (!status) {
-        return failure(
-            ErrorCode::modified_externally,
-            fmt::format("output.txt was removed or replaced while the ring ran: put the old file back, or {}",
-                        remedy::adopt(path_)));
+        return modified_externally(
+            "output.txt was removed or replaced while the ring ran: put the old file back, or {}",
+            remedy::adopt(path_));
     }
     const std::uint64_t least = bytes - std::min(bytes, newest().base);
     const auto size = status->bytes;
     if (size < least) {
-        return failure(ErrorCode::modified_externally,
-                       fmt::format("output.txt was shortened to {} bytes, {} were written: {}", size, least,
-                                   remedy::repair(path_)));
+        return modified_externally("output.txt was shortened to {} bytes, {} were written: {}", size, least,
+                                   remedy::repair(path_));
     }
     return size;
 }
@@ -231,9 +227,8 @@ Result<void> Output::check_end(std::uint64_t bytes) const {
     const auto size = ANEL_TRY(checked_size(bytes));
     const std::uint64_t written = bytes - std::min(bytes, newest().base);
     if (size <= written) return {};
-    return failure(ErrorCode::modified_externally,
-                   fmt::format("output.txt has {} bytes, {} were written; somebody else wrote after them: {}", size,
-                               written, remedy::cut_off(path_, written)));
+    return modified_externally("output.txt has {} bytes, {} were written; somebody else wrote after them: {}", size,
+                               written, remedy::cut_off(path_, written));
 }
 
 }  // namespace anel

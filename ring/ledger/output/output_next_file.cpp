@@ -10,9 +10,9 @@
 #include <cstdio>
 
 #include "common/lines.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/disk/random_number.hpp"
-#include "ring/ledger/disk/remedies.hpp"
 #include "ring/ledger/output/output.hpp"
 
 namespace anel {
@@ -59,13 +59,13 @@ Result<std::optional<Output>> Output::open(FileSystem& files, const Folders& fol
 
 Result<Output> Output::reopen(FileSystem& files, const Folders& folders) {
     auto output = ANEL_TRY(open(files, folders, true));
-    if (!output) return failure(ErrorCode::modified_externally, "output.txt was removed while the ring ran");
+    if (!output) return modified_externally("output.txt was removed while the ring ran");
     return std::move(*output);
 }
 
 Result<void> Output::follow(const OutputFile& file) {
     if (file.number > newest().number && !ANEL_TRY(open_newest())) {
-        return failure(ErrorCode::modified_externally, "output.txt was removed while the ring ran");
+        return modified_externally("output.txt was removed while the ring ran");
     }
     // Each file is entered in the series before the next one can be begun.
     return file.number > newest().number + 1 ? series_is_cut(path_) : Result<void>{};
@@ -92,10 +92,9 @@ Result<void> Output::check_turn() const {
     const auto finished = finished_name(newest().number);
     struct stat status {};
     if (::fstatat(data_, finished.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0 && status.st_ino != identity().inode) {
-        return failure(ErrorCode::modified_externally,
-                       fmt::format("{} is in the way: output.txt gets that name when the output goes on in a new file; "
-                                   "move it away",
-                                   (path_ / finished).string()));
+        return modified_externally(
+            "{} is in the way: output.txt gets that name when the output goes on in a new file; move it away",
+            (path_ / finished).string());
     }
     return {};
 }
@@ -108,7 +107,7 @@ Result<OutputFile> Output::prepare_next() const {
     next.identity = ANEL_TRY(identity_of(fd.get(), "a new output.txt"));
     if (files_->fsync(fd.get()) != 0) return sync_failure("a new output.txt", errno);
     if (!ANEL_TRY(link_file(*files_, fd.get(), data_, waiting_name(next)))) {
-        return failure(ErrorCode::fenced, "a random number came twice");
+        return fenced("a random number came twice");
     }
     ANEL_TRY(fsync_folder(*files_, data_, "the data folder"));
     fail_points::pass("output.prepared");
@@ -152,8 +151,7 @@ Result<void> Output::turn(const OutputFile& next) {
     static_cast<void>(show_move());  // the next write tries again and reports the error
     ANEL_TRY(fsync_folder(*files_, data_, "the data folder"));
     if (newest().number < next.number) {
-        return failure(ErrorCode::modified_externally,
-                       fmt::format("the new output.txt was removed before it had its name: {}", remedy::adopt(path_)));
+        return modified_externally("the new output.txt was removed before it had its name: {}", remedy::adopt(path_));
     }
     return {};
 }

@@ -1,14 +1,13 @@
 #include "ring/ledger/output/series_file.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <cerrno>
 
 #include "common/assert.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/disk/crc32c.hpp"
-#include "ring/ledger/disk/remedies.hpp"
+#include "ring/ledger/disk/errors.hpp"
 
 namespace anel {
 namespace {
@@ -68,8 +67,7 @@ Result<std::vector<OutputFile>> read_series(FileSystem& files, int anel) {
         // A power cut may leave the last entry torn, and nothing relied on it yet. A bad entry before a good one is damage.
         if (entry.crc != crc_of(entry) || offset_of(entry.file.number) != at) continue;
         if (at != offset_of(series.size() + 1)) {
-            return failure(ErrorCode::ledger_damaged,
-                           fmt::format(".anel/series is damaged (entry {}): {}", series.size() + 1, remedy::good_copy));
+            return ledger_damaged(".anel/series is damaged (entry {}): {}", series.size() + 1, remedy::good_copy);
         }
         series.push_back(entry.file);
     }
@@ -77,8 +75,7 @@ Result<std::vector<OutputFile>> read_series(FileSystem& files, int anel) {
 }
 
 tl::unexpected<Error> series_is_cut(const std::filesystem::path& folder) {
-    return failure(ErrorCode::ledger_damaged, fmt::format("{}/.anel/series was removed or shortened: {}",
-                                                          folder.string(), remedy::put_back(folder)));
+    return ledger_damaged("{}/.anel/series was removed or shortened: {}", folder.string(), remedy::put_back(folder));
 }
 
 Result<void> write_series_entry(FileSystem& files, int anel, const OutputFile& file,

@@ -1,12 +1,29 @@
-// What to do after something other than the ring changed the data folder, as messages say it. docs/OPERATIONS.md has
-// more.
+// The ledger's most common errors, and the advice that their messages end with. docs/OPERATIONS.md has more.
 #pragma once
 
 #include <fmt/format.h>
 
 #include <filesystem>
 
-namespace anel::remedy {
+#include "common/result.hpp"
+
+namespace anel {
+
+template <class... Args>
+[[nodiscard]] tl::unexpected<Error> fenced(fmt::format_string<Args...> text, Args&&... args) {
+    return failure(ErrorCode::fenced, fmt::format(text, std::forward<Args>(args)...));
+}
+template <class... Args>
+[[nodiscard]] tl::unexpected<Error> ledger_damaged(fmt::format_string<Args...> text, Args&&... args) {
+    return failure(ErrorCode::ledger_damaged, fmt::format(text, std::forward<Args>(args)...));
+}
+template <class... Args>
+[[nodiscard]] tl::unexpected<Error> modified_externally(fmt::format_string<Args...> text, Args&&... args) {
+    return failure(ErrorCode::modified_externally, fmt::format(text, std::forward<Args>(args)...));
+}
+
+/// What to do after something other than the ring changed the data folder.
+namespace remedy {
 
 inline std::string repair(const std::filesystem::path& folder) {
     return fmt::format("stop all nodes and run anel repair {}", folder.string());
@@ -31,4 +48,5 @@ inline std::string put_back(const std::filesystem::path& folder) {
 inline constexpr const char* good_copy =
     "stop all nodes and put a good copy of that file back, or begin a new ledger (OPERATIONS.md, section 7)";
 
-}  // namespace anel::remedy
+}  // namespace remedy
+}  // namespace anel
