@@ -13,13 +13,13 @@
 namespace anel {
 namespace {
 
-/// One look at the ledger. It ends at the first difference.
+/// One pass over the ledger. It ends at the first difference.
 class Auditor {
 public:
     Auditor(const LedgerView& view, Output& output, AuditScope scope) : scope_{scope}, view_{view}, output_{output} {}
 
-    /// `fenced`: the ring went on meanwhile, so look again. Any other error is a difference.
-    Result<void> look() {
+    /// `fenced`: the ring has moved on meanwhile, so start again. Any other error is a difference.
+    Result<void> run() {
         const auto& identity = view_.file.identity();
         report_.adopted_bytes = identity.adopted_bytes;
         ANEL_TRY(check_files(view_.folders, view_.file, output_.file()));
@@ -48,7 +48,7 @@ private:
         return modified_externally("{}: {}", what, remedy::repair(view_.folders.path));
     }
 
-    /// The output may have gone on in new files since it was opened.
+    /// The output may have moved to new files since it was opened.
     Result<void> follow_output(SegmentNumber newest) {
         if (newest.value == 0) return {};
         auto segment = ANEL_TRY(view_.open_segment(newest, Access::read));
@@ -117,7 +117,7 @@ private:
         const std::string name = fmt::format(".anel/journal/{}", header.number);
         if (!continues(header)) return modified_externally("{} does not continue the segment before it", name);
         auto slots = ANEL_TRY(segment.slots());
-        // The text of these rounds may be in a new file that got its name only after the first look.
+        // The text of these rounds may be in a new file that got its name only after the audit began.
         if (slots > 0) ANEL_TRY(output_.file().follow(header.output));
         ANEL_TRY(check_filler(header, newest && slots == 0));
         at_ = ANEL_TRY(segment.position_at(0));
@@ -193,7 +193,7 @@ private:
     std::optional<Checkpoint> checkpoint_;
     bool compared_ = false;
     Position at_;
-    std::uint64_t kept_from_ = 0;  ///< of the output: what is before was removed
+    std::uint64_t kept_from_ = 0;  ///< the output before this offset was removed
     ReadAhead ahead_;
 };
 
@@ -215,10 +215,10 @@ Result<AuditReport> audit(FileSystem& files, OpenedLedger& opened, AuditScope sc
     constexpr int attempts = 20;
     for (int attempt = 0; attempt < attempts; ++attempt) {
         Auditor auditor{opened.view(files), opened.output, scope};
-        auto looked = auditor.look();
-        if (!looked && looked.error().code == ErrorCode::fenced) continue;
-        if (!looked) {
-            auditor.report().difference = looked.error().text;
+        auto result = auditor.run();
+        if (!result && result.error().code == ErrorCode::fenced) continue;
+        if (!result) {
+            auditor.report().difference = result.error().text;
         }
         return std::move(auditor.report());
     }

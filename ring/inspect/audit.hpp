@@ -1,4 +1,4 @@
-// `anel verify`: compares output.txt with the ledger, byte for byte. It only reads, and the ring may run.
+// `anel verify`: compares output.txt with the ledger, byte for byte. It only reads, so the ring may be running.
 #pragma once
 
 #include <filesystem>
@@ -40,9 +40,9 @@ enum class AuditScope {
     journal,  ///< only the text that the journal still has; older text may be gone
 };
 /// Audits the ledger of a folder. An error means that there is nothing to audit: no folder, no ledger, or no right to
-/// read it. Whatever is wrong with a ledger is told as a difference.
+/// read it. Whatever is wrong with a ledger is reported as a difference.
 [[nodiscard]] Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope = AuditScope::all);
-/// Audits a ledger that is open already. The ring may have gone on since.
+/// Audits a ledger that is already open. The ring may have moved on since.
 [[nodiscard]] Result<AuditReport> audit(FileSystem& files, OpenedLedger& opened, AuditScope scope = AuditScope::all);
 
 /// The report for people, line by line. It says which part was compared byte by byte, and which by checksums.

@@ -9,16 +9,16 @@
 namespace anel {
 
 Result<std::optional<ByteRange>> OutputAudit::difference(std::string_view text, std::uint64_t offset) {
-    auto stands = as_text(ANEL_TRY(ahead_.get(read_, offset, text.size())));
-    if (stands != text) {
+    auto actual = as_text(ANEL_TRY(ahead_.get(read_, offset, text.size())));
+    if (actual != text) {
         ahead_.forget();  // it may have been written since it was read
-        stands = as_text(ANEL_TRY(ahead_.get(read_, offset, text.size())));
+        actual = as_text(ANEL_TRY(ahead_.get(read_, offset, text.size())));
     }
-    if (stands == text) return std::optional<ByteRange>{};
-    const auto first = std::mismatch(stands.begin(), stands.end(), text.begin(), text.end()).second;
+    if (actual == text) return std::optional<ByteRange>{};
+    const auto first = std::mismatch(actual.begin(), actual.end(), text.begin(), text.end()).second;
     auto last = text.end();
-    if (stands.size() == text.size()) {
-        last = std::mismatch(stands.rbegin(), stands.rend(), text.rbegin()).second.base();
+    if (actual.size() == text.size()) {
+        last = std::mismatch(actual.rbegin(), actual.rend(), text.rbegin()).second.base();
     }
     return std::optional{ByteRange{offset + static_cast<std::uint64_t>(first - text.begin()),
                                    offset + static_cast<std::uint64_t>(last - text.begin())}};
@@ -47,7 +47,8 @@ Result<SeriesAudit> OutputAudit::check_series() const {
         } else {
             ++found.files;
         }
-        // It may be shorter after a power cut, before the ring has started again. Its text is compared as well.
+        // It may be shorter after a power cut, before the ring has started again. The comparison of its text finds
+        // that.
         if (size && *size > bytes) {
             found.longer = fmt::format("{} has {} bytes, the ring wrote {}: cut off the rest (truncate -s {} {})", name,
                                        *size, bytes, bytes, name);

@@ -1,4 +1,4 @@
-// The part of an audit that looks at the output: text against the records of the journal, older text against checksums.
+// The part of an audit that checks the output: recent text against the journal's records, older text against checksums.
 #pragma once
 
 #include "ring/ledger/disk/byte_range.hpp"
@@ -8,13 +8,13 @@
 
 namespace anel {
 
-/// What the checksums say of text that is older than the journal.
+/// What the checksums show about text that is older than the journal.
 struct BlocksAudit {
     std::vector<ByteRange> faults;          ///< text that differs from what was written, in whole MiB
     std::optional<std::uint64_t> sums_end;  ///< the checksums end at this byte, which is too early
 };
 
-/// Text as the records have it. It is taken in place of what output.txt has when the checksum of a whole MiB is made.
+/// Text as the records have it. It replaces what output.txt has when the checksum of a whole MiB is computed.
 struct Overlay {
     std::uint64_t begin = 0;
     Bytes bytes;

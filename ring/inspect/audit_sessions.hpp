@@ -1,5 +1,5 @@
-// The part of an audit that looks at sessions: each client's messages come once, in order, and are as many as the
-// rounds say.
+// The part of an audit that checks sessions: each client's messages appear once and in order, and their number matches
+// the rounds.
 #pragma once
 
 #include <map>

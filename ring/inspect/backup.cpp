@@ -47,7 +47,7 @@ ReadAt reader_of(int fd, const std::string& name) {
     return [fd, name](std::span<std::byte> into, std::uint64_t at) { return read_at(fd, into, at, name); };
 }
 
-/// Makes a new durable file with bytes [0, end) of `read`, where `first` takes the place of the first bytes.
+/// Makes a new durable file with bytes [0, end) of `read`, with `first` in place of the first bytes.
 Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first, int folder,
                         const std::string& name) {
     const Descriptor to{files.open(folder, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)};

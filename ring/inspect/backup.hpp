@@ -1,4 +1,4 @@
-// `anel backup`: copies a whole ledger as it is at one moment. The ring may run.
+// `anel backup`: copies a whole ledger as it is at one moment. The ring may be running.
 #pragma once
 
 #include <filesystem>
@@ -23,11 +23,13 @@ struct BackupReport {
 [[nodiscard]] tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder);
 
 /// Copies what the ring has decided by now into `target`, a new or an empty folder. `.anel/ledger` is copied last, so
-/// that an unfinished copy is not taken for a ledger. Before a ring can use the copy, it needs `anel repair --adopt`.
+/// that an unfinished copy is not mistaken for a ledger. Before a ring can use the copy, it needs `anel repair
+/// --adopt`.
 [[nodiscard]] Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target);
 
-/// Makes equal backups of a ring that has stopped, and keeps nodes from starting meanwhile. Nothing is copied if a node
-/// lives (`folder_unusable`) or a target is not empty (`bad_configuration`). `modified_externally`: a copy is unsound.
+/// Makes identical backups of a ring that has stopped, and keeps nodes from starting meanwhile. Nothing is copied if a
+/// node is running (`folder_unusable`) or a target is not empty (`bad_configuration`). `modified_externally`: a copy is
+/// unsound.
 [[nodiscard]] Result<BackupReport> migrate(const std::filesystem::path& folder,
                                            const std::vector<std::filesystem::path>& targets);
 

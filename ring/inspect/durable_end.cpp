@@ -8,11 +8,11 @@ Result<DurableMark> DurableEnd::look() {
     output_.forget_finished();  // files that were removed must be closed, or the disk does not get their space back
     for (int attempt = 0;; ++attempt) {
         auto found = look_once();
-        const bool touched = !found && found.error().code == ErrorCode::modified_externally;
-        // The output may have gone on in a new file meanwhile.
+        const bool modified = !found && found.error().code == ErrorCode::modified_externally;
+        // The output may have moved to a new file meanwhile.
         const bool moved =
             segment_ && (segment_->sealed() || segment_->header().output.number > output_.newest().number);
-        if (!touched || !moved || attempt == attempts_max) return found;
+        if (!modified || !moved || attempt == attempts_max) return found;
     }
 }
 
@@ -46,7 +46,7 @@ Result<void> DurableEnd::follow() {
             continue;
         }
         if (segment_ && !ANEL_TRY(view_.is_trimmed(segment_->number()))) return {};  // sealed, and no successor yet
-        segment_.reset();  // the journal was trimmed beyond it since the last look
+        segment_.reset();  // the journal was trimmed beyond it since the last call
     }
     return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be read");
 }

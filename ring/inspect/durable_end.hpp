@@ -1,7 +1,7 @@
-// How far output.txt is certain: written, durable, and never to change again. For readers, while the ring runs.
+// How far output.txt is certain: written, durable, and never to change again. Readers use this while the ring runs.
 //
-// The words of the segments say so, and every process on the machine can map them. So readers get the same answer
-// whether a node works, is paused, or cannot be reached.
+// The answer is in the words of the segments, and every process on the machine can map them. So readers get the same
+// answer whether a node works, is paused, or cannot be reached.
 #pragma once
 
 #include <memory>
@@ -11,7 +11,7 @@
 namespace anel {
 
 struct DurableMark {
-    std::uint64_t begin = 0;   ///< bytes; text before was in files that were removed
+    std::uint64_t begin = 0;   ///< bytes; earlier text was in files that were removed
     std::uint64_t offset = 0;  ///< bytes of output, up to the end of a round
     Round round;               ///< the last round before `offset`
     bool all = true;           ///< no decided round follows

@@ -27,7 +27,7 @@ Result<BlockSums> copy_series(const LedgerView& old, const Folders& fresh, const
                              : ANEL_TRY(read_series_front(old.files, old.folders.anel.get(), file.number));
             if (file.base == kept_from) {
                 sums = BlockSums{kept_from, front.value_or(0)};
-                front = sums.partial();  // also if nobody knew it: the sum that follows must begin with the same
+                front = sums.partial();  // even if it was unknown: the next sum must start from the same value
             }
             ANEL_TRY(write_series_entry(old.files, fresh.anel.get(), file, front));
         }
@@ -102,7 +102,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const Output& output, 
     std::error_code ignored;  // what an interrupted repair left; if it cannot be removed, the next step fails
     std::filesystem::remove_all(old.folders.path / unfinished_ledger, ignored);
     ANEL_TRY(make_inner_folders(old.files, fresh, unfinished_ledger));
-    // Without them the ring would serve everybody, also those that have no key.
+    // Without the keys, the ring would serve every client, even those without a key.
     ANEL_TRY(copy_keys(old.files, old.folders, fresh));
     LedgerIdentity identity = old.file.identity();
     if (id == identity.id && ANEL_TRY(follows_log(old.folders))) ANEL_TRY(note_follows_log(old.files, fresh));
@@ -111,7 +111,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const Output& output, 
     identity.adopted_bytes = identity.base_offset = size;
     if (end.at.round.value > 0) ANEL_TRY(make_journal(old, fresh, identity.id, output, end, size));
     ANEL_TRY(LedgerFile::create(old.files, fresh, identity));
-    // Whoever copied the folder has synced nothing, and the new ledger says that all of it is durable.
+    // The program that copied the folder may have synced nothing, but the new ledger says that all of it is durable.
     if (old.files.sync_all(old.folders.data.get()) != 0) return sync_failure("the data folder", errno);
     ANEL_TRY(rename_folder(old.files, old.folders, ledger_folder, aside));
     ANEL_TRY(rename_folder(old.files, old.folders, unfinished_ledger, ledger_folder));

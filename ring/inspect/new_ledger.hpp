@@ -1,7 +1,7 @@
-// A new ledger takes the place of one that cannot answer for output.txt any more, and goes on where that one ended.
+// A new ledger replaces one that can no longer vouch for output.txt, and continues where that one ended.
 //
 // It is an ordinary ledger, as if a checkpoint had just trimmed its journal: one empty segment, and a checkpoint with
-// the last round and all sessions. So nodes that start on it need to know nothing of what was repaired.
+// the last round and all sessions. So nodes that start on it need to know nothing about the repair.
 #pragma once
 
 #include "ring/ledger/journal/kept_journal.hpp"
@@ -17,9 +17,9 @@ struct LedgerEnd {
     Snapshot sessions;  ///< after that round
 };
 
-/// Begins the new ledger after the last byte of the output, which ends with a line feed. All text before is accepted as
-/// it is now, and gets checksums. If the process dies in here, the old ledger is still there, or finish_replacement()
-/// completes the new one.
+/// Begins the new ledger after the last byte of the output, which ends with a line feed. All earlier text is accepted
+/// as it is now, and gets checksums. If the process dies in here, the old ledger is still there, or
+/// finish_replacement() completes the new one.
 /// @param id  of the new ledger
 /// @return the name of the folder that has the old ledger from now on
 [[nodiscard]] Result<std::string> replace_ledger(const LedgerView& old, const Output& output, const LedgerEnd& end,

@@ -1,4 +1,4 @@
-// A ledger that is opened for reading alone, by audits, backups and feeds. The ring may run.
+// A ledger that is opened for reading only, by audits, backups and feeds. The ring may be running.
 #pragma once
 
 #include "ring/ledger/journal/kept_journal.hpp"

@@ -60,7 +60,7 @@ private:
         const auto newest = ANEL_TRY(view_.open_segment(kept.newest, Access::read));
         if (!newest) return missing_segment(view_.folders, kept.newest);
         const auto& file = newest->header().output;
-        // After a restart of the machine the file before may be torn: the ring writes it again and names the new one.
+        // After a restart of the machine the previous file may be torn. The ring writes it again and names the new one.
         const bool torn = newest->from_earlier_boot() && options_.mode != RepairMode::adopt;
         return options_.dry_run || torn ? output_->follow(file) : output_->turn(file);
     }
@@ -82,7 +82,7 @@ private:
                 "times: {}",
                 end_.at.round.value, kept_.mark->round.value, view_.folders.path.string(), remedy::good_copy);
         }
-        // One round alone may have been edited. If none of several is as it was, nothing is written over what is there.
+        // A single round may have been edited. But if several rounds differ and none matches, overwrite nothing.
         if (!recognised_ && unrecognised_rounds_ > 1) {
             return modified_externally(
                 "{}/output.txt has other text where the journal's rounds belong: something was inserted or removed "
@@ -160,7 +160,7 @@ private:
     Result<void> put(std::string_view text, std::uint64_t offset) {
         overlay_.extend(as_bytes(text), offset);
         if (offset < kept_from_) return {};
-        // Text that is accepted is written whole: if a write of it failed before, only the kernel's memory may have it.
+        // An adoption writes all text again: if an earlier write-back failed, the text may be only in the page cache.
         if (writing_ && report_.adopted) return output_->write(text, offset);
         const auto found = audit_ ? ANEL_TRY(audit_->difference(text, offset))
                                   : std::optional{ByteRange{offset, offset + text.size()}};
@@ -217,7 +217,8 @@ private:
     }
 
     Result<void> adopt() {
-        // Blanks are durable before text is written after them: a power cut must not leave a hole that looks like text.
+        // Make the blanks durable before text is written after them: a power cut must not leave a hole that looks like
+        // text.
         for (const auto& range : report_.lost) {
             ANEL_TRY(output_->write_filler(range.begin, range.end));
         }
@@ -231,8 +232,8 @@ private:
         return {};
     }
 
-    /// Makes output.txt end with a whole line. Text that a power cut left after the last round becomes blanks, because it
-    /// was never acked. All other text stays.
+    /// Makes output.txt end with a whole line. Text that a power cut left after the last round becomes blanks, because
+    /// it was never acked. All other text stays.
     Result<void> end_output() {
         if (report_.after && !report_.restored() && !report_.appended_at) {
             return output_->write_filler(report_.after->begin, report_.after->end);
@@ -252,7 +253,7 @@ private:
     SessionTable sessions_;        ///< after the last round
     std::uint64_t kept_from_ = 0;  ///< text before this byte was in files that were removed
     std::uint64_t size_ = 0;       ///< of the output, before anything was written
-    Overlay overlay_;              ///< the journal's part of the MiB that it begins in
+    Overlay overlay_;              ///< the journal's part of the MiB in which the journal begins
     ReadAhead ahead_;
     Round sessions_from_;      ///< of the checkpoint whose sessions were read; 0: none
     bool recognised_ = false;  ///< the text of some round is where it belongs

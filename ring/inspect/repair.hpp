@@ -1,8 +1,9 @@
-// `anel repair`: puts a data folder in order again that something other than the ring has changed, or accepts it as it
+// `anel repair`: restores a data folder after something other than the ring has changed it, or accepts the folder as it
 // is.
 //
-// A plain repair writes only what decided records say, so it may end at any moment and be run again. With `adopt`,
-// output.txt as it stands becomes the truth, and a new ledger goes on after it: docs/decisions/0018 says why.
+// A plain repair writes only what decided records say, so it can be interrupted at any moment and be run again. With
+// `adopt`, output.txt as it stands becomes the truth, and a new ledger continues after it: docs/decisions/0018 says
+// why.
 #pragma once
 
 #include <filesystem>
@@ -21,8 +22,8 @@ enum class RepairMode {
 struct RepairOptions {
     std::filesystem::path folder;
     RepairMode mode = RepairMode::rewrite;
-    bool dry_run = false;  ///< look only; nodes may run
-    bool keep_id = false;  ///< the folder is a copy of a replicated ledger, which goes on (ring/replicated)
+    bool dry_run = false;  ///< only check; nodes may be running
+    bool keep_id = false;  ///< the folder is a copy of a replicated ledger, which continues (ring/replicated)
 
     // For tests.
     FileSystem* files = nullptr;  ///< none: the real one
@@ -35,7 +36,7 @@ struct RepairReport {
     std::vector<ByteRange> changed;    ///< text that differs and is older than the journal, in whole MiB
     std::vector<ByteRange> unchecked;  ///< text that no checksum covers: its MiB was cut, or the checksums are lost
     std::optional<ByteRange> after;    ///< text after the last round, which the ledger does not know
-    std::optional<std::uint64_t> appended_at;     ///< byte of output.txt from which on somebody else wrote
+    std::optional<std::uint64_t> appended_at;     ///< where in output.txt somebody else's text begins
     std::optional<std::uint64_t> sums_lost_from;  ///< `.anel/blocks` ends at this byte of output.txt
     bool output_missing = false;
     bool output_replaced = false;
@@ -45,10 +46,10 @@ struct RepairReport {
     Round last_round;
     Sequence last_sequence;
     bool adopted = false;                   ///< a new ledger was made (would be, in a dry run)
-    std::optional<std::string> old_ledger;  ///< the folder that has the old one since
+    std::optional<std::string> old_ledger;  ///< the folder that now has the old one
 
     [[nodiscard]] bool restored() const { return ledger_copied || output_replaced; }
-    /// A plain repair writes only to the ledger's own file, and never after a hole, which the next check would then miss.
+    /// A plain repair writes only to the ledger's own file, and never after a hole, which the next check would miss.
     [[nodiscard]] bool may_rewrite() const { return !output_missing && !restored() && lost.empty(); }
     /// All text is there as it was written, in the output or at least in the journal.
     [[nodiscard]] bool has_all_text() const {
@@ -58,8 +59,8 @@ struct RepairReport {
     [[nodiscard]] bool needs_adoption() const { return !has_all_text() || restored() || sums_lost_from || appended_at; }
 };
 
-/// `folder_unusable`: nothing to repair here, or a node runs. `ledger_damaged`: nothing on the volume can restore it;
-/// the text says what to do. Nothing was changed then.
+/// `folder_unusable`: there is nothing to repair here, or a node is running. `ledger_damaged`: nothing on the volume
+/// can restore it; the text says what to do. Nothing was changed then.
 [[nodiscard]] Result<RepairReport> repair(const RepairOptions& options);
 
 /// The report for people, line by line; the last one says how it ended.

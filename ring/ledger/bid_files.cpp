@@ -13,7 +13,7 @@ BidFiles::BidFiles(FileSystem& files, const std::filesystem::path& data, NodeId 
 }
 
 void BidFiles::find_folder() {
-    files_.make_folder(AT_FDCWD, path_.c_str(), 0777);  // if it is there, or cannot be made, open says so
+    files_.make_folder(AT_FDCWD, path_.c_str(), 0777);  // if this fails, the open below decides
     folder_ = Descriptor{files_.open(AT_FDCWD, path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0)};
 }
 
@@ -24,7 +24,7 @@ Descriptor BidFiles::open(NodeId node, int flags) {
     };
     auto file = opened();
     if (file.valid()) return file;
-    find_folder();  // the other one may have been removed
+    find_folder();  // the folder may have been removed
     return opened();
 }
 
@@ -45,7 +45,7 @@ bool BidFiles::put(std::span<const Blob> chunks) {
             pieces[index] = {const_cast<std::byte*>(view.data()), view.size()};
             bytes += view.size();
         }
-        // A short write means a full disk: then the bid travels.
+        // A short write means a full disk: then the bid travels on the token.
         const auto written =
             files_.write(own_.get(), pieces.data(), static_cast<int>(count), static_cast<off_t>(offset));
         if (written < 0 || static_cast<std::uint64_t>(written) != bytes) return false;
@@ -56,10 +56,10 @@ bool BidFiles::put(std::span<const Blob> chunks) {
 }
 
 Blob BidFiles::get(NodeId node, std::size_t bytes) {
-    // Opened anew each time: its bidder may have made another one.
+    // Open the file each time, because its bidder may have made a new one.
     const auto file = open(node, O_RDONLY);
     if (!file.valid()) return {};
-    // How much is asked for came over the network, perhaps from a stranger: room is made for what is there.
+    // The requested size came over the network and cannot be trusted, so allocate no more than the file has.
     struct stat status {};
     if (::fstat(file.get(), &status) != 0) return {};
     bytes = std::min(bytes, static_cast<std::size_t>(status.st_size));

@@ -17,7 +17,7 @@ public:
 
 private:
     void find_folder();
-    /// @return none where that cannot be done.
+    /// Returns an invalid descriptor if the file cannot be opened.
     [[nodiscard]] Descriptor open(NodeId node, int flags);
 
     FileSystem& files_;

@@ -14,16 +14,16 @@ namespace anel {
 /// Checks that the folders of a ledger are there. `ledger_damaged`.
 [[nodiscard]] Result<void> check_inner_folders(Folders& folders);
 
-/// Checks that `.anel/ledger` and output.txt are still the same files, and no copies. `modified_externally`.
+/// Checks that `.anel/ledger` and output.txt are still the same files, and not copies. `modified_externally`.
 [[nodiscard]] Result<void> check_files(const Folders& folders, const LedgerFile& file, const Output& output);
 
 /// Which file must have output.txt's name while `file` is the newest.
 [[nodiscard]] const FileIdentity& output_of(const LedgerIdentity& identity, const OutputFile& file);
 
-/// Checks that the files are no copies, that output.txt and `.anel/blocks` were not shortened, and that the end of
+/// Checks that the files are not copies, that output.txt and `.anel/blocks` were not shortened, and that the end of
 /// output.txt was not changed. `modified_externally`, `ledger_damaged`.
-/// @param mark  of the newest checkpoint, read before `output` was opened: since then a running ring may have gone on
-///              in a new file and made a checkpoint there
+/// @param mark  of the newest checkpoint, read before `output` was opened: since then a running ring may have started a
+/// new file and made a checkpoint there
 [[nodiscard]] Result<void> check_start(FileSystem& files, const Folders& folders, const LedgerFile& file,
                                        const std::optional<CheckpointMark>& mark, const Output& output);
 
@@ -33,9 +33,10 @@ namespace anel {
 
 /// Whether the folder is a copy of a replicated log (ring/replicated) that a node has used. A backup of it is not.
 [[nodiscard]] Result<bool> follows_log(const Folders& folders);
-/// From now on it is, durably.
+/// Marks the folder as such a copy, durably.
 [[nodiscard]] Result<void> note_follows_log(FileSystem& files, const Folders& folders);
-/// Checks that it is not: without that log, a node would decide other rounds with the same numbers. `folder_unusable`.
+/// Checks that the folder is not such a copy. Without that log, a node would decide other rounds with the same numbers.
+/// `folder_unusable`.
 [[nodiscard]] Result<void> check_follows_no_log(const Folders& folders);
 
 [[nodiscard]] tl::unexpected<Error> output_is_missing(const Folders& folders);

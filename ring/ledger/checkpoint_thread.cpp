@@ -70,7 +70,7 @@ void CheckpointThread::run() {
         if (!freeing_.done()) {
             changed_.wait_for(lock, Freeing::pause, is_asked);
         } else if (output_.has_finished()) {
-            changed_.wait_for(lock, look_every, is_asked);
+            changed_.wait_for(lock, check_interval, is_asked);
         } else {
             changed_.wait(lock, is_asked);
         }

@@ -1,9 +1,9 @@
 // Makes checkpoints on a thread of its own, because that takes long. It also closes segments: the last close of a
 // removed one frees its space, which takes long as well.
 //
-// A checkpoint has these steps: wait until the round is durable, walk through the journal since the checkpoint before,
-// write again what output.txt may lack, sync output.txt and the checksums, make the checkpoint, remove what it makes
-// useless.
+// A checkpoint has these steps: wait until the round is durable, walk through the journal since the previous
+// checkpoint, write again what output.txt may lack, sync output.txt and the checksums, make the checkpoint, remove what
+// it makes obsolete.
 #pragma once
 
 #include "ring/ledger/disk/freeing.hpp"
@@ -17,14 +17,14 @@ namespace anel {
 class CheckpointThread {
 public:
     /// While this thread has finished files of the output open, it checks this often whether it can close them.
-    static constexpr std::chrono::seconds look_every{1};
+    static constexpr std::chrono::seconds check_interval{1};
     /// @param output  opened for this thread alone
     CheckpointThread(const LedgerView& view, SyncThread& sync, Output output);
     CheckpointThread(const CheckpointThread&) = delete;
     CheckpointThread& operator=(const CheckpointThread&) = delete;
     ~CheckpointThread();
 
-    /// The output goes on in a new file. `output` was just opened for this thread alone.
+    /// The output continues in a new file. `output` was just opened for this thread alone.
     void follow(Output output);
     /// Makes a checkpoint soon. If one still waits, this one takes its place.
     void begin(SegmentNumber segment, Snapshot snapshot);
@@ -49,14 +49,15 @@ private:
     void run();
     [[nodiscard]] bool has_work() const { return waiting_ || !unneeded_.empty() || !newer_outputs_.empty(); }
     /// Writes again the text that was written before this thread had the new file open (see Output::opened_before). The
-    /// next checkpoint would do so, too, but by then the file may be finished, and others would take it for new.
+    /// next checkpoint would do so, too, but by then the file may be finished, and other programs would treat it as
+    /// new.
     [[nodiscard]] Result<void> catch_up();
     /// Closes the files that a checkpoint covers, perhaps another node's, and those that were removed.
     void close_finished();
     /// Checks that the folder of checkpoints was not moved or replaced. `modified_externally`.
     [[nodiscard]] Result<void> check_folder() const;
-    /// Compares the last one or two MiB of output.txt with the records. `modified_externally`: after a checkpoint, a
-    /// start would take what is there for what the ring wrote.
+    /// Compares the last one or two MiB of output.txt with the records. A difference is `modified_externally`, because
+    /// after the checkpoint a start would accept the changed text as the ring's own.
     [[nodiscard]] Result<void> check_tail(const BlockSums& sums);
     [[nodiscard]] Result<void> write(Job& job);
     /// The steps of write() that follow the walk.

@@ -12,7 +12,7 @@
 namespace anel {
 namespace {
 
-/// If no more of the journal than this waits for a sync, the main loop may do that sync itself.
+/// If at most this much of the journal is waiting for a sync, the main loop may do that sync itself.
 constexpr std::uint64_t small_sync_bytes = 4096;
 
 OutputFill fill_at(const Segment& segment, const Position& position) {
@@ -148,7 +148,7 @@ void FileLedger::sync(SegmentNumber number, Round round, bool is_idle) {
     if (found != segments_.end() && found->second->from_earlier_boot()) {
         return;  // the machine was restarted since; the next grant makes it durable
     }
-    // The main loop syncs only a round that this node wrote. If it helps out a writer that is silent, the cause may be
+    // The main loop syncs only a round that this node wrote. If it steps in for a silent writer, the cause may be
     // a disk that hangs, and the loop must not hang, too.
     const bool is_own = written_.decided && written_.segment == number && written_.header.round == round.value;
     const bool may_wait = is_idle && is_own && found != segments_.end() &&  // it may be closed, after further epochs

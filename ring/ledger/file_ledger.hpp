@@ -1,6 +1,6 @@
 // The ledger on the shared volume: journal, checkpoints and output.txt. docs/DESIGN.md section 6 has the rules.
 //
-// Any node may be paused at any line here and go on hours later. So each change that it makes to the volume either
+// Any node may be paused at any line here and resume hours later. So each change that it makes to the volume either
 // fails because another node was first, or does no harm when it comes late.
 #pragma once
 
@@ -22,7 +22,7 @@ struct LedgerOptions {
     OutputRotation rotation;
     bool adopt = false;  ///< a new ledger may begin after the text of an output.txt that is not empty
     /// The folder is one machine's copy of this replicated ledger, and has its id. After a power cut, what was written
-    /// after the last whole round is cut off and not made blanks, because the same text comes again.
+    /// after the last whole round is cut off instead of becoming blanks, because the same text will be written again.
     std::optional<LedgerId> copy_of;
     DurableCallback durable;  ///< called on a thread of the ledger, or by sync() before it returns
     SyncTookCallback sync_took;
@@ -71,7 +71,7 @@ public:
         return sync_->wait_durable(segment, round);
     }
     [[nodiscard]] const Folders& folders() const { return folders_; }
-    /// The error of a sync or a checkpoint, if there was one. Any thread may ask.
+    /// The error of a sync or a checkpoint, if there was one. Any thread may call this.
     [[nodiscard]] Result<void> check() const { return sync_->check(); }
 
     /// Waits until no checkpoint is under way (tests).
@@ -91,14 +91,14 @@ private:
     [[nodiscard]] Segment* newest() const { return segments_.empty() ? nullptr : segments_.rbegin()->second.get(); }
 
     // follow.cpp
-    /// Goes on to the newest segment, from the newest one known here.
+    /// Moves on to the newest segment, from the newest one known here.
     [[nodiscard]] Result<void> follow();
     [[nodiscard]] Result<void> follow_segments();
     [[nodiscard]] Result<void> find_newest();
-    /// Goes on to the file of the output that the segment names.
+    /// Moves on to the file of the output that the segment names.
     [[nodiscard]] Result<void> enter_output(const Segment& segment);
     [[nodiscard]] Result<void> switch_to(std::unique_ptr<Segment> segment, bool made_here);
-    /// Keeps the newest ones open. Another thread closes the others, because that may take long.
+    /// Keeps the newest `count` segments open. Another thread closes the others, because that may take long.
     void keep_segments(std::size_t count);
 
     // grant.cpp
@@ -112,8 +112,8 @@ private:
     [[nodiscard]] Result<void> recover_output(Segment& last, const Position& tip);
     /// Writes the text of all rounds since the newest checkpoint again, up to the rounds of this segment.
     [[nodiscard]] Result<void> rewrite_output(SegmentNumber last);
-    /// `next` begins a new file of the output. If the machine was restarted since, the file before may be torn: this
-    /// makes it whole, before it gets its final name.
+    /// `next` begins a new file of the output. If the machine was restarted since, the previous file may be torn. This
+    /// repairs it before it gets its final name.
     [[nodiscard]] Result<void> finish_output(const Segment& next);
     /// Completes the sealed segment: makes it durable and calls recover_output(). Returns the header of the next one.
     [[nodiscard]] Result<SegmentHeader> complete_sealed(const PreparedSegment& prepared, Epoch epoch);
@@ -127,10 +127,10 @@ private:
     [[nodiscard]] Result<void> read_segment(Segment& segment, Round applied, History& history);
 
     // file_ledger.cpp
-    /// Checks that nobody removed segment or ledger, and that the segment has at least `bytes`. `modified_externally`,
-    /// `fenced`.
+    /// Checks that nobody removed the segment or the ledger, and that the segment has at least `bytes`.
+    /// `modified_externally`, `fenced`.
     [[nodiscard]] Result<void> check_names(const Segment& segment, std::uint64_t bytes) const;
-    /// Explains a wrong output.txt. If the ring has gone on after `segment`, this node was paused meanwhile, and the
+    /// Explains a wrong output.txt. If the ring has moved past `segment`, this node was paused meanwhile, and the
     /// file is not wrong but newer: `fenced`. Otherwise the error stays `modified_externally`.
     [[nodiscard]] Result<void> fenced_if_slept(const Segment& segment, Result<void> same) const;
 
@@ -141,10 +141,10 @@ private:
     BootId boot_;
     OutputRotation rotation_;
     bool is_copy_ = false;  ///< LedgerOptions::copy_of
-    /// A new file of the output, opened for the checkpoint thread. It goes there once it is known up to which round its
-    /// text may be older than this descriptor.
+    /// A new file of the output, opened for the checkpoint thread. It is handed over once we know the last round whose
+    /// text may have been written before it was opened.
     std::optional<Output> newer_output_;
-    std::map<SegmentNumber, std::unique_ptr<Segment>> segments_;  ///< the newest and the one before
+    std::map<SegmentNumber, std::unique_ptr<Segment>> segments_;  ///< the newest and its predecessor
     Reservation reservation_;                                     ///< of the newest segment
     Bytes head_;                                                  ///< header and changes of the last record
     Bytes buffer_;

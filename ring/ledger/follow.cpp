@@ -54,7 +54,7 @@ Result<void> FileLedger::enter_output(const Segment& segment) {
     ANEL_TRY(output_.turn(file));
     output_.forget_finished();
     if (!checkpoints_) return output_.show_move();
-    // Opened as soon as we know of the file, because only then failed writes are reported to it.
+    // Opened as soon as we know of the file, because a descriptor misses write errors from before it was opened.
     auto own = ANEL_TRY(Output::reopen(files_, folders_));
     if (newer_output_) {
         newer_output_->take(std::move(own));
@@ -75,11 +75,11 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
     auto own = ANEL_TRY(Segment::open(files_, folders_.journal.get(), number, id(), boot_, Access::write));
     const auto status = ANEL_TRY(status_of(segment->fd(), "the journal"));
     if (!own || ANEL_TRY(status_of(own->fd(), "the journal")).inode != status.inode) {
-        keep_segments(0);  // trimmed between the two looks
+        keep_segments(0);  // trimmed between the two opens
         return find_newest();
     }
-    // If the disk is full, the next write tries again; to read, no new file is needed. After a restart of the machine
-    // the file before has to be written again first, which a grant does.
+    // If the disk is full, the next write tries again; reading needs no new file. After a restart of the machine the
+    // previous file has to be written again first, which a grant does.
     auto entered = segment->from_earlier_boot() ? Result<void>{} : enter_output(*segment);
     if (!entered && entered.error().code != ErrorCode::disk_full) return entered;
     // Records that are older than `own` are written again before its first sync counts (sync_thread.hpp). For example,

@@ -7,8 +7,8 @@
 // For example, the power fails when segment 8 has rounds 51 to 60. output.txt may lack some of them, and it may have
 // torn text after them. The next grant seals segment 8, writes the rounds since the last checkpoint again, and makes
 // segment 9, whose header says: round 60 ends at byte 7000, and the next text begins at byte 7300, the size of
-// output.txt. Only when segment 9 has its name, bytes 7000 to 7300 become blanks: until then another node might make a
-// segment 9 with other numbers.
+// output.txt. Bytes 7000 to 7300 become blanks only after segment 9 has its name, because until then another node might
+// make a segment 9 with other numbers.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -73,7 +73,7 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
     const Epoch epoch = newest()->epoch();
     auto next = make_next(std::move(prepared), epoch);
     if (!next && next.error().code == ErrorCode::disk_full) {
-        next.error().code = ErrorCode::fenced;  // it is sealed now, and only a grant can go on after that
+        next.error().code = ErrorCode::fenced;  // it is sealed now, and only a grant can continue after that
     }
     return next;
 }
@@ -146,16 +146,16 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, const Segm
     const Bytes pages = Segment::first_pages(header);
     ANEL_TRY(write_all(files_, prepared.fd.get(), {pages}, 0, "segment.write", "a segment"));
     if (files_.fsync(prepared.fd.get()) != 0) return sync_failure("a segment", errno);
-    // The node that made the segment before may be paused before it synced the folder. A power cut must not take that
-    // name and leave this one.
+    // The node that made the previous segment may have been paused before it synced the folder. A power cut must not
+    // lose that name and keep this one.
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
     fail_points::pass("grant.before_link");
     auto linked = ANEL_TRY(link_file(files_, prepared.fd.get(), folders_.journal.get(), name));
     if (!linked) return fenced("another node made segment {} first", name);
     fail_points::pass("grant.linked");
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
-    // If this node was paused for long, the number may have been used and trimmed before: then this segment does not
-    // count.
+    // If this node was paused for a long time, the number may have been used and trimmed before: then this segment does
+    // not count.
     if (ANEL_TRY(view().is_trimmed(number))) {
         files_.unlink(folders_.journal.get(), name.c_str());
         return fenced("the journal up to segment {} was trimmed already", name);

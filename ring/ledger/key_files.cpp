@@ -50,7 +50,7 @@ Result<void> copy_key(FileSystem& files, int from, int to, const std::string& na
     return {};
 }
 
-/// If another process is first, its key counts.
+/// If another process is first, its key is used.
 Result<void> write_missing_key(FileSystem& files, int folder, const std::string& name, std::string_view text) {
     if (!ANEL_TRY(is_named(folder, name))) ANEL_TRY(write_key(files, folder, name, text));
     return {};

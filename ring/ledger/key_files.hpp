@@ -1,5 +1,5 @@
-// The keys beside the ledger: the pair of the nodes, the public half of each client that they let in, and the token of
-// the status page. docs/DISK.md lists the files.
+// The keys that are kept with the ledger: the nodes' key pair, the public key of each client that they let in, and the
+// token of the status page. docs/DISK.md lists the files.
 #pragma once
 
 #include <filesystem>
@@ -20,12 +20,12 @@ inline constexpr const char* clients_folder = "clients";
 [[nodiscard]] Result<Descriptor> make_key_folder(FileSystem& files, const Folders& folders, int parent,
                                                  const char* name);
 
-/// The key pair that all nodes of a ring show to clients. If there is none yet, it becomes `fresh`. If several
-/// processes make one at once, all get the same.
+/// The key pair that all nodes of a ring show to clients. If there is none yet, `fresh` is stored. If several
+/// processes make one at once, all get the same pair.
 [[nodiscard]] Result<Certificate> server_certificate(FileSystem& files, const Folders& folders,
                                                      const Certificate& fresh);
 
-/// What the status pages of a ring ask of browsers on other machines. If the data folder has none yet, it makes one.
+/// The token that the status pages require from browsers on other machines. It is made if the folder has none yet.
 [[nodiscard]] Result<std::string> page_token(FileSystem& files, const std::filesystem::path& data);
 
 /// The names of the clients that are let in, in order.
@@ -36,13 +36,13 @@ struct LetIn {
     ClientRights rights;
 };
 [[nodiscard]] Result<LetIn> read_client(const Folders& folders, const std::string& name);
-/// False: a client of this name is let in already.
+/// False: a client with this name is already let in.
 [[nodiscard]] Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string& name,
                                   const Certificate& certificate);
-/// False: there is no client of this name.
+/// False: there is no client with this name.
 [[nodiscard]] Result<bool> shut_out(FileSystem& files, const Folders& folders, const std::string& name);
 
-/// Copies all of them into another `.anel`, which has none.
+/// Copies all keys into another `.anel`, which has none.
 [[nodiscard]] Result<void> copy_keys(FileSystem& files, const Folders& from, const Folders& to);
 
 }  // namespace anel

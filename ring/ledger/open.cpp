@@ -11,7 +11,7 @@
 namespace anel {
 namespace {
 
-/// Checks that there are no finished files of an earlier ledger: this one could not give their names to its own.
+/// Checks that there are no finished files of an earlier ledger: this ledger will need their names for its own files.
 Result<void> check_no_finished_files(const Folders& folders) {
     auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
     for (const auto& name : names) {
@@ -118,7 +118,7 @@ Result<void> FileLedger::start(const LedgerOptions& options) {
     sync_ = std::make_unique<SyncThread>(files_, std::move(callback), options.sync_took);
     auto own = ANEL_TRY(Output::reopen(files_, folders_));
     ANEL_TRY(follow());
-    // The output may have gone on in a new file since `own` was opened. Open that one, too, and then look at what is
+    // The output may have moved to a new file since `own` was opened. Open that one, too, and then check what is
     // decided.
     while (own.newest().number < output_.newest().number) {
         ANEL_TRY(own.follow(output_.newest()));

@@ -33,7 +33,7 @@ Result<History> FileLedger::read(Round applied) {
             } else if (applied.value == 0) {
                 lowest = SegmentNumber{1};
             } else if (checkpoint && checkpoint->mark.segment > newest()->number()) {
-                continue;  // the ring went on since follow(), without a new round
+                continue;  // the ring has moved on since follow(), without a new round
             } else {
                 return lost_after(applied);
             }
@@ -45,8 +45,8 @@ Result<History> FileLedger::read(Round applied) {
         // A segment vanished meanwhile. If no newer checkpoint explains that, it is lost.
         if (!ANEL_TRY(view().is_trimmed(*lowest))) return lost_after(from);
     }
-    // Nobody makes so many checkpoints meanwhile. So the header of the newest one is whole, and the sessions in it are
-    // not.
+    // No ring makes that many checkpoints in so short a time. So the newest one has a valid header and damaged
+    // sessions.
     return checkpoint_is_damaged(folders_);
 }
 
@@ -70,7 +70,7 @@ Result<bool> FileLedger::read_rounds(Round applied, SegmentNumber from, History&
     const SegmentNumber last = newest()->number();
     JournalWalk walk{view(), from};
     for (SegmentNumber number = from; number <= last; number = number.next()) {
-        // The newest ones are open, and know already where their records are.
+        // The newest ones are open, and already know where their records are.
         const auto known = segments_.find(number);
         auto segment = known != segments_.end() ? Result<Segment*>{known->second.get()} : walk.next();
         if (!segment && segment.error().code == ErrorCode::fenced) return false;

@@ -18,9 +18,9 @@
 namespace anel {
 namespace {
 
-/// A process that was just killed keeps its lock until the kernel has taken it apart.
-constexpr std::chrono::seconds death_takes_most{2};
-constexpr std::chrono::milliseconds death_asked_every{5};
+/// A process that was just killed keeps its lock until the kernel has cleaned it up.
+constexpr std::chrono::seconds lock_wait_max{2};
+constexpr std::chrono::milliseconds lock_retry_interval{5};
 constexpr std::size_t file_bytes = 512;
 constexpr auto beats_name = "beat";
 constexpr off_t beat_bytes_max = 4096;
@@ -63,13 +63,13 @@ Result<RegisterFiles> RegisterFiles::open(const std::filesystem::path& folder) {
 }
 
 Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
-    const auto until = std::chrono::steady_clock::now() + death_takes_most;
+    const auto until = std::chrono::steady_clock::now() + lock_wait_max;
     for (NodeId node = wanted.value_or(NodeId{0}); node.value < limits::nodes_max;) {
         const auto name = std::to_string(node.value);
         Descriptor file{::openat(folder_.get(), name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
         if (!file.valid()) return cannot_use(fmt::format("{}/{}", path_, name), errno);
         if (take_lock(file.get())) {
-            // What the last node with this id said of itself does not hold any more.
+            // Erase what the last node with this id wrote.
             ANEL_TRY(write(file.get(), node, {}));
             files_[node.value] = std::move(file);
             self_ = node;
@@ -79,7 +79,7 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
         if (!wanted) {
             node = node.next();
         } else if (std::chrono::steady_clock::now() < until) {
-            std::this_thread::sleep_for(death_asked_every);
+            std::this_thread::sleep_for(lock_retry_interval);
         } else {
             return failure(ErrorCode::id_taken,
                            fmt::format("id = {}: a living node has it, perhaps a paused one ({}/{} says where); "
@@ -123,7 +123,7 @@ Result<void> RegisterFiles::sign_on(const Registration& own) {
     }
     if (own_ == own) return {};
     const int fd = files_[self_->value].get();
-    // A reader may see a part of what is written just then. Blanks before it make sure that this part has no end.
+    // A reader may see a half-written entry. Writing blanks first makes sure that such an entry has no `end` line.
     ANEL_TRY(write(fd, *self_, {}));
     ANEL_TRY(write(fd, *self_,
                    fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nend\n", own.incarnation.value,
@@ -153,7 +153,7 @@ std::optional<Registration> RegisterFiles::read(NodeId node) {
     std::string incarnation, nodes, clients, key, end;
     lines >> incarnation >> std::hex >> found.incarnation.value >> nodes >> found.nodes >> clients >> found.clients >>
         key >> found.key >> end;
-    // Only blanks: it has taken the id and still reads the ledger.
+    // Only blanks: the node has taken the id and is still reading the ledger.
     return end == "end" ? std::optional{found} : std::nullopt;
 }
 
@@ -179,11 +179,11 @@ bool RegisterFiles::take_changes() {
     return changed;
 }
 
-/// A beat gives the file another size. That takes no space, and unlike its time stamp, which some file systems have in
-/// whole seconds only, it is exact.
+/// A beat changes the file's size. That takes no space, and it is exact, unlike the timestamp, which some file systems
+/// keep in whole seconds.
 void RegisterFiles::beat() {
     const auto bytes = static_cast<off_t>(beats() + 1) % beat_bytes_max;
-    (void)!::ftruncate(beats_.get(), bytes);  // if that fails, others may take this ring for dead, which costs an epoch
+    (void)!::ftruncate(beats_.get(), bytes);  // if that fails, others may think this ring is dead, which costs an epoch
 }
 
 std::uint64_t RegisterFiles::beats() const {

@@ -1,10 +1,10 @@
-// `.anel/nodes`: which nodes live, and where they are. Each id has a file there, and its node holds a lock on it.
+// `.anel/nodes`: which nodes are alive, and where they are. Each id has a file there, and its node holds a lock on it.
 //
 // The kernel releases the lock when the process ends, however that happens, and shows it to all containers that share
-// the folder. A frozen process keeps it. So a lock says who lives, but nothing about who may write the output:
+// the folder. A frozen process keeps it. So a lock says who is alive, but nothing about who may write the output:
 // docs/DESIGN.md, section 3.
 //
-// For example, `.anel/nodes/3` has these lines while node 3 lives:
+// For example, `.anel/nodes/3` has these lines while node 3 is alive:
 //
 //     incarnation 5d1c07a9e5b7f3a2
 //     nodes 172.18.0.5:41873
@@ -12,7 +12,7 @@
 //     key rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7
 //     end
 //
-// Blanks follow up to 512 bytes: the file never grows, so a node with an id that was there before can start on a full
+// Blanks follow up to 512 bytes: the file never grows, so a node whose id was used before can start on a full
 // disk.
 #pragma once
 
@@ -54,7 +54,7 @@ private:
     Descriptor folder_;
     Descriptor beats_;
     Descriptor watch_;                                 ///< inotify on the folder
-    std::array<Descriptor, limits::nodes_max> files_;  ///< of each node that ever lived
+    std::array<Descriptor, limits::nodes_max> files_;  ///< of each node that was ever seen
     std::optional<NodeId> self_;
     std::optional<Registration> own_;
     Registrations known_;

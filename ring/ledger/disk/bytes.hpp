@@ -1,5 +1,4 @@
-// Numbers, structs of numbers and short strings in a row of bytes, little-endian: what records and checkpoints are made
-// of.
+// Writes and reads the parts of records and checkpoints: little-endian numbers, structs of numbers, and short strings.
 #pragma once
 
 #include <type_traits>
@@ -11,7 +10,7 @@ namespace anel {
 class ByteWriter {
 public:
     explicit ByteWriter(Bytes& into) : into_{into} {}
-    /// @param value  or a struct of numbers without padding
+    /// @param value  a number, or a struct of numbers without padding
     template <class Number>
     void number(Number value) {
         static_assert(std::has_unique_object_representations_v<Number>);

@@ -66,7 +66,8 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_by_instruction(BytesView 
     std::uint64_t value = static_cast<std::uint32_t>(~before);
     const std::byte* at = bytes.data();
     std::size_t left = bytes.size();
-    // The instruction takes three cycles, and a new one can begin in each. So a long text is summed in thirds at once.
+    // The instruction takes three cycles, and a new one can begin in each. So the three thirds of a long text are
+    // summed in parallel.
     if (left >= 32 * 1024) {
         const std::size_t third = left / 24 * 8;
         std::uint64_t middle = 0;

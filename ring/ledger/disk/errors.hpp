@@ -44,7 +44,7 @@ inline std::string put_back(const std::filesystem::path& folder) {
         folder.string());
 }
 
-/// For a file that cannot be read back; the message has named it before.
+/// For a file that cannot be read back; the message has already named it.
 inline constexpr const char* good_copy =
     "stop all nodes and put a good copy of that file back, or begin a new ledger (OPERATIONS.md, section 7)";
 

@@ -1,5 +1,5 @@
-// Named places where a test may stop, end or fail this process. In what people run nothing ever happens there:
-// tests/fail_points has the list of places, and what makes them do something.
+// Named places where a test may stop, end or fail this process. They do nothing in the shipped programs.
+// tests/fail_points lists the places and has the code that triggers them.
 #pragma once
 
 #include <atomic>
@@ -8,8 +8,8 @@
 namespace anel::fail_points {
 
 struct Effect {
-    int error = 0;         ///< errno that the place shall fail with; 0: none
-    bool shorten = false;  ///< the write shall be short
+    int error = 0;         ///< the errno to fail with; 0: none
+    bool shorten = false;  ///< make the write a short one
 };
 
 /// What a test does at each place; null: there is no test.

@@ -1,5 +1,5 @@
-// How the headers of the ledger's files begin: with the kind of the file (`magic`), the `version` of its format, and a
-// checksum (`crc`) of the fields that follow. Those differ from kind to kind.
+// Every header of a ledger's file begins with the kind of file (`magic`), the `version` of its format, and a
+// checksum (`crc`) of the fields that follow. Those fields depend on the kind.
 #pragma once
 
 #include <cstddef>

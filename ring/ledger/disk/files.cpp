@@ -57,7 +57,7 @@ int FileSystem::fdatasync(int fd) { return ::fdatasync(fd); }
 int FileSystem::sync_tail(int, const MappedTail& tail) { return ::msync(tail.at_.get(), tail.bytes(), MS_SYNC); }
 int FileSystem::fsync(int fd) { return ::fsync(fd); }
 void FileSystem::start_write_back(int fd, off_t offset, off_t bytes) {
-    // Where it does not work, a sync has more to do.
+    // If this fails, the next sync just has more to do.
     static_cast<void>(::sync_file_range(fd, offset, bytes, SYNC_FILE_RANGE_WRITE));
 }
 int FileSystem::link(int fd, int folder, const char* name) {
@@ -71,9 +71,9 @@ int FileSystem::rename(int folder, const char* from, const char* name) {
 int FileSystem::shorten(int fd, off_t bytes) { return ::ftruncate(fd, bytes); }
 int FileSystem::sync_all(int fd) { return ::syncfs(fd); }
 bool FileSystem::has_alone(int fd) {
-    // The kernel grants a write lease only if nobody else has the file open, and that is all we want to know: it is
-    // given back at once. If somebody opens the file in between, the kernel sends us a signal. We ask for SIGURG, which
-    // does nothing, because its usual SIGIO would end the process.
+    // The kernel grants a write lease only if nobody else has the file open, which is all we want to know, so we give
+    // the lease back at once. If somebody opens the file in between, the kernel sends us a signal. We ask for SIGURG,
+    // which does nothing, because its usual SIGIO would end the process.
     if (::fcntl(fd, F_SETSIG, SIGURG) != 0 || ::fcntl(fd, F_SETLEASE, F_WRLCK) != 0) return false;
     static_cast<void>(::fcntl(fd, F_SETLEASE, F_UNLCK));
     return true;
@@ -81,7 +81,7 @@ bool FileSystem::has_alone(int fd) {
 
 bool no_inodes_left(int fd) {
     struct statvfs system {};
-    // btrfs makes files as long as there is space, and says 0 of both.
+    // btrfs has no fixed number of inodes, and reports 0 for both.
     return ::fstatvfs(fd, &system) == 0 && system.f_files != 0 && system.f_favail == 0;
 }
 
@@ -184,7 +184,7 @@ Result<Descriptor> open_unnamed(FileSystem& files, int folder, std::string_view 
     const int fd = files.open(folder, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0666);
     if (fd < 0) {
         auto failed = io_failure(fmt::format("make {}", what), errno);
-        // The system says "No space left on device", and whoever looks finds space.
+        // The system says "No space left on device", which is confusing, because df shows free space.
         if (failed.value().code == ErrorCode::disk_full && no_inodes_left(folder)) {
             failed.value().text = fmt::format("cannot make {}: no inodes are left (df -i)", what);
         }
@@ -258,7 +258,7 @@ Result<std::vector<std::uint64_t>> list_numbers(int folder, std::string_view wha
 Result<void> Reservation::ensure(FileSystem& files, int fd, std::uint64_t from, std::uint64_t end,
                                  std::string_view point, std::string_view what) {
     if (end <= end_) return {};
-    // A part of what the file has: what is reserved and not used stays with a file that is finished.
+    // Reserve in proportion to the file's size, because a finished file keeps any space that it did not use.
     const std::uint64_t chunk = std::clamp<std::uint64_t>(end / 4, 16 * 1024, 4 * 1024 * 1024);
     from = std::max(from, end_);
     for (const std::uint64_t wanted : {end + chunk, end}) {

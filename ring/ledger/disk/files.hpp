@@ -1,4 +1,4 @@
-// The system calls that the ledger makes, in one small class, and the helpers that every room needs around them.
+// The system calls that the ledger makes, in one small class, and the helpers built on them.
 #pragma once
 
 #include <sys/stat.h>
@@ -36,7 +36,7 @@ struct Unmap {
 /// systems limit.
 class MappedTail {
 public:
-    /// @param begin  a multiple of 4096   `io_failed`.
+    /// `begin` must be a multiple of 4096. Fails with `io_failed`.
     [[nodiscard]] static Result<MappedTail> map(int fd, off_t begin, off_t end, std::string_view what);
     [[nodiscard]] off_t begin() const { return begin_; }
     [[nodiscard]] off_t end() const { return begin_ + static_cast<off_t>(bytes()); }
@@ -75,7 +75,7 @@ public:
     /// Within one folder. The file that had the name loses it.
     virtual int rename(int folder, const char* from, const char* name);
     virtual int sync_all(int fd);  ///< syncfs: everything on the file system of `fd`
-    /// Whether no process has this file open or mapped but through `fd`. False also if that cannot be told.
+    /// Whether `fd` is the only way in which any process has this file open or mapped. False also if that is unknown.
     virtual bool has_alone(int fd);
 };
 
@@ -103,7 +103,7 @@ class ReadAhead {
 public:
     /// The bytes from `offset` on, fewer where the file ends. Valid until the next call.
     [[nodiscard]] Result<BytesView> get(const ReadAt& read, std::uint64_t offset, std::uint64_t bytes);
-    /// Reads anew from now on, because the file may have changed.
+    /// Drops the buffer, because the file may have changed.
     void forget() { filled_ = 0; }
 
 private:
@@ -112,8 +112,8 @@ private:
     std::size_t filled_ = 0;
 };
 
-/// What `fstat` tells, without the times. Since Linux 6.13 a file whose times were asked for gets new ones with its
-/// very next write, and a sync may have to write those, too: that of a small round took 112 us instead of 76.
+/// What `fstat` returns, without the timestamps. Since Linux 6.13, asking for them makes the very next write update
+/// them, and a sync may then have to write them, too. The sync of a small round took 112 us instead of 76.
 struct FileStatus {
     std::uint64_t bytes = 0;
     std::uint32_t names = 0;  ///< hard links; 0: the file was removed
@@ -128,13 +128,13 @@ struct FileStatus {
 /// Opens an existing file; an invalid descriptor when there is none of that name.
 [[nodiscard]] Result<Descriptor> open_existing(FileSystem& files, int folder, const std::string& name, int flags);
 
-/// A new file without a name, beside others of `folder`. It is gone when closed before link_file.
+/// Makes a file without a name in `folder`. It vanishes if it is closed before link_file().
 [[nodiscard]] Result<Descriptor> open_unnamed(FileSystem& files, int folder, std::string_view what);
 
-/// Gives an open file its name, or one more. The content must be durable before. False: the name is taken.
+/// Gives an open file its name, or one more. The content must already be durable. False: the name is taken.
 [[nodiscard]] Result<bool> link_file(FileSystem& files, int fd, int folder, const std::string& name);
 
-/// Fills a file that open_unnamed() made, and gives it its name: durable before and after. False: the name is taken.
+/// Fills a file that open_unnamed() made, syncs it, gives it its name, and syncs the folder. False: the name is taken.
 /// @param point  passes the fail points POINT.write and POINT.before_link
 [[nodiscard]] Result<bool> name_file(FileSystem& files, int fd, std::initializer_list<BytesView> content, int folder,
                                      const std::string& name, std::string_view point, std::string_view what);
@@ -142,22 +142,22 @@ struct FileStatus {
 /// Whether something has this name now.
 [[nodiscard]] Result<bool> is_named(int folder, const std::string& name);
 
-/// What has this name now, if it is the file or folder with this inode; none where that was removed or replaced.
+/// The status of the file or folder with this name, if it has this inode; none if it was removed or replaced.
 [[nodiscard]] std::optional<FileStatus> status_if_same(int folder, const char* name, std::uint64_t inode);
 
 [[nodiscard]] Result<void> fsync_folder(FileSystem& files, int folder, std::string_view what);
 
 [[nodiscard]] Result<std::vector<std::string>> list_names(int folder, std::string_view what);
-/// The numbers that are names in a folder, ascending; other names are not ours and passed over.
+/// The numbers that are names in a folder, ascending; other names are not ours, and are skipped.
 [[nodiscard]] Result<std::vector<std::uint64_t>> list_numbers(int folder, std::string_view what);
 
-/// Reserves space in a file ahead of what is written, in chunks. One process's memory of it; reserving again is
-/// harmless.
+/// Reserves space in a file ahead of what is written, in chunks. It remembers only what this process reserved;
+/// reserving twice is harmless.
 class Reservation {
 public:
     enum class FileSize {
         stays,  ///< readers of the file see nothing of what is reserved
-        grows,  ///< so a sync has no new size to write: that of one small round takes 76 us instead of 112
+        grows,  ///< a sync then has no new size to write, and takes 76 us instead of 112 for a small round
     };
     Reservation() = default;
     explicit Reservation(FileSize size) : size_{size} {}
@@ -173,13 +173,13 @@ private:
 /// Tells files apart for ever. An inode number alone cannot: file systems use it again after its file was removed.
 struct FileIdentity {
     std::uint64_t inode = 0;
-    std::uint64_t born_ns = 0;  ///< since 1970, as the file system noted it; 0: it does not say
+    std::uint64_t born_ns = 0;  ///< since 1970, as the file system recorded it; 0: unknown
     friend bool operator==(const FileIdentity&, const FileIdentity&) = default;
 };
 
 [[nodiscard]] Result<FileIdentity> identity_of(int fd, std::string_view what);
 
-/// Times of birth are compared where both are known.
+/// Compares the creation times only if both are known.
 [[nodiscard]] bool same_file(const FileIdentity& left, const FileIdentity& right);
 
 }  // namespace anel

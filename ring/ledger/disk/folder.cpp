@@ -21,8 +21,8 @@ struct Unfit {
     long magic;
     const char* name;
 };
-/// File systems whose maps are not shared by all who mount them, or that lie about fsync. From linux/magic.h and
-/// the sources of those that are not listed there.
+/// File systems that do not share mapped pages between all their mounts, or that lie about fsync. From linux/magic.h
+/// and the sources of those that are not listed there.
 constexpr Unfit unfit[] = {
     {0x6969, "nfs"},          {0xff534d42, "cifs"},   {0xfe534d42, "smb2"},     {0x517b, "smb"},
     {0x65735546, "fuse"},     {0x01021997, "9p"},     {0x6a656a63, "virtiofs"}, {0x00c36400, "ceph"},
@@ -38,7 +38,8 @@ Result<Descriptor> open_folder(int parent, const char* name) {
 }
 
 /// No part of a ledger may be a mount of its own. The kernel lets no file go from one mount to another, so a mounted
-/// output.txt could never go on in a new file; and nodes that mount different parts would have different ledgers.
+/// output.txt could never be continued in a new file, and nodes that mount different parts would have different
+/// ledgers.
 ///
 /// Nor may a part be a symbolic link or a pipe, for example: a node that writes to it would write somewhere else.
 Result<void> check_part(const Folders& folders, const std::filesystem::path& part) {

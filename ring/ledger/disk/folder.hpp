@@ -8,9 +8,9 @@
 
 namespace anel {
 
-/// Where the ledger stands in the data folder.
+/// The ledger's folder inside the data folder.
 inline constexpr const char* ledger_folder = ".anel";
-/// Where a repair makes the ledger that is to take its place.
+/// Where a repair builds the ledger that will replace it.
 inline constexpr const char* unfinished_ledger = ".anel.new";
 
 /// Descriptors of the folders of one ledger.
@@ -25,19 +25,18 @@ struct Folders {
 /// The error `folder_unusable`.
 [[nodiscard]] tl::unexpected<Error> unusable(std::string text);
 
-/// Whether a file or folder is a mount of its own, a bind mount too, whose disk is the same. Kernels before 5.8 do not
-/// tell.
+/// Whether a file or folder is a mount point, even of a bind mount from the same disk. Always false before Linux 5.8.
 [[nodiscard]] bool is_mount(int folder, const std::string& name);
 
 /// Opens the data folder. `folder_unusable` with one line about what is wrong and what to do.
-/// @param magic  taken for the file system's type instead of what statfs says (a test's)
+/// @param magic  for tests: the file system type to assume instead of what statfs reports
 [[nodiscard]] Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic);
 
 /// Opens `.anel` and what is in it, making each folder that is missing and making it durable.
-/// @param name  of the folder to take in place of `.anel`
+/// @param name  the folder to use instead of `.anel`
 [[nodiscard]] Result<void> make_inner_folders(FileSystem& files, Folders& folders, const char* name = ledger_folder);
 
-/// Opens the data folder for reading alone.
+/// Opens the data folder for reading only.
 [[nodiscard]] Result<Folders> open_folder_to_read(const std::filesystem::path& path);
 
 /// Opens one folder inside another, making it and its name durable where it is missing.
@@ -46,12 +45,12 @@ struct Folders {
 /// Opens `.anel` and those of its folders that are there. False: there is no `.anel`.
 [[nodiscard]] Result<bool> open_inner_folders(Folders& folders);
 
-/// Removes the one file without which the new ledger of an interrupted repair counts for nothing, durably. A node does
-/// this before it goes on with the old ledger: later nobody may take the new one for the newest.
+/// Invalidates the new ledger of an interrupted repair by durably removing its file `ledger`. A node does this before
+/// it continues the old ledger, so that nobody later mistakes the new one for the current one.
 [[nodiscard]] Result<void> void_unfinished_ledger(FileSystem& files, const Folders& folders);
 
-/// Tries what the ledger needs: files without a name that get one, shared maps, reserved space, fsync.
-/// A full disk says nothing about that and is passed over.
+/// Tests what the ledger needs: linking a file without a name, shared maps, reserved space, fsync.
+/// A full disk says nothing about these, so it is not an error here.
 [[nodiscard]] Result<void> try_file_system(FileSystem& files, const Folders& folders);
 
 }  // namespace anel

@@ -13,7 +13,7 @@
 namespace anel {
 namespace {
 
-/// Numbers of the processes that hold a lock on this file, as far as this process may see them.
+/// The ids of the processes that hold a lock on this file, as far as this process can see them.
 std::set<std::uint64_t> holders_of(int fd) {
     std::set<std::uint64_t> holders;
     const auto status = status_of(fd, "a locked file");
@@ -21,7 +21,7 @@ std::set<std::uint64_t> holders_of(int fd) {
     const std::string file =
         fmt::format("{:02x}:{:02x}:{}", ::major(status->device), ::minor(status->device), status->inode);
     std::ifstream locks{"/proc/locks"};
-    // "1: FLOCK  ADVISORY  READ 4711 08:01:131090 0 EOF"; "0" where the process is of another container.
+    // "1: FLOCK  ADVISORY  READ 4711 08:01:131090 0 EOF"; the id is 0 for a process in another container.
     for (std::string line; std::getline(locks, line);) {
         std::istringstream fields{line};
         std::string number, kind, advisory, access, where;

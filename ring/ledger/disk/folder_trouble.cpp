@@ -12,8 +12,8 @@ namespace anel {
 namespace {
 
 /// The number by which the host knows a user or group of this process. In a container of a rootless engine, or of one
-/// with `userns-remap`, it is another one. A line of /proc/self/uid_map is a range: its first number here, that on the
-/// host, and how many follow.
+/// with `userns-remap`, the two differ. Each line of /proc/self/uid_map is a range: its first number here, its first
+/// number on the host, and its length.
 std::uint64_t number_on_host(const char* map, std::uint64_t number) {
     std::ifstream lines{map};
     for (std::uint64_t here = 0, host = 0, count = 0; lines >> here >> host >> count;) {
@@ -25,11 +25,11 @@ std::uint64_t number_on_host(const char* map, std::uint64_t number) {
 std::uint64_t user_on_host() { return number_on_host("/proc/self/uid_map", ::geteuid()); }
 bool has_own_numbers() { return user_on_host() != ::geteuid(); }
 
-/// What a container with numbers of its own shows for all users of the host that have none there.
+/// In a container with its own user ids, every user of the host that is not mapped appears as 65534.
 bool is_nobody(const struct stat& status) { return has_own_numbers() && status.st_uid == 65534; }
 bool is_ours(const struct stat& status) { return status.st_uid == ::geteuid() && !is_nobody(status); }
 
-/// Whether owner and mode let this process write. The system may refuse it nevertheless.
+/// Whether owner and mode let this process write. The system may still refuse.
 bool may_write(const struct stat& status) {
     const mode_t wanted = S_ISDIR(status.st_mode) ? 07 : 06;
     const bool in_group = !is_nobody(status) && (status.st_gid == ::getegid() || ::group_member(status.st_gid) != 0);
@@ -42,10 +42,10 @@ struct Part {
     struct stat status {};
 };
 
-/// The first part of a ledger that owner or mode close to this process, the folder itself before all others.
+/// The first part of a ledger whose owner or mode keeps this process from writing. The folder itself comes first.
 std::optional<Part> closed_part(const std::filesystem::path& folder) {
     std::vector<std::filesystem::path> paths{folder, folder / "output.txt", folder / ".anel"};
-    std::error_code ignored;  // what cannot be listed is closed itself, and found
+    std::error_code ignored;  // a folder that cannot be listed is itself found to be closed
     const auto skip = std::filesystem::directory_options::skip_permission_denied;
     for (std::filesystem::recursive_directory_iterator entry{folder / ".anel", skip, ignored}, end; entry != end;
          entry.increment(ignored)) {
@@ -58,8 +58,8 @@ std::optional<Part> closed_part(const std::filesystem::path& folder) {
     return std::nullopt;
 }
 
-/// What makes a folder writable for this process.
-std::string way_to_write(const std::string& folder, const struct stat& owned) {
+/// The command that makes a folder writable for this process.
+std::string remedy_for(const std::string& folder, const struct stat& owned) {
     if (is_ours(owned)) return fmt::format("chmod -R u+rwX {}", folder);
     const auto way = fmt::format("{}chown -R {}:{} {}", has_own_numbers() ? "on the host, " : "", user_on_host(),
                                  number_on_host("/proc/self/gid_map", ::getegid()), folder);
@@ -87,7 +87,7 @@ std::string not_allowed(const std::filesystem::path& folder) {
     }
     return fmt::format("{}{} (owner uid {}, mode {:o}) cannot be written by uid {}: {}",
                        closed->name == name ? "data folder " : "", closed->name, closed->status.st_uid,
-                       closed->status.st_mode & 07777U, ::geteuid(), way_to_write(name, closed->status));
+                       closed->status.st_mode & 07777U, ::geteuid(), remedy_for(name, closed->status));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// What keeps a process from writing a data folder, and what to do about it.
+// Explains why a process cannot write to a data folder, and what to do about it.
 #pragma once
 
 #include "ring/ledger/disk/folder.hpp"

@@ -21,7 +21,7 @@ void Freeing::step(FileSystem& files) {
     if (file.alone) {
         file.bytes = std::max<off_t>(file.bytes - step_bytes, 0);
         if (files.shorten(file.fd.get(), file.bytes) == 0 && file.bytes > 0) return;
-    } else if (++file.looks < patience) {
+    } else if (++file.tries < tries_max) {
         return;
     }
     waiting_.pop_front();

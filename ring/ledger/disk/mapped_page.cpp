@@ -14,7 +14,7 @@
 namespace anel {
 namespace {
 
-/// Where this thread goes on if the store that it is making is refused.
+/// Where this thread continues if the kernel refuses its current store.
 thread_local sigjmp_buf* refused = nullptr;
 
 // Async-signal-safe calls only.

@@ -1,5 +1,5 @@
 // `.anel/checkpoint/<round>`: the session table after a durable round, and where that round ends in journal and output.
-// What is older is not needed for a start any more: the journal below may be removed.
+// A start needs nothing older, so the journal before it may be removed.
 #pragma once
 
 #include "ring/core/ledger.hpp"
@@ -18,7 +18,7 @@ struct CheckpointEnd {
     std::uint64_t tail_hash = 0;   ///< of the last 64 KiB of output before output_end
     friend bool operator==(const CheckpointEnd&, const CheckpointEnd&) = default;
 };
-/// What a checkpoint says besides the sessions.
+/// A checkpoint without its sessions.
 struct CheckpointMark : CheckpointEnd {
     std::uint32_t block_crc = 0;  ///< of the unfinished MiB before output_end
     friend bool operator==(const CheckpointMark&, const CheckpointMark&) = default;
@@ -29,7 +29,7 @@ struct Checkpoint {
     Snapshot snapshot;
 };
 
-/// Makes the checkpoint, durably. If another node made one of the same round, that is as good.
+/// Makes the checkpoint, durably. If another node made one of the same round, that one will do.
 [[nodiscard]] Result<void> write_checkpoint(FileSystem& files, const Folders& folders, LedgerId ledger,
                                             const Checkpoint& checkpoint);
 
@@ -40,10 +40,10 @@ struct Checkpoint {
 [[nodiscard]] Result<std::optional<CheckpointMark>> newest_mark(FileSystem& files, const Folders& folders,
                                                                 LedgerId ledger);
 
-/// The error that the sessions of the newest checkpoint cannot be read, though its header can.
+/// The error for a newest checkpoint whose header can be read, but whose sessions cannot.
 [[nodiscard]] tl::unexpected<Error> checkpoint_is_damaged(const Folders& folders);
 
-/// Removes lower checkpoints, and the segments that this one makes useless.
+/// Removes older checkpoints, and the segments that this one makes obsolete.
 /// @return the removed segments, still open. Their removal is not durable yet.
 [[nodiscard]] Result<std::vector<Descriptor>> trim_below(FileSystem& files, const Folders& folders,
                                                          const CheckpointMark& mark);

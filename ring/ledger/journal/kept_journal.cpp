@@ -18,8 +18,8 @@ Result<bool> LedgerView::is_trimmed(SegmentNumber number) const {
 Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, Access access) const {
     auto segment = ANEL_TRY(Segment::open(files, folders.journal.get(), number, id(), boot, access));
     if (!segment) return nullptr;
-    // The file first, then the checkpoint: that was made before the number was removed, and so before it could be used
-    // again.
+    // Open the file first and check the checkpoint second. A checkpoint is made before a segment is removed, and so
+    // before its number can be used again.
     if (ANEL_TRY(is_trimmed(number))) return nullptr;
     return segment;
 }
@@ -42,8 +42,8 @@ Result<KeptJournal> find_kept_journal(const LedgerView& view) {
             return missing_segment(folders, {std::max(named.value, needed)});
         }
         if (newest == 0) return kept;
-        // Lower segments than the checkpoint needs may be there: they are being removed, or a node that was paused for
-        // long has just made one that does not count.
+        // There may be older segments than the checkpoint needs: they are being removed, or a node that was paused for
+        // a long time has just made one that does not count.
         std::uint64_t lowest = newest;
         while (lowest > needed && std::binary_search(numbers.begin(), numbers.end(), lowest - 1)) {
             --lowest;

@@ -7,7 +7,7 @@
 
 namespace anel {
 
-/// All that is needed to read a ledger.
+/// Everything needed to read a ledger.
 struct LedgerView {
     FileSystem& files;
     const Folders& folders;
@@ -20,9 +20,9 @@ struct LedgerView {
 
     /// Opens a segment by its number. None: there is no such file, or it does not count any more.
     ///
-    /// For example, node 1 wants to make segment 9 and is paused. Node 2 makes segment 9, the ring goes on, and a
-    /// checkpoint that needs segment 12 and later removes 9. Now node 1 goes on and makes a segment 9, for the number
-    /// is free again. The checkpoint tells every node, node 1 included, that this file does not count.
+    /// For example, node 1 wants to make segment 9 and is paused. Node 2 makes segment 9, the ring continues, and a
+    /// checkpoint that needs only segment 12 onwards removes 9. Now node 1 resumes and makes a segment 9, because the
+    /// number is free again. The checkpoint tells every node, node 1 included, that this file does not count.
     [[nodiscard]] Result<std::unique_ptr<Segment>> open_segment(SegmentNumber number, Access access) const;
 };
 
@@ -35,11 +35,11 @@ struct KeptJournal {
 /// `ledger_damaged` if a segment is missing; the text says which, and what to do.
 [[nodiscard]] Result<KeptJournal> find_kept_journal(const LedgerView& view);
 
-/// The error that a segment is missing which no checkpoint covers.
+/// The error for a missing segment that no checkpoint covers.
 [[nodiscard]] tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber number);
 
-/// Goes through the segments in order, the oldest first. A segment's successor says how many rounds are decided in it
-/// for ever, so the walk opens each successor before it hands out a segment.
+/// Goes through the segments in order, the oldest first. A segment's successor has the final count of its rounds, so
+/// the walk opens each successor before it hands out a segment.
 class JournalWalk {
 public:
     JournalWalk(const LedgerView& view, SegmentNumber first) : view_{view}, next_{first} {}
@@ -47,7 +47,7 @@ public:
     [[nodiscard]] Result<Segment*> next();
     /// The segment that next() returned last had no successor.
     [[nodiscard]] bool at_newest() const { return at_newest_; }
-    /// Hands over the segment that next() returned last, so that it stays open when the walk goes on.
+    /// Hands over the segment that next() returned last, so that it stays open when the walk moves on.
     [[nodiscard]] std::unique_ptr<Segment> take() { return std::move(segment_); }
 
 private:

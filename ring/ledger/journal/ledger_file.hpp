@@ -7,7 +7,7 @@
 
 namespace anel {
 
-/// It stands in the file as it does in memory.
+/// It has the same layout in the file as in memory.
 struct LedgerIdentity {
     LedgerId id;
     OutputFormat format = OutputFormat::classic;
@@ -27,7 +27,7 @@ public:
     [[nodiscard]] static Result<std::optional<LedgerFile>> open(FileSystem& files, const Folders& folders,
                                                                 bool writable);
 
-    /// Makes the file, durably. False: another node made one first, which is as good.
+    /// Makes the file, durably. False: another node made one first, and that one will do.
     [[nodiscard]] static Result<bool> create(FileSystem& files, const Folders& folders, const LedgerIdentity& identity);
 
     [[nodiscard]] const LedgerIdentity& identity() const { return identity_; }

@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint32_t record_magic = 0x524c4e41;  // "ANLR"
 constexpr std::size_t crc_begins = offsetof(RecordHeader, length);
 
-// A session stands on the disk as it does in memory. With another order of its fields, this does not compile.
+// A session has the same layout on disk as in memory. If its fields are reordered, this does not compile.
 constexpr Session in_order{
     .instance = {}, .birth = {}, .last = {}, .sequence = {}, .round = {}, .wall_us = 0, .inherited = {}};
 static_assert(sizeof in_order == 7 * sizeof(std::uint64_t));

@@ -1,6 +1,6 @@
 // The bytes of one slot of a segment: a fixed header, the session changes, the text, and how each is checked.
 //
-// The header holds checksum and hash of what follows it, so the chain of hashes can be walked by headers alone.
+// The header holds the checksum and the hash of what follows it, so the chain of hashes can be walked by headers alone.
 #pragma once
 
 #include <optional>
@@ -50,8 +50,8 @@ struct Record {
     std::string_view text;
 };
 
-/// Appends header and changes of the record that follows `before` to `into`. The text and padding() zero bytes come
-/// next.
+/// Appends the header and the changes of the record that follows `before` to `into`. The text and padding() zero bytes
+/// come next.
 RecordHeader encode_record(const RoundRecord& record, const Position& before, Bytes& into);
 [[nodiscard]] std::size_t padding(const RecordHeader& header);
 
@@ -63,7 +63,7 @@ RecordHeader encode_record(const RoundRecord& record, const Position& before, By
 
 [[nodiscard]] RecordHeader decode_header(BytesView bytes);
 
-/// Checks body and changes of a record whose header is right. An error is a sentence about what is wrong.
+/// Checks the text and the changes of a record whose header is valid. An error is a sentence about what is wrong.
 [[nodiscard]] tl::expected<Record, std::string> decode_record(const RecordHeader& header, BytesView bytes);
 
 }  // namespace anel

@@ -104,7 +104,7 @@ Result<void> Segment::seal() {
 }
 
 void Segment::raise_durable(std::uint64_t slots) {
-    // On a full disk the word stays too low. All that costs is a sync that another node could have spared.
+    // On a full disk the word stays too low. At worst, another node then does a sync that it could have skipped.
     static_cast<void>(words_.raise(1, slots));
 }
 

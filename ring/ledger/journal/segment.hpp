@@ -4,8 +4,8 @@
 // durable slots. Page 1 has the header, which never changes. Then come the records. Slot k has round base_round + k.
 //
 // For example, word 0 is 7 and a holder has written the record of slot 8. It decides the round by a compare-and-set of
-// word 0 from 7 to 8. A node that wants a new epoch seals the segment: a compare-and-set from 7 to "7, sealed". Whoever
-// comes second fails and sees why.
+// word 0 from 7 to 8. A node that wants a new epoch seals the segment: a compare-and-set from 7 to "7, sealed". The
+// node that comes second fails and sees why.
 #pragma once
 
 #include <array>
@@ -18,7 +18,7 @@
 
 namespace anel {
 
-/// Tells one start of the machine from another: /proc/sys/kernel/random/boot_id, filled up with zeros.
+/// Identifies one boot of the machine: /proc/sys/kernel/random/boot_id, padded with zeros.
 using BootId = std::array<char, 40>;
 [[nodiscard]] Result<BootId> this_boot();
 
@@ -31,13 +31,13 @@ struct SegmentHeader {
     std::uint64_t number = 0;
     std::uint64_t epoch = 0;
     BootId boot{};
-    std::uint64_t previous_slots = 0;  ///< how many slots of the segment before were decided, for ever
+    std::uint64_t previous_slots = 0;  ///< the final count of decided slots in the previous segment
     std::uint64_t base_round = 0;
     std::uint64_t base_sequence = 0;
     std::int64_t base_wall_us = 0;
-    std::uint64_t gap_begin = 0;    ///< where the text of the rounds before ends in the output, bytes
+    std::uint64_t gap_begin = 0;    ///< where the text of earlier rounds ends in the output, bytes
     std::uint64_t base_offset = 0;  ///< where the text of this segment begins; blanks and a line feed in between
-    std::uint64_t base_hash = 0;    ///< of the last record before
+    std::uint64_t base_hash = 0;    ///< of the last record before this segment
     OutputFile output;              ///< the file that the text of its rounds goes to
 };
 
@@ -49,7 +49,7 @@ public:
     static constexpr std::uint64_t sealed_bit = std::uint64_t{1} << 63U;
     static constexpr std::uint64_t records_begin = 8192;
 
-    /// None: there is no such file. `ledger_damaged` if its header is wrong, `unsupported` if it is of another version.
+    /// None: there is no such file. `ledger_damaged` if its header is wrong, `unsupported` if it has another version.
     [[nodiscard]] static Result<std::unique_ptr<Segment>> open(FileSystem& files, int journal, SegmentNumber number,
                                                                LedgerId ledger, const BootId& boot, Access access);
     /// The first two pages of a new segment.
@@ -68,7 +68,7 @@ public:
     [[nodiscard]] std::uint64_t decided() const { return word() & ~sealed_bit; }
     [[nodiscard]] bool sealed() const { return (word() & sealed_bit) != 0; }
     [[nodiscard]] std::uint64_t durable() const { return words_.load(1); }
-    /// How much is decided and not durable, whoever wrote it, as far as this object has read the segment.
+    /// The bytes that are decided but not durable, from any writer, as far as this object has read the segment.
     [[nodiscard]] std::uint64_t undurable_bytes() const {
         const std::uint64_t slots = durable();  // read once: other nodes raise it
         return slots < starts_.size() ? end_.file_offset - starts_[slots] : 0;
@@ -81,11 +81,11 @@ public:
     [[nodiscard]] Result<void> seal();
     void raise_durable(std::uint64_t slots);
 
-    /// How many slots are decided for ever. The header of the next segment says so.
+    /// Sets the final count of decided slots, which is in the header of the next segment.
     void set_final_slots(std::uint64_t slots) { final_slots_ = slots; }
     [[nodiscard]] std::optional<std::uint64_t> final_slots() const { return final_slots_; }
     /// How many slots are decided now. After a restart of the machine these are the records that are valid and continue
-    /// each other; `ledger_damaged` if they are fewer than were durable.
+    /// each other; `ledger_damaged` if there are fewer than were durable.
     [[nodiscard]] Result<std::uint64_t> slots();
 
     /// The position after that many slots. Reads headers that were not read before. `ledger_damaged`.
@@ -101,13 +101,13 @@ public:
     [[nodiscard]] Result<Record> next(ReadAhead& ahead);
     /// Remembers a record that this process has just decided, after the last one that was read.
     void append(const RecordHeader& header);
-    /// `ledger_damaged`, of the record in this slot, which begins at this byte of the file.
+    /// The error `ledger_damaged` for the record in this slot, which begins at this byte of the file.
     [[nodiscard]] tl::unexpected<Error> damaged(std::uint64_t slot, std::uint64_t offset, std::string_view why) const;
 
 private:
     Segment() = default;
     [[nodiscard]] Position base() const;
-    /// Reads a record into `buffer` and checks its header alone. `buffer` is shorter if the file ends in the record.
+    /// Reads a record into `buffer` and checks only its header. `buffer` is shorter if the file ends in the record.
     [[nodiscard]] Result<RecordHeader> load(std::uint64_t slot, Bytes& buffer);
     /// The record after `before`, if it is valid.
     [[nodiscard]] Result<std::optional<RecordHeader>> valid_after(const Position& before, Bytes& buffer);

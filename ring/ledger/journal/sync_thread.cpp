@@ -114,7 +114,7 @@ void SyncThread::answer(std::unique_lock<std::mutex>& lock) {
     const auto found = watched_.find(number);
     const auto watched = found == watched_.end() ? nullptr : found->second;
     lock.unlock();
-    // A segment that was forgotten has a successor, and whoever made that one had made this one durable.
+    // A segment that was forgotten has a successor, and the node that made the successor made this one durable first.
     Result<Round> durable = watched ? sync(*watched) : wanted;
     ANEL_ASSERT(!durable || *durable >= wanted);
     if (!durable) {
@@ -141,7 +141,7 @@ Result<Round> SyncThread::sync(Watched& watched) {
     }
     ANEL_TRY(write_again(watched, slots));
     const auto name = fmt::format(".anel/journal/{}", segment.number().value);
-    // The records of all these slots lie before the present end of the file.
+    // The records of all these slots are before the current end of the file.
     const auto end = static_cast<off_t>(ANEL_TRY(status_of(segment.fd(), name)).bytes);
     if (!watched.records || watched.records->end() < end) {
         watched.records = ANEL_TRY(MappedTail::map(segment.fd(), Segment::records_begin, 2 * end, name));

@@ -22,8 +22,8 @@
 
 namespace anel {
 
-/// Rounds up to here are durable, or the error after which nothing is. Called by whoever synced: the sync thread, the
-/// checkpoint thread, or the caller of SyncThread::request().
+/// Reports the last durable round, or an error after which nothing is durable. It is called by the thread that synced:
+/// the sync thread, the checkpoint thread, or the caller of SyncThread::request().
 using DurableCallback = std::function<void(tl::expected<Round, Error>)>;
 /// How long one sync of a segment took. Called in the same way, never by two threads at once.
 using SyncTookCallback = std::function<void(std::chrono::microseconds)>;
@@ -38,7 +38,7 @@ public:
     /// Takes over a descriptor of the segment that nothing else uses.
     /// @param slots_to_write_again  slots whose records may have been written before it was opened
     void watch(std::unique_ptr<Segment> segment, std::uint64_t slots_to_write_again);
-    /// Closes the segments below: they have a successor, so they are durable.
+    /// Closes the segments below `number`. They have a successor, so they are durable.
     void forget_below(SegmentNumber number);
 
     /// Reports through the callback when `round` is durable.
@@ -47,16 +47,17 @@ public:
     void request(SegmentNumber segment, Round round, bool may_wait);
     /// Waits until `round` is durable. `sync_failed`, `ledger_damaged`, `io_failed`.
     [[nodiscard]] Result<void> wait_durable(SegmentNumber segment, Round round);
-    /// The error that happened here or came by fail(). After one, this node decides nothing more.
+    /// The error that happened here or was passed to fail(). After one, this node decides nothing more.
     [[nodiscard]] Result<void> check();
-    /// The checkpoint thread had an error. Tells the callback once; nothing is reported durable after that.
+    /// Takes an error, also one of the checkpoint thread. The callback gets it once; nothing is reported durable after
+    /// that.
     void fail(const Error& error);
 
 private:
     struct Watched {
         std::unique_ptr<Segment> segment;
         std::uint64_t slots_to_write_again = 0;
-        std::optional<MappedTail> records;  ///< of the segment, and room for as many again
+        std::optional<MappedTail> records;  ///< the segment's records, and as much room again
     };
     struct Request {
         SegmentNumber segment;
@@ -75,16 +76,16 @@ private:
     std::atomic<bool> failed_{false};
     std::mutex mutex_;
     std::condition_variable asked_;    ///< for the thread: there are requests and nobody answers them
-    std::condition_variable changed_;  ///< for those who wait in wait_durable()
+    std::condition_variable changed_;  ///< for callers of wait_durable()
     bool stop_ = false;
     bool busy_ = false;  ///< a thread is in answer()
     std::chrono::steady_clock::duration last_took_{};
     std::deque<Request> requests_;
     std::map<SegmentNumber, std::shared_ptr<Watched>> watched_;
-    std::map<SegmentNumber, Round> durable_;  ///< what was made durable here, for those who wait
+    std::map<SegmentNumber, Round> durable_;  ///< what was made durable here, for wait_durable()
     std::optional<Error> error_;
     Bytes buffer_;
-    std::thread thread_;  ///< last: starts when all else stands
+    std::thread thread_;  ///< last, so that it starts after all other members are ready
 };
 
 }  // namespace anel

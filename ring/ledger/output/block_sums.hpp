@@ -1,5 +1,5 @@
-// `.anel/blocks`: a CRC32C of 4 bytes for each finished MiB of the output, so that text can be audited whose journal
-// was trimmed. The sums are made from the records of the journal, never from output.txt itself.
+// `.anel/blocks`: a CRC32C of 4 bytes for each finished MiB of the output, so that text can still be audited after its
+// journal was trimmed. The sums are made from the records of the journal, never from output.txt itself.
 #pragma once
 
 #include "ring/ledger/disk/folder.hpp"
@@ -8,10 +8,10 @@ namespace anel {
 
 inline constexpr std::uint64_t block_bytes = 1024 * 1024;
 
-/// Sums up text from some offset on, and keeps the sum of each MiB that gets finished.
+/// Computes checksums of text from some offset on, and keeps the sum of each completed MiB.
 class BlockSums {
 public:
-    /// @param partial_crc  of the bytes from the start of the block that `offset` lies in
+    /// @param partial_crc  of the bytes from the start of the block that contains `offset`
     BlockSums(std::uint64_t offset, std::uint32_t partial_crc)
         : offset_{offset}, first_{offset / block_bytes}, partial_{partial_crc} {}
 
@@ -33,7 +33,7 @@ private:
     std::vector<std::uint32_t> finished_;
 };
 
-/// Writes the finished sums, each at its fixed offset, and makes them durable. To write them again changes nothing.
+/// Writes the finished sums, each at its fixed offset, and makes them durable. Writing them again changes nothing.
 /// `ledger_damaged` if the sums before them are gone.
 [[nodiscard]] Result<void> write_block_sums(FileSystem& files, const Folders& folders, const BlockSums& sums);
 

@@ -25,9 +25,9 @@ const OutputFile& Output::file_before(std::uint64_t end) const {
 }
 
 std::size_t Output::index_at(std::uint64_t offset) const {
-    const auto behind = std::upper_bound(series_.begin() + 1, series_.end(), offset,
-                                         [](std::uint64_t at, const OutputFile& one) { return at < one.base; });
-    return static_cast<std::size_t>(behind - series_.begin()) - 1;
+    const auto after = std::upper_bound(series_.begin() + 1, series_.end(), offset,
+                                        [](std::uint64_t at, const OutputFile& one) { return at < one.base; });
+    return static_cast<std::size_t>(after - series_.begin()) - 1;
 }
 
 std::uint64_t Output::end_of(std::uint64_t file) const {
@@ -79,7 +79,7 @@ Result<void> Output::write(std::string_view text, std::uint64_t offset) {
     const int fd = file->fd.get();
     const std::uint64_t at = offset - one.base;
     const auto bytes = as_bytes(text);
-    // Two pieces only while a test may want to stand between them.
+    // Two pieces only while a test may want to stop between them.
     const std::size_t cut = fail_points::hook != nullptr ? bytes.size() / 2 : 0;
     if (cut > 0) {
         ANEL_TRY(write_all(*files_, fd, {bytes.first(cut)}, at, "output.first_half", name));
@@ -117,7 +117,7 @@ Result<void> Output::write_filler(std::uint64_t begin, std::uint64_t end) {
     if (begin == end) return {};
     ANEL_TRY(reserve(begin, std::min(end, end_of(series_[index_at(begin)].number))));
     return for_each_filler(begin, end, [this](std::string_view part, std::uint64_t offset) -> Result<void> {
-        // Only a repair fills a gap that goes on in the next file.
+        // Only a repair fills a gap that continues in the next file.
         while (!part.empty()) {
             const auto& one = series_[index_at(offset)];
             const auto here = part.substr(0, std::min<std::uint64_t>(part.size(), end_of(one.number) - offset));

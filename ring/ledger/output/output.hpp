@@ -19,10 +19,10 @@ class Output {
 public:
     static constexpr const char* name = "output.txt";
     static constexpr std::uint64_t tail_bytes = 64 * 1024;
-    /// Whenever this many bytes are full, the kernel is asked to write them to the disk. Otherwise the sync of a
-    /// checkpoint would have to write all of them at once, and syncs of the journal would wait for it.
+    /// Each time this many bytes have been written, the kernel is asked to write them to the disk. Otherwise the sync
+    /// of a checkpoint would have to write all of them at once, and syncs of the journal would wait for it.
     static constexpr std::uint64_t write_back_bytes = 512 * 1024;
-    /// So much durable text stays in the page cache, for readers that are a little late.
+    /// This much durable text stays in the page cache, for readers that are a little late.
     static constexpr std::uint64_t cached_bytes = 64 * 1024 * 1024;
 
     /// None: output.txt is missing.
@@ -41,7 +41,7 @@ public:
     [[nodiscard]] const OutputFile& file_before(std::uint64_t end) const;
     [[nodiscard]] Result<std::uint64_t> size() const;
     /// The first byte that is still there: older files may have been removed. One that was put back counts again when
-    /// the output is opened anew.
+    /// the output is reopened.
     [[nodiscard]] Result<std::uint64_t> begin() const;
     /// Size of a finished file in bytes; none: it was removed.
     [[nodiscard]] Result<std::optional<std::uint64_t>> size_of(const OutputFile& file) const;
@@ -52,8 +52,8 @@ public:
     [[nodiscard]] Result<void> reserve(std::uint64_t from, std::uint64_t end);
     /// Text of a finished file that was removed is dropped.
     [[nodiscard]] Result<void> write(std::string_view text, std::uint64_t offset);
-    /// Writes only if other bytes are there: backup tools and log shippers take a finished file for new once it is
-    /// written.
+    /// Writes only if other bytes are there: backup tools and log shippers treat a finished file as new if it is
+    /// written to.
     [[nodiscard]] Result<void> write_if_missing(std::string_view text, std::uint64_t offset);
     /// Fills bytes [begin, end) with blanks and a line feed at the end.
     [[nodiscard]] Result<void> write_filler(std::uint64_t begin, std::uint64_t end);
@@ -61,26 +61,27 @@ public:
     [[nodiscard]] Result<void> cut_off(std::uint64_t end);
     /// Reads fewer bytes than were asked for if the output ends there, or a file is missing or was cut.
     [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const;
-    /// Whether the last line is whole. That of an empty output is.
+    /// Whether the last line is complete. True for an empty output.
     [[nodiscard]] Result<bool> ends_with_line_feed() const;
     /// Makes all text after `from` durable.
     [[nodiscard]] Result<void> make_durable(std::uint64_t from);
-    /// Bytes [begin, end) have become durable, so as many old ones of output.txt may leave the page cache. Otherwise it
-    /// would fill all memory with text that nobody reads again, and each write would need pages that were long unused.
+    /// Bytes [begin, end) have become durable, so the same number of old bytes of output.txt may leave the page cache.
+    /// Otherwise the cache would fill all memory with text that nobody reads again, and each write would need pages
+    /// that were long unused.
     void evict_old_text(std::uint64_t begin, std::uint64_t end) const;
-    /// Says that all files open now were opened before text of any round after this one was written to them. Linux
+    /// Records that all open files were opened before any round after this one wrote its text to them. Linux
     /// reports a failed write-back only to descriptors that were open at that time.
     void opened_before(Round round);
     /// Text of rounds up to this one may have been written before output.txt was opened here.
     [[nodiscard]] Round unheard() const { return open_.rbegin()->second.unheard; }
-    /// Whether make_durable() would hear of a failed write-back of this round's text. If not, the text has to be
+    /// Whether make_durable() would report a failed write-back of this round's text. If not, the text has to be
     /// written again first.
     [[nodiscard]] Result<bool> hears_of(Round round, std::uint64_t offset) const;
 
     /// XXH3 of the last 64 KiB before `end`, as far as they are in one file. `modified_externally` when it is shorter.
     [[nodiscard]] Result<std::uint64_t> tail_hash(std::uint64_t end) const;
 
-    /// Checks that output.txt still is this file, and that the output has at least `bytes`. Cheap.
+    /// Checks that output.txt is still this file, and that the output has at least `bytes`. Cheap.
     /// `modified_externally`.
     [[nodiscard]] Result<void> check(std::uint64_t bytes) const;
     /// Checks the same before each decide, and that nothing follows those bytes.
@@ -96,7 +97,7 @@ public:
     /// Makes programs that watch the finished file, and not its name, notice that it was replaced. Done once for each
     /// new file, before that has its first byte. `disk_full`: call it again.
     [[nodiscard]] Result<void> show_move();
-    /// Goes on to newer files that have output.txt's name or had it. For readers, which give no names.
+    /// Moves on to newer files that have or had output.txt's name. It is for readers, and renames nothing.
     [[nodiscard]] Result<void> follow(const OutputFile& file);
     /// Takes over the newer files that another Output has open.
     void take(Output other);
@@ -104,7 +105,7 @@ public:
     void forget_below(std::uint64_t offset);
     /// Closes all files but output.txt. They are opened again when they are needed.
     void forget_finished() { forget_below(newest().base); }
-    /// Closes files that were removed, because only then the disk gets their space back.
+    /// Closes files that were removed, because the disk gets their space back only then.
     void forget_removed();
     [[nodiscard]] bool has_finished() const { return open_.size() > 1; }
 
@@ -120,7 +121,7 @@ private:
     [[nodiscard]] std::size_t index_at(std::uint64_t offset) const;
     /// The file with this number, opened if need be; nullptr: it was removed.
     [[nodiscard]] Result<OpenFile*> opened(std::uint64_t number) const;
-    /// The size of output.txt, after a check that it still is this file and has its part of the first `bytes`.
+    /// The size of output.txt, after a check that it is still this file and has its part of the first `bytes`.
     [[nodiscard]] Result<std::uint64_t> checked_size(std::uint64_t bytes) const;
     [[nodiscard]] Result<bool> waits(const OutputFile& file) const;
     [[nodiscard]] Result<void> name_finished(const OutputFile& next);
@@ -133,7 +134,7 @@ private:
     bool writable_ = false;
     std::vector<OutputFile> series_;
     std::uint64_t shown_ = 1;                         ///< show_move() was done for the files up to this one
-    mutable std::size_t first_ = 0;                   ///< index of the oldest file that was there at the last look
+    mutable std::size_t first_ = 0;                   ///< index of the oldest file that existed at the last check
     mutable std::map<std::uint64_t, OpenFile> open_;  ///< by number; the newest is always there
 };
 

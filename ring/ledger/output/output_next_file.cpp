@@ -1,4 +1,4 @@
-// How the output goes on in a new file, and how other nodes learn of it.
+// How the output continues in a new file, and how other nodes learn of it.
 //
 // For example, node 1 makes a file with the hidden name .output.000002.<random>, and then segment 9, whose header names
 // that file. From then on any node may rename it to output.txt. The first one succeeds; for the others nothing is left
@@ -123,7 +123,7 @@ Result<void> Output::name_finished(const OutputFile& next) {
     }
     auto bytes = size();
     if (*linked && bytes && *bytes == next.base) {
-        // Set to the size that it has, the file gives back the space that was reserved for more text.
+        // Truncating the file to its current size frees the space that was reserved for more text.
         files_->shorten(fd, static_cast<off_t>(next.base - newest().base));
     }
     return fsync_folder(*files_, data_, "the data folder");
@@ -156,10 +156,10 @@ Result<void> Output::turn(const OutputFile& next) {
     return {};
 }
 
-// Some programs follow a file by inotify on the file itself. They hear when it is moved or removed, and then open
-// whatever has its name now. But output.txt only loses its name to a newer file, which inotify reports as neither. So
-// the old file gets one more name, which is moved and then removed. Each node does this before it writes the first byte
-// of the new file, also if the node that renamed the file died. So the followers find the new file empty, and miss
+// Some programs follow a file by inotify on the file itself. They are notified when it is moved or removed, and then
+// open whatever has its name now. But output.txt only loses its name to a newer file, which inotify reports as neither.
+// So the old file gets one more name, which is moved and then removed. Each node does this before it writes the first
+// byte of the new file, also if the node that renamed the file died. So the followers find the new file empty, and miss
 // nothing.
 Result<void> Output::show_move() {
     if (shown_ == newest().number) return {};
@@ -167,12 +167,12 @@ Result<void> Output::show_move() {
                               ? ANEL_TRY(open_existing(*files_, data_, finished_name(newest().number - 1), O_RDONLY))
                               : Descriptor{};
     if (finished.valid()) {
-        // It has the number of the file to come. If a crash leaves it behind, a checkpoint in that file removes it, and
-        // none before.
+        // The name has the number of the next file. If a crash leaves it behind, only a checkpoint in that file removes
+        // it, not an earlier one.
         const auto hidden = [&] { return waiting_name({.number = newest().number + 1, .tag = random_number()}); };
         const auto first = hidden();
         const auto second = hidden();
-        // If somebody removes the file at this moment, it cannot get another name: the followers hear of the removal
+        // If somebody removes the file at this moment, it cannot get another name: the followers see the removal
         // instead.
         if ((files_->link(finished.get(), data_, first.c_str()) != 0 ||
              files_->rename(data_, first.c_str(), second.c_str()) != 0) &&

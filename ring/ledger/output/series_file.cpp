@@ -32,7 +32,7 @@ static_assert(front_offset + sizeof(Front) <= entry_bytes);
 std::uint32_t crc_of(const Entry& entry) { return crc32c(bytes_of(entry.file)); }
 std::uint32_t crc_of(const Front& front) { return crc32c(bytes_of(front).first(offsetof(Front, crc))); }
 
-/// File 1 has no entry: .anel/ledger says all of it.
+/// File 1 has no entry: .anel/ledger describes it.
 std::uint64_t offset_of(std::uint64_t file) { return (file - 2) * entry_bytes; }
 
 Result<Descriptor> open_series(FileSystem& files, int anel, int flags) {
@@ -64,7 +64,8 @@ Result<std::vector<OutputFile>> read_series(FileSystem& files, int anel) {
     for (std::uint64_t at = 0; at + sizeof(Entry) <= got; at += entry_bytes) {
         Entry entry;
         std::memcpy(&entry, bytes.data() + at, sizeof entry);
-        // A power cut may leave the last entry torn, and nothing relied on it yet. A bad entry before a good one is damage.
+        // A power cut may leave the last entry torn, and nothing relied on it yet. A bad entry before a good one is
+        // damage.
         if (entry.crc != crc_of(entry) || offset_of(entry.file.number) != at) continue;
         if (at != offset_of(series.size() + 1)) {
             return ledger_damaged(".anel/series is damaged (entry {}): {}", series.size() + 1, remedy::good_copy);

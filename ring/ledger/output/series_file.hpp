@@ -10,19 +10,20 @@
 
 namespace anel {
 
-/// All files of the output, file 1 first, whether they still exist or not. `ledger_damaged` if an entry is.
+/// All files of the output, file 1 first, whether they still exist or not. `ledger_damaged` if an entry is damaged.
 [[nodiscard]] Result<std::vector<OutputFile>> read_series(FileSystem& files, int anel);
 
-/// The error that entries are missing.
+/// The error for missing entries.
 [[nodiscard]] tl::unexpected<Error> series_is_cut(const std::filesystem::path& folder);
 
-/// Enters a file, durably. All nodes take it from the header of the same segment, so they write the same bytes.
+/// Adds the entry of a file, durably. All nodes take it from the header of the same segment, so they write the same
+/// bytes.
 /// @param front  as write_series_front() writes it, for a ledger that takes over another one's entries; none: unknown
 [[nodiscard]] Result<void> write_series_entry(FileSystem& files, int anel, const OutputFile& file,
                                               std::optional<std::uint32_t> front = std::nullopt);
 
 /// A file may begin in the middle of a MiB that has one checksum. This is the checksum of that MiB up to there, so that
-/// the rest of it can be checked when the file before was removed.
+/// the rest of it can be checked after the previous file was removed.
 struct SeriesFront {
     std::uint64_t file = 0;
     std::uint32_t crc = 0;

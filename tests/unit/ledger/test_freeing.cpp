@@ -78,7 +78,7 @@ BOOST_AUTO_TEST_CASE(a_removed_file_that_somebody_reads_or_has_mapped_keeps_its_
             Recorder files;
             Freeing freeing;
             file.remove(freeing);
-            for (unsigned look = 1; look < Freeing::patience; ++look) {
+            for (unsigned look = 1; look < Freeing::tries_max; ++look) {
                 freeing.step(files);
             }
             BOOST_TEST(files.cuts.empty());
