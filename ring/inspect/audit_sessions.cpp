@@ -9,7 +9,7 @@ std::optional<std::string> fault_of(const SessionChange& change, const Session& 
                                     Sequence last) {
     const auto& client = change.client_id;
     if (now.birth > round || now.sequence > last || now.round > round) {
-        return fmt::format("client {} is said to be ahead of the round", client);
+        return fmt::format("client {} is recorded as being ahead of the round", client);
     }
     if (!change.each.empty() && change.each.back() > last) {
         return fmt::format("client {} has a message after the end of the round", client);
@@ -53,7 +53,7 @@ std::optional<std::string> SessionAudit::take(Round round, Sequence first, std::
     }
     if (all_known) {
         ++counted_rounds_;
-        if (written != count) return fmt::format("it has {} messages, its clients went on by {}", count, written);
+        if (written != count) return fmt::format("it has {} messages, its clients advanced by {}", count, written);
     }
     return std::nullopt;
 }
@@ -66,13 +66,13 @@ std::optional<std::string> SessionAudit::compare(const Snapshot& snapshot) {
     for (const auto& [client, session] : table_) {
         const auto found = theirs.find(client);
         if ((found != theirs.end()) != session.has_value() || (session && !(*found->second == *session))) {
-            return fmt::format("checkpoint {} and the journal differ about client {}", snapshot.round.value, client);
+            return fmt::format("checkpoint {} and the journal disagree about client {}", snapshot.round.value, client);
         }
     }
     for (const auto& [client, session] : snapshot.sessions) {
         if (!table_.contains(client)) {
             if (complete_) {
-                return fmt::format("checkpoint {} has client {}, the journal has not", snapshot.round.value, client);
+                return fmt::format("checkpoint {} has client {}, the journal does not", snapshot.round.value, client);
             }
             table_.emplace(client, session);
         }

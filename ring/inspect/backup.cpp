@@ -81,7 +81,7 @@ Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& t
                                    [](const auto& there) { return there.path().filename() == "lost+found"; });
     if (problem || !empty) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} is no place for a backup: allowed is an empty folder, or a name of a new one{}",
+                       fmt::format("{} cannot hold a backup: it must be an empty folder, or the name of a new one{}",
                                    target.string(), problem ? " (" + problem.message() + ")" : ""));
     }
     if (made) {
@@ -182,7 +182,7 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
 }
 
 tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder) {
-    return modified_externally("output.txt differs from the ledger, so the copy does: anel verify {} says where",
+    return modified_externally("output.txt differs from the ledger, so the copy does too: anel verify {} says where",
                                folder.string());
 }
 

@@ -78,16 +78,16 @@ private:
         ANEL_TRY(walk());
         if (kept_.mark && end_.at.round < kept_.mark->round) {
             return ledger_damaged(
-                "the journal ends with round {}, and a checkpoint has round {}: the files in {}/.anel are of two "
-                "times: {}",
+                "the journal ends with round {}, and a checkpoint has round {}: the files in {}/.anel are from "
+                "different times: {}",
                 end_.at.round.value, kept_.mark->round.value, view_.folders.path.string(), remedy::good_copy);
         }
         // A single round may have been edited. But if several rounds differ and none matches, overwrite nothing.
         if (!recognised_ && unrecognised_rounds_ > 1) {
             return modified_externally(
                 "{}/output.txt has other text where the journal's rounds belong: something was inserted or removed "
-                "before byte {}, or the file is of another time than .anel: put the right file back, or begin a new "
-                "ledger (OPERATIONS.md, section 7)",
+                "before byte {}, or the file and .anel are from different times: put the right file back, or begin a "
+                "new ledger (OPERATIONS.md, section 7)",
                 view_.folders.path.string(), report_.journal_from);
         }
         report_.output_end = end_.at.output_end;

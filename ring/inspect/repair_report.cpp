@@ -22,7 +22,7 @@ void say_files(const RepairReport& report, Lines& lines) {
     if (report.output_missing) {
         lines.push_back("missing: output.txt");
     } else if (report.output_replaced) {
-        lines.push_back("restored: output.txt is another file than the ledger's");
+        lines.push_back("restored: output.txt is not the ledger's own file");
     }
     if (report.sums_lost_from) {
         lines.push_back(
@@ -34,9 +34,9 @@ void say_after(const ByteRange& after, const RepairReport& report, Lines& lines)
     if (report.appended_at) {
         say_ranges(lines, "after the last round, and not the ring's", {after});
     } else if (report.restored()) {
-        say_ranges(lines, "after the last round, kept: what of it was acked may be sent again by its clients", {after});
+        say_ranges(lines, "after the last round, kept: clients may send the acked parts of it again", {after});
     } else {
-        say_ranges(lines, "after the last round, nobody was acked for it: it becomes blanks", {after});
+        say_ranges(lines, "after the last round, never acked: it becomes blanks", {after});
     }
 }
 
@@ -45,20 +45,20 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
         const std::string accept = fmt::format("anel repair --adopt {}", options.folder.string());
         if (report.appended_at) {
             return fmt::format(
-                "somebody else wrote after the last round, and the ring does not write over it: {}; or "
-                "keep it there: {}",
+                "somebody else wrote after the last round, and the ring does not write over it: {}; or keep it there: "
+                "{}",
                 remedy::cut_off(options.folder, *report.appended_at), accept);
         }
         return fmt::format(
-            "CANNOT be restored from the journal, which begins at byte {}: put the old bytes back, or accept what "
-            "there is: {}",
+            "CANNOT be restored from the journal, which begins at byte {}: put the old bytes back, or accept the file "
+            "as it is: {}",
             report.journal_from, accept);
     }
     if (report.adopted) {
         const std::string after =
             fmt::format("after round {}, sequence {}", report.last_round.value, report.last_sequence.value);
-        if (options.dry_run) return fmt::format("would be adopted: a new ledger would go on {}", after);
-        return fmt::format("adopted: a new ledger goes on {}; the old one is in {}, which may be removed", after,
+        if (options.dry_run) return fmt::format("would be adopted: a new ledger would continue {}", after);
+        return fmt::format("adopted: a new ledger continues {}; the old one is in {}, which may be removed", after,
                            (options.folder / *report.old_ledger).string());
     }
     if (report.rewritten.empty()) return "nothing to do";

@@ -44,7 +44,7 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
     const std::string where = folders.path.string();
     if (!same_file(file.present(), file.identity().file)) {
         return modified_externally(
-            "{}/.anel was copied or restored (.anel/ledger is another file than the one made here): to go on with it, "
+            "{}/.anel was copied or restored (.anel/ledger is not the file that was made here): to continue with it, "
             "{}",
             where, remedy::adopt(folders.path));
     }
@@ -52,8 +52,8 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
     if (!same_file(output.identity(), output_of(file.identity(), output.newest()))) {
         if (finished) return series_is_cut(folders.path);
         return modified_externally(
-            "{}/output.txt was replaced by another file: put the old file back, or, to go on with this one, {}", where,
-            remedy::adopt(folders.path));
+            "{}/output.txt was replaced by another file: put the old file back, or, to continue with this one, {}",
+            where, remedy::adopt(folders.path));
     }
     return {};
 }
@@ -106,8 +106,8 @@ Result<void> check_start(FileSystem& files, const Folders& folders, const Ledger
 Result<void> check_format(const std::filesystem::path& folder, const LedgerIdentity& identity, OutputFormat format) {
     if (identity.format != format) {
         return unusable(
-            fmt::format("the ledger in {} has output format {}, this node is configured with {}: use that one, or "
-                        "another data folder",
+            fmt::format("the ledger in {} has output format {}, this node is configured with {}: use the ledger's "
+                        "format, or another data folder",
                         folder.string(), name_of(identity.format), name_of(format)));
     }
     return {};

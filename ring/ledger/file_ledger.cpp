@@ -52,7 +52,7 @@ Result<void> FileLedger::fenced_if_slept(const Segment& segment, Result<void> sa
     // Check the file first and then the checkpoint, as LedgerView::open_segment() does.
     const bool next = ANEL_TRY(is_named(folders_.journal.get(), std::to_string(segment.number().next().value)));
     if (next || ANEL_TRY(view().is_trimmed(segment.number()))) {
-        return fenced("the ring went on after this segment");
+        return fenced("the ring has moved past this segment");
     }
     return same;
 }

@@ -67,7 +67,7 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
     if (!sealed || !*sealed) {
         forget(prepared.output);
         if (!sealed) return tl::unexpected{sealed.error()};
-        return fenced("segment {} was sealed, or goes on", current.value);
+        return fenced("segment {} was sealed, or has more rounds", current.value);
     }
     fail_points::pass("rotate.sealed");
     const Epoch epoch = newest()->epoch();

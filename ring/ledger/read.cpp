@@ -80,7 +80,7 @@ Result<bool> FileLedger::read_rounds(Round applied, SegmentNumber from, History&
     }
     if (history.tip.round < applied) {
         return modified_externally(
-            "the ledger ends with round {}, but round {} was seen: it was exchanged or restored while the ring ran",
+            "the ledger ends with round {}, but round {} was seen: it was replaced or restored while the ring ran",
             history.tip.round.value, applied.value);
     }
     return true;

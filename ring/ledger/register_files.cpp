@@ -83,11 +83,12 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
         } else {
             return failure(ErrorCode::id_taken,
                            fmt::format("id = {}: a living node has it, perhaps a paused one ({}/{} says where); "
-                                       "allowed is an id that no living node has, or none for the lowest free one",
+                                       "use an id that no living node has, or set none to get the lowest free one",
                                        name, path_, name));
         }
     }
-    return failure(ErrorCode::id_taken, fmt::format("{} nodes live already, which is the most", limits::nodes_max));
+    return failure(ErrorCode::id_taken,
+                   fmt::format("{} nodes are already running, which is the maximum", limits::nodes_max));
 }
 
 void RegisterFiles::watch_folder() {

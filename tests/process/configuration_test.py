@@ -147,7 +147,7 @@ class Configuration(unittest.TestCase):
     def test_a_second_node_with_the_id_of_a_first_one(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
-            self.assert_refused(self.start_in(ring.data, ID="1"), 14, "id = 1", "allowed")
+            self.assert_refused(self.start_in(ring.data, ID="1"), 14, "id = 1", "use an id that no living node has")
             self.assertTrue(ring.is_healthy())
 
 

@@ -123,13 +123,13 @@ class Outside(unittest.TestCase):
         for ring in self.hands_while_it_runs("output.txt", os.remove, "output.txt was removed or replaced",
                                              "anel repair --adopt /"):
             self.assertIn("CANNOT be restored", self.repair(ring, code=1))
-            self.assertIn("adopted: a new ledger goes on after round", self.repair(ring, "--adopt"))
+            self.assertIn("adopted: a new ledger continues after round", self.repair(ring, "--adopt"))
             self.goes_on(ring, 20)
 
     def test_output_is_saved_by_an_editor(self):
         for ring in self.hands_while_it_runs("output.txt", replace, "output.txt was removed or replaced",
                                              "anel repair --adopt /"):
-            self.assertIn("adopted: a new ledger goes on after round", self.repair(ring, "--adopt"))
+            self.assertIn("adopted: a new ledger continues after round", self.repair(ring, "--adopt"))
             self.goes_on(ring, 20)
 
     def test_output_is_appended_to(self):
@@ -369,7 +369,7 @@ class Outside(unittest.TestCase):
                     self.assertTrue(json.loads(done.stdout)["sound"])
                 done = ring.anel("backup", ring.data, os.path.join(copies, "2", "data"))
                 self.assertEqual(done.returncode, 2)
-                self.assertIn("allowed is an empty folder", done.stderr)
+                self.assertIn("it must be an empty folder", done.stderr)
                 load.finish()
                 check_load = ring.output().messages
                 verify(self, ring)

@@ -91,7 +91,7 @@ tl::unexpected<Error> io_failure(std::string_view what, int error) {
 }
 tl::unexpected<Error> sync_failure(std::string_view what, int error) {
     return failure(ErrorCode::sync_failed,
-                   fmt::format("cannot make {} durable: {}; what was written may be lost, this node stops", what,
+                   fmt::format("cannot make {} durable: {}; what was written may be lost, so this node stops", what,
                                std::strerror(error)));
 }
 
@@ -159,7 +159,7 @@ Result<BytesView> ReadAhead::get(const ReadAt& read, std::uint64_t offset, std::
 
 Result<FileStatus> status_of(int fd, std::string_view what) {
     if (const auto status = status_at(fd, "")) return *status;
-    return io_failure(fmt::format("look at {}", what), errno);
+    return io_failure(fmt::format("stat {}", what), errno);
 }
 
 Result<Descriptor> open_existing(FileSystem& files, int folder, const std::string& name, int flags) {
@@ -283,7 +283,7 @@ Result<void> Reservation::ensure(FileSystem& files, int fd, std::uint64_t from, 
 Result<FileIdentity> identity_of(int fd, std::string_view what) {
     struct statx status {};
     if (::statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &status) != 0) {
-        return io_failure(fmt::format("look at {}", what), errno);
+        return io_failure(fmt::format("stat {}", what), errno);
     }
     FileIdentity identity{.inode = status.stx_ino, .born_ns = 0};
     if ((status.stx_mask & STATX_BTIME) != 0) {

@@ -44,9 +44,9 @@ Result<Descriptor> open_folder(int parent, const char* name) {
 /// Nor may a part be a symbolic link or a pipe, for example: a node that writes to it would write somewhere else.
 Result<void> check_part(const Folders& folders, const std::filesystem::path& part) {
     if (is_mount(AT_FDCWD, part.string())) {
-        return unusable(
-            fmt::format("{} is a mount of its own, but a ledger stands on one mount: mount the whole folder {} instead",
-                        part.string(), folders.path.string()));
+        return unusable(fmt::format(
+            "{} is a mount of its own, but a ledger must be on one mount: mount the whole folder {} instead",
+            part.string(), folders.path.string()));
     }
     std::error_code problem;  // a part that is missing or cannot be read is reported by the step that needs it
     const auto status = std::filesystem::symlink_status(part, problem);
@@ -84,8 +84,8 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
     const int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) {
         switch (errno) {
-            case ENOENT: return unusable(fmt::format("data folder {} is missing: make it, or name another", name));
-            case ENOTDIR: return unusable(fmt::format("data folder {} is not a folder: name one", name));
+            case ENOENT: return unusable(fmt::format("data folder {} is missing: create it, or name another", name));
+            case ENOTDIR: return unusable(fmt::format("data folder {} is not a folder: name a folder instead", name));
             case EACCES: return tl::unexpected<Error>{explain(folders, {}, EACCES)};
             default: return unusable(fmt::format("cannot open data folder {}: {}", name, std::strerror(errno)));
         }
@@ -94,7 +94,7 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
     struct statfs system {};
     struct statvfs mount {};
     if (::fstatfs(fd, &system) != 0 || ::fstatvfs(fd, &mount) != 0) {
-        return unusable(fmt::format("cannot look at the file system of {}: {}", name, std::strerror(errno)));
+        return unusable(fmt::format("cannot stat the file system of {}: {}", name, std::strerror(errno)));
     }
     const auto found = static_cast<std::uint64_t>(magic.value_or(static_cast<long>(system.f_type))) & 0xffffffffU;
     for (const auto& [bad, bad_name] : unfit) {

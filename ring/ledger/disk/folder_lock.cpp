@@ -43,7 +43,7 @@ std::string describe_holders(int fd) {
 
 Result<void> share_folder_lock(int fd, const Folders& folders) {
     if (::flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-        return unusable(fmt::format("anel repair or migrate is at work in {} ({}): start again when it has ended",
+        return unusable(fmt::format("anel repair or migrate is running in {} ({}): start again when it has finished",
                                     folders.path.string(), describe_holders(fd)));
     }
     return {};  // on a file system without locks, a repair refuses to run
@@ -53,12 +53,12 @@ Result<void> take_folder_lock_alone(int fd, const Folders& folders) {
     if (::flock(fd, LOCK_EX | LOCK_NB) == 0) return {};
     const std::string where = folders.path.string();
     if (errno == EWOULDBLOCK) {
-        return unusable(
-            fmt::format("a node, a repair or a migration is at work in {} ({}): stop all nodes first, also those "
-                        "that are paused",
-                        where, describe_holders(fd)));
+        return unusable(fmt::format(
+            "a node, a repair or a migration is running in {} ({}): stop all nodes first, including paused ones", where,
+            describe_holders(fd)));
     }
-    return unusable(fmt::format("cannot tell whether a node lives in {}: lock it: {}", where, std::strerror(errno)));
+    return unusable(
+        fmt::format("cannot tell whether a node is running in {}: cannot lock it: {}", where, std::strerror(errno)));
 }
 
 }  // namespace anel

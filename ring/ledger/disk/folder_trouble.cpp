@@ -102,8 +102,7 @@ Error explain(const Folders& folders, Error error, int error_number) {
             return of_folder(fmt::format(
                 "data folder {} is mounted read-only: mount it writable (only readers may have :ro)", name));
         case EDQUOT:
-            return of_folder(
-                fmt::format("data folder {} is at the end of a disk quota: raise it, or remove files", name));
+            return of_folder(fmt::format("data folder {} has used up its disk quota: raise it, or remove files", name));
         case ENOSPC:
             return of_folder(no_inodes_left(folders.data.get())
                                  ? fmt::format("data folder {} is on a disk without free inodes: remove files", name)

@@ -57,7 +57,8 @@ Result<std::optional<Checkpoint>> read_one(FileSystem& files, const Folders& fol
     if (!fd.valid()) return std::nullopt;
     const auto header = ANEL_TRY(read_header<CheckpointHeader>(fd.get(), 0, what));
     if (header.magic == checkpoint_magic && header.version > checkpoint_version) {
-        return failure(ErrorCode::unsupported, fmt::format("{} was written by a newer program: use that one", what));
+        return failure(ErrorCode::unsupported,
+                       fmt::format("{} was written by a newer program: use that program", what));
     }
     if (header.magic != checkpoint_magic || header.crc != crc_of_header(header) || header.end.round.value != round ||
         header.ledger != ledger.value) {

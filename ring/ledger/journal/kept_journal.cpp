@@ -55,7 +55,7 @@ Result<KeptJournal> find_kept_journal(const LedgerView& view) {
         if (now == mark && !mark && numbers.front() == lowest) {
             return ledger_damaged(
                 "the journal in {} begins with segment {}, and .anel/checkpoint has no valid checkpoint that covers "
-                "what was before: {}",
+                "the earlier ones: {}",
                 folders.path.string(), lowest, remedy::put_back(folders.path));
         }
         if (now == mark) return missing_segment(folders, {lowest - 1});

@@ -112,7 +112,7 @@ Position position_after(const RecordHeader& header, const Position& before) {
 }
 
 std::optional<std::string> fault_of(const RecordHeader& header, const Position& before) {
-    if (header.magic != record_magic) return "no record stands there";
+    if (header.magic != record_magic) return "there is no record";
     if (header.header_crc != crc_of(header)) return "the checksum of its header is wrong";
     if (header.round != before.round.value + 1) {
         return fmt::format("it says round {}, expected {}", header.round, before.round.value + 1);

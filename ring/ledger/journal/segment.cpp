@@ -70,7 +70,7 @@ Result<std::unique_ptr<Segment>> Segment::open(FileSystem& files, int journal, S
                                    what, header.version, segment_version));
     }
     if (header.crc != crc_of_header(header) || header.number != number.value || header.ledger != ledger.value) {
-        return ledger_damaged("the header of {} is damaged or of another ledger: {}", what, remedy::good_copy);
+        return ledger_damaged("the header of {} is damaged or belongs to another ledger: {}", what, remedy::good_copy);
     }
     segment->words_ = ANEL_TRY(MappedPage::map(segment->fd(), write, what));
     segment->from_earlier_boot_ = header.boot != boot;

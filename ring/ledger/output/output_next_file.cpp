@@ -93,7 +93,7 @@ Result<void> Output::check_turn() const {
     struct stat status {};
     if (::fstatat(data_, finished.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0 && status.st_ino != identity().inode) {
         return modified_externally(
-            "{} is in the way: output.txt gets that name when the output goes on in a new file; move it away",
+            "{} is in the way: output.txt gets that name when a new file is started; move it away",
             (path_ / finished).string());
     }
     return {};
@@ -107,7 +107,7 @@ Result<OutputFile> Output::prepare_next() const {
     next.identity = ANEL_TRY(identity_of(fd.get(), "a new output.txt"));
     if (files_->fsync(fd.get()) != 0) return sync_failure("a new output.txt", errno);
     if (!ANEL_TRY(link_file(*files_, fd.get(), data_, waiting_name(next)))) {
-        return fenced("a random number came twice");
+        return fenced("the random name of the new file is taken");
     }
     ANEL_TRY(fsync_folder(*files_, data_, "the data folder"));
     fail_points::pass("output.prepared");

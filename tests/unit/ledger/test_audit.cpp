@@ -155,7 +155,7 @@ BOOST_AUTO_TEST_CASE(a_message_written_twice_is_found) {
     must_append(*ledger, grant.segment, twice);
     const auto report = must_audit(folder);
     BOOST_REQUIRE(report.difference.has_value());
-    BOOST_TEST(report.difference->starts_with("round 2: it has 1 messages, its clients went on by 0"));
+    BOOST_TEST(report.difference->starts_with("round 2: it has 1 messages, its clients advanced by 0"));
 }
 
 BOOST_AUTO_TEST_CASE(a_damaged_record_is_a_difference) {

@@ -85,7 +85,7 @@ BOOST_AUTO_TEST_CASE(missing_or_not_a_folder) {
     const Folder folder;
     auto options = options_for(folder);
     options.folder = folder.path() / "none";
-    has(refusal(options, ErrorCode::folder_unusable), "is missing: make it");
+    has(refusal(options, ErrorCode::folder_unusable), "is missing: create it");
     write(folder.path() / "file", "x");
     options.folder = folder.path() / "file";
     has(refusal(options, ErrorCode::folder_unusable), "is not a folder");
@@ -202,8 +202,9 @@ BOOST_AUTO_TEST_CASE(no_part_of_it_is_a_mount_of_its_own) {
             return;
         }
         has(refusal(options_for(folder), ErrorCode::folder_unusable),
-            fmt::format("{} is a mount of its own, but a ledger stands on one mount: mount the whole folder {} instead",
-                        at.string(), folder.path().string()));
+            fmt::format(
+                "{} is a mount of its own, but a ledger must be on one mount: mount the whole folder {} instead",
+                at.string(), folder.path().string()));
     }
     // The folder itself is one, as with every volume.
     const Folder folder;
@@ -277,7 +278,7 @@ BOOST_AUTO_TEST_CASE(a_new_file_system_is_an_empty_place_for_a_backup) {
     BOOST_TEST(copied.has_value(), (copied ? "" : copied.error().text));
     const auto again = backup(folder.path(), target.path());
     BOOST_REQUIRE(!again);
-    has(again.error().text, "allowed is an empty folder");
+    has(again.error().text, "it must be an empty folder");
 }
 
 BOOST_AUTO_TEST_CASE(a_backup_fails_if_it_cannot_open_the_checksums) {

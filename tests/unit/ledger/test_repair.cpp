@@ -172,7 +172,7 @@ BOOST_AUTO_TEST_CASE(is_refused_while_a_node_lives_and_a_node_while_it_is_at_wor
     BOOST_REQUIRE(take_folder_lock_alone(folders->data.get(), *folders).has_value());
     const auto error = refusal(folder);
     BOOST_TEST((error.code == ErrorCode::folder_unusable));
-    BOOST_TEST(error.text.find("anel repair or migrate is at work") != std::string::npos, error.text);
+    BOOST_TEST(error.text.find("anel repair or migrate is running") != std::string::npos, error.text);
 }
 
 BOOST_AUTO_TEST_CASE(adopts_a_copied_folder_and_sequences_go_on) {
