@@ -12,6 +12,9 @@
 namespace anel {
 
 enum class OutputFormat { classic, jsonl };
+[[nodiscard]] constexpr const char* name_of(OutputFormat format) {
+    return format == OutputFormat::classic ? "classic" : "jsonl";
+}
 
 /// The times of the protocol. They follow from the token time-out; those that adapt are in membership/.
 /// A time that runs out starts a view change, or sends something again. It never decides what is written.

@@ -13,8 +13,6 @@ namespace {
 
 constexpr const char* follower_name = "follower";
 
-std::string name_of(OutputFormat format) { return format == OutputFormat::classic ? "classic" : "jsonl"; }
-
 /// @param mark  none: only what was there before the ledger is certain to have been written
 Result<void> check_output(const Folders& folders, const LedgerIdentity& identity,
                           const std::optional<CheckpointMark>& mark, const Output& output) {

@@ -68,8 +68,7 @@ struct About {
 };
 std::string to_text(const About& about) {
     return fmt::format("anel ledger {:016x} {} after round {} {:016x} layout {}", about.start.id.value,
-                       about.format == OutputFormat::classic ? "classic" : "jsonl", about.start.round.value,
-                       about.start.hash, entry_format);
+                       name_of(about.format), about.start.round.value, about.start.hash, entry_format);
 }
 std::optional<About> parse_about(const char* text) {
     std::istringstream words{text == nullptr ? "" : text};
@@ -152,9 +151,9 @@ Result<LogStart> check_stream(const jsStreamConfig& stream, const EngineAddress&
             fmt::format("the stream {} is not of this version of Anel; choose another name", stream.Name));
     }
     if (about->format != format) {
-        return failure(ErrorCode::bad_configuration,
-                       fmt::format("format (ANEL_FORMAT): it must be that of the replicated ledger: {}",
-                                   about->format == OutputFormat::classic ? "classic" : "jsonl"));
+        return failure(
+            ErrorCode::bad_configuration,
+            fmt::format("format (ANEL_FORMAT): it must be that of the replicated ledger: {}", name_of(about->format)));
     }
     if (!address.unchecked && std::cmp_less(stream.Replicas, nats_servers_least)) {
         return wrong_ledger(fmt::format("the stream {} has too few replicas, {}: it needs at least {}", stream.Name,
