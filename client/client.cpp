@@ -2,11 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <random>
 #include <stdexcept>
 
-#include "client/random_number.hpp"
 #include "client/shell.hpp"
+#include "common/random_number.hpp"
 #include "common/try.hpp"
 
 namespace anel::client {
@@ -47,13 +46,6 @@ Result<Prepared> prepare(const Options& options) {
 }
 
 }  // namespace
-
-std::uint64_t random_number() {
-    std::random_device device;
-    std::uint64_t number = 0;
-    while (number == 0) number = (std::uint64_t{device()} << 32U) | device();
-    return number;
-}
 
 Result<std::unique_ptr<Client::Shell>> Client::start_shell(Options options) {
     auto prepared = ANEL_TRY(prepare(options));

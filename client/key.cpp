@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "client/random_number.hpp"
 #include "common/certificate.hpp"
 #include "common/limits.hpp"
+#include "common/random_number.hpp"
 
 namespace anel::client {
 namespace {

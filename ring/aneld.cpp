@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "common/ending.hpp"
+#include "common/random_number.hpp"
 #include "common/try.hpp"
 #include "ring/client_folder.hpp"
 #include "ring/daemon/clock.hpp"
@@ -17,7 +18,6 @@
 #include "ring/daemon/daemon.hpp"
 #include "ring/feed/output_feed.hpp"
 #include "ring/ledger/bid_files.hpp"
-#include "ring/ledger/disk/random_number.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/key_files.hpp"
 #include "ring/ledger/register_files.hpp"

@@ -5,13 +5,13 @@
 
 #include <algorithm>
 
+#include "common/random_number.hpp"
 #include "ring/core/sessions.hpp"
 #include "ring/inspect/audit_output.hpp"
 #include "ring/inspect/new_ledger.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
-#include "ring/ledger/disk/random_number.hpp"
 
 namespace anel {
 namespace {

@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <span>
 
-#include "ring/ledger/disk/random_number.hpp"
+#include "common/random_number.hpp"
 
 namespace anel {
 namespace {

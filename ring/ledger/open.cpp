@@ -1,11 +1,11 @@
 // Opens the ledger of a data folder, or makes one, and checks it.
 #include <fmt/format.h>
 
+#include "common/random_number.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/disk/folder_trouble.hpp"
-#include "ring/ledger/disk/random_number.hpp"
 #include "ring/ledger/file_ledger.hpp"
 
 namespace anel {

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "common/random_number.hpp"
 #include "common/try.hpp"
-#include "ring/ledger/disk/random_number.hpp"
 
 namespace anel {
 namespace {

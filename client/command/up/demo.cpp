@@ -6,7 +6,7 @@
 
 #include "client/client.hpp"
 #include "client/command/commands.hpp"
-#include "client/random_number.hpp"
+#include "common/random_number.hpp"
 
 namespace anel::command {
 namespace {
@@ -63,7 +63,7 @@ int run(const DemoOptions& options) {
     if (!started) return fail("demo", started.error().text, exit_usage);
     auto& client = **started;
 
-    std::mt19937_64 random{client::random_number()};
+    std::mt19937_64 random{random_number()};
     const microseconds interval = std::chrono::milliseconds{options.interval_ms};
     std::uniform_int_distribution<std::int64_t> within{0, std::max<std::int64_t>(interval.count() - 1, 0)};
     for (std::uint64_t number = 0; !signalled() && (options.count == 0 || number < options.count); ++number) {

@@ -9,10 +9,10 @@
 
 #include <cerrno>
 
+#include "common/random_number.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_trouble.hpp"
 #include "ring/ledger/disk/mapped_page.hpp"
-#include "ring/ledger/disk/random_number.hpp"
 
 namespace anel {
 namespace {

@@ -10,9 +10,9 @@
 #include <cstdio>
 
 #include "common/lines.hpp"
+#include "common/random_number.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
-#include "ring/ledger/disk/random_number.hpp"
 #include "ring/ledger/output/output.hpp"
 
 namespace anel {

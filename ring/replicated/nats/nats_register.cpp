@@ -5,7 +5,7 @@
 #include <sstream>
 
 #include "common/limits.hpp"
-#include "ring/ledger/disk/random_number.hpp"
+#include "common/random_number.hpp"
 
 namespace anel {
 namespace {

@@ -4,7 +4,7 @@
 #include <map>
 #include <thread>
 
-#include "client/random_number.hpp"
+#include "common/random_number.hpp"
 #include "tests/bench/ring/kinds.hpp"
 #include "tests/bench/ring/load.hpp"
 
@@ -74,7 +74,7 @@ private:
                 return *holder;
             }
         }
-        return client::random_number() % nodes_;
+        return random_number() % nodes_;
     }
 
     /// Waits a second, in which the fault interrupts the acks or never will, and then until acks come again.

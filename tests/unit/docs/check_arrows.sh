@@ -27,9 +27,13 @@ refuse() {
 }
 
 refuse 'the core knows no socket, file, clock, thread, logger, environment or randomness of its own' \
-    'zmq|fstream|<thread>|::now\(|random_device|getenv|mutex|<atomic>|<future>|<filesystem>|<iostream>|<unistd|<fcntl|<sys/|spdlog|[^_]rand\(|fopen|std::thread|sleep_for|CLOCK_|(^|[^_[:alnum:]])time\(' \
+    'zmq|fstream|<thread>|::now\(|random_(device|number)|getenv|mutex|<atomic>|<future>|<filesystem>|<iostream>|<unistd|<fcntl|<sys/|spdlog|[^_]rand\(|fopen|std::thread|sleep_for|CLOCK_|(^|[^_[:alnum:]])time\(' \
     ring/core
-refuse 'common is words: no socket, thread or clock in it' 'zmq|<thread>|::now\(|random_device|getenv|<mutex>|spdlog' common
+refuse 'common is words: no socket, thread or clock in it' 'zmq|<thread>|::now\(|getenv|<mutex>|spdlog' common
+# The core may include the rest of common, so randomness must not reach it that way.
+# shellcheck disable=SC2046
+refuse 'only common/random_number.hpp has randomness' 'random_(device|number)' \
+    $(sources common | grep -vx common/random_number.hpp)
 
 includes() { printf '#[[:space:]]*include[[:space:]]*"(%s)' "$1"; }
 refuse 'common includes nothing but common' "$(includes 'ring/|client/|tests/')" common

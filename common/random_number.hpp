@@ -1,4 +1,4 @@
-// Numbers for ids and names that no other process may choose, too.
+// Random numbers for ids and names that must differ from those of every other process. The core must not use them.
 #pragma once
 
 #include <cstdint>
