@@ -9,49 +9,21 @@
 #include "common/try.hpp"
 
 namespace anel::client {
-namespace {
-
-struct Prepared {
-    std::optional<Key> key;
-    std::optional<OutboxFile> outbox;
-    SessionOptions session;
-};
-
-Result<Prepared> prepare(const Options& options) {
-    ANEL_TRY(check(options));
-    Prepared prepared;
-    if (options.key_file) {
-        prepared.key = ANEL_TRY(read_key(*options.key_file));
-    }
-    const auto fresh_id = prepared.key ? fresh_client_id(*prepared.key) : fmt::format("anel-{:016x}", random_number());
-    prepared.session = {.client_id = options.client_id.empty() ? fresh_id : options.client_id,
-                        .fresh_instance = [] { return Instance{random_number()}; },
-                        .has_outbox = options.outbox_file.has_value(),
-                        .nodes = options.nodes,
-                        .first_node = options.first_node,
-                        .batch_messages = options.batch_messages,
-                        .batch_bytes = options.batch_bytes,
-                        .message_bytes = options.message_bytes,
-                        .window_messages = options.window_messages,
-                        .window_bytes = options.window_bytes,
-                        .timing = options.timing};
-    if (options.outbox_file) {
-        auto outbox = ANEL_TRY(OutboxFile::open(
-            *options.outbox_file,
-            {.client_id = options.client_id, .fresh_client_id = fresh_id, .sync = options.sync_outbox}));
-        prepared.session.client_id = outbox.client_id();
-        prepared.outbox.emplace(std::move(outbox));
-    }
-    return prepared;
-}
-
-}  // namespace
 
 Result<std::unique_ptr<Client::Shell>> Client::start_shell(Options options) {
-    auto prepared = ANEL_TRY(prepare(options));
+    ANEL_TRY(check(options));
+    std::optional<Key> key;
+    if (options.key_file) key = ANEL_TRY(read_key(*options.key_file));
+    const auto fresh_id = key ? fresh_client_id(*key) : fmt::format("anel-{:016x}", random_number());
+    std::optional<OutboxFile> outbox;
+    if (options.outbox_file) {
+        outbox = ANEL_TRY(OutboxFile::open(
+            *options.outbox_file,
+            {.client_id = options.client_id, .fresh_client_id = fresh_id, .sync = options.sync_outbox}));
+    }
+    if (options.client_id.empty()) options.client_id = outbox ? outbox->client_id() : fresh_id;
     try {
-        return std::make_unique<Shell>(std::move(options), std::move(prepared.key), std::move(prepared.outbox),
-                                       std::move(prepared.session));
+        return std::make_unique<Shell>(std::move(options), std::move(key), std::move(outbox));
     } catch (const std::exception& error) {  // of the system or of libzmq: threads and descriptors are bounded
         return failure(ErrorCode::io_failed, std::string{"a client cannot start: "} + error.what());
     }
@@ -100,7 +72,7 @@ tl::expected<Taken, Refused> Client::post(std::span<const std::string_view> payl
 bool Client::wait_for_room(std::chrono::milliseconds deadline) { return shell_->wait_for_room(deadline); }
 bool Client::flush(std::chrono::milliseconds deadline) { return shell_->flush(deadline); }
 bool Client::close(std::chrono::milliseconds deadline, Farewell farewell) { return shell_->close(deadline, farewell); }
-const std::string& Client::client_id() const { return shell_->client_id; }
+const std::string& Client::client_id() const { return shell_->client_id(); }
 Instance Client::instance() const { return shell_->instance(); }
 std::uint64_t Client::restored() const { return shell_->restored; }
 std::size_t Client::unsettled() const { return shell_->unsettled(); }

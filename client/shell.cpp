@@ -11,6 +11,7 @@
 #include <system_error>
 
 #include "common/assert.hpp"
+#include "common/random_number.hpp"
 
 namespace anel::client {
 namespace {
@@ -64,16 +65,15 @@ std::shared_ptr<zmq::context_t> shared_context() {
 
 }  // namespace
 
-Client::Shell::Shell(Options options, std::optional<Key> key, std::optional<OutboxFile> outbox,
-                     SessionOptions session_options)
-    : client_id{session_options.client_id},
-      options_{std::move(options)},
+Client::Shell::Shell(Options options, std::optional<Key> key, std::optional<OutboxFile> outbox)
+    : options_{std::move(options)},
       context_{shared_context()},
       link_{*context_, options_.timing, std::move(key)},
       wake_fd_{::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)},
       resolver_{[this] { wake(); }},
       outbox_{std::move(outbox)},
-      session_{std::move(session_options), outbox_ ? std::exchange(outbox_->kept(), {}) : KeptOutbox{}} {
+      session_{options_, [] { return Instance{random_number()}; },
+               outbox_ ? std::exchange(outbox_->kept(), {}) : KeptOutbox{}} {
     if (!wake_fd_.valid()) throw std::system_error{errno, std::generic_category()};
     restored = session_.last_ordinal().value;
     last_synced_ = session_.last_ordinal();

@@ -22,7 +22,7 @@ namespace anel::client {
 
 class Client::Shell {
 public:
-    Shell(Options options, std::optional<Key> key, std::optional<OutboxFile> outbox, SessionOptions session_options);
+    Shell(Options options, std::optional<Key> key, std::optional<OutboxFile> outbox);
     ~Shell();
     Shell(const Shell&) = delete;
     Shell& operator=(const Shell&) = delete;
@@ -39,7 +39,7 @@ public:
     bool flush(std::chrono::milliseconds deadline);
     bool close(std::chrono::milliseconds deadline, Farewell farewell);
 
-    const std::string client_id;
+    const std::string& client_id() const { return options_.client_id; }
     std::uint64_t restored = 0;
     Instance instance();
     std::size_t unsettled();
@@ -76,7 +76,7 @@ private:
     int poll_milliseconds();
     [[nodiscard]] Instant session_time() const;
 
-    Options options_;
+    const Options options_;
     /// The client's own thread holds it, except while it sleeps. It guards all that the other mutex does not. Threads
     /// of the user only try to take it, so a callback, which runs under it, keeps nobody waiting.
     std::mutex link_mutex_;

@@ -9,8 +9,9 @@
 
 namespace anel::client {
 
-Session::Session(SessionOptions options, const KeptOutbox& kept)
+Session::Session(Options options, std::function<Instance()> fresh_instance, const KeptOutbox& kept)
     : options_{std::move(options)},
+      fresh_instance_{std::move(fresh_instance)},
       nodes_{options_.nodes},
       node_{options_.first_node % nodes_.size()},
       open_{options_.client_id} {
@@ -25,7 +26,7 @@ Session::Session(SessionOptions options, const KeptOutbox& kept)
         if (++taken == kept.sent && !open_.empty()) seal_open();
     }
     if (kept.sent == 0) {
-        instance_ = options_.fresh_instance();
+        instance_ = fresh_instance_();
         return;
     }
     instance_ = kept.instance;
@@ -188,7 +189,7 @@ void Session::refuse_entry(std::size_t index, const Reject& reject, Actions& act
 /// What became of the messages that have numbers cannot be found out any more.
 void Session::settle_unknown(const std::string& why, Actions& actions) {
     if (!has_numbered()) return;
-    if (options_.has_outbox) {
+    if (options_.outbox_file) {
         SetAside aside;
         for (auto& entry : outbox_) {
             if (entry.first.value == 0) break;
@@ -207,7 +208,7 @@ void Session::settle_unknown(const std::string& why, Actions& actions) {
 void Session::settle_all(const std::string& why, const Refused& unsent, Actions& actions) {
     if (!open_.empty()) seal_open();
     for (const auto& entry : outbox_) {
-        if (options_.has_outbox) settle(entry, Unknown{why, true}, actions);
+        if (options_.outbox_file) settle(entry, Unknown{why, true}, actions);
         else if (entry.first.value != 0) settle(entry, Unknown{why}, actions);
         else settle(entry, unsent, actions);
     }

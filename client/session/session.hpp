@@ -11,27 +11,12 @@
 #include <variant>
 #include <vector>
 
-#include "client/outcome.hpp"
+#include "client/options.hpp"
 #include "client/session/batch.hpp"
-#include "client/timing.hpp"
 #include "common/client_protocol.hpp"
 #include "common/instant.hpp"
 
 namespace anel::client {
-
-struct SessionOptions {
-    std::string client_id;
-    std::function<Instance()> fresh_instance;  ///< gives a random one that was never used; not 0
-    bool has_outbox = false;                   ///< messages without an outcome are kept for the next start
-    std::vector<std::string> nodes{};          ///< addresses, one at least; nodes tell of others later
-    std::size_t first_node = 0;                ///< index in `nodes`
-    std::uint32_t batch_messages = 256;
-    std::size_t batch_bytes = 256 * 1024;                              ///< a larger message goes in a batch of its own
-    std::size_t message_bytes = limits::ClientLimits{}.message_bytes;  ///< limit of one message; a node may allow less
-    std::size_t window_messages = 64 * 1024;                           ///< messages without an outcome, sent or not
-    std::size_t window_bytes = limits::ClientLimits{}.window_bytes;
-    Timing timing{};
-};
 
 struct KeptMessage {
     Timestamp timestamp = 0;
@@ -137,7 +122,9 @@ enum class Numbering {
 /// outbox file, both copies would settle the same 8 and 9, and neither would give number 10 to a message of its own.
 class Session {
 public:
-    explicit Session(SessionOptions options, const KeptOutbox& kept = {});
+    /// @param options  must have a client id. Of `outbox_file`, the session only needs to know whether there is one.
+    /// @param fresh_instance  returns a random instance that was never used; not 0
+    Session(Options options, std::function<Instance()> fresh_instance, const KeptOutbox& kept);
 
     /// Why this message cannot be taken now; none: it can. `too_large`, `would_block` (the window is full), or why the
     /// session ended.
@@ -250,7 +237,8 @@ private:
     void on_refused_batch(const Reject& reject, Instant now, Actions& actions);
     void give_up_here(const Reject& reject, Instant now, Actions& actions);
 
-    SessionOptions options_;
+    Options options_;
+    std::function<Instance()> fresh_instance_;
     Instance instance_;
     Numbering numbering_ = Numbering::open;
     LinkState state_ = LinkState::waiting;

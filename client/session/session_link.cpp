@@ -49,7 +49,7 @@ bool Session::wants_step() const {
 bool Session::sends_alone() const {
     if (has_more_time()) return false;  // the ack may lead to a new link
     return state_ == LinkState::pushing && numbering_ == Numbering::open && outbox_.empty() && !open_.empty() &&
-           !excess_of(open_, node_limits_) && !options_.has_outbox && !leave_requested_;
+           !excess_of(open_, node_limits_) && !options_.outbox_file && !leave_requested_;
 }
 
 std::optional<Instant> Session::next_wakeup() const {

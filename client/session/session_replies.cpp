@@ -186,7 +186,7 @@ void Session::leave_session(const Reject& reject, Instant now, Actions& actions)
 /// the last instance can be taken for one to this.
 void Session::begin_anew(Instant now, Actions& actions) {
     ANEL_ASSERT(!has_numbered());
-    instance_ = options_.fresh_instance();
+    instance_ = fresh_instance_();
     numbering_ = Numbering::open;
     sent_ = {};
     birth_ = {};

@@ -121,12 +121,11 @@ public:
         BOOST_REQUIRE(outbox);
         outbox_.emplace(std::move(*outbox));
         for (const auto& message : outbox_->kept().messages) texts_.push_back(message.payload);
-        SessionOptions options{.client_id = "tea", .fresh_instance = [&] { return Instance{random_() | 1U}; }};
-        options.has_outbox = true;
-        for (std::size_t node = 0; node < nodes; ++node) options.nodes.push_back(std::to_string(node));
+        Options options{.nodes = numbered(nodes), .client_id = "tea", .outbox_file = file};
         options.first_node = random_() % nodes;
         options.batch_messages = 3;
-        session_.emplace(std::move(options), std::exchange(outbox_->kept(), {}));
+        session_.emplace(
+            std::move(options), [&] { return Instance{random_() | 1U}; }, std::exchange(outbox_->kept(), {}));
     }
 
     void push() {

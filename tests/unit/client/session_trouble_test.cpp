@@ -443,7 +443,7 @@ BOOST_AUTO_TEST_CASE(an_old_copy_of_an_outbox_is_acked_what_its_original_wrote) 
 BOOST_AUTO_TEST_CASE(a_restart_into_a_session_that_is_over_tells_what_was_sent_as_unknown_and_goes_on) {
     for (const auto code : {RejectCode::session_retired, RejectCode::conflict}) {
         auto options = World::options(1, 4, 64);
-        options.has_outbox = true;
+        options.outbox_file = "outbox";
         World world{options, {.messages = {{1, "sent"}, {2, "not sent"}}, .sent = 1, .instance = {5}, .birth = {3}}};
         world.tick();
         world.step(Connected{});
@@ -465,7 +465,7 @@ BOOST_AUTO_TEST_CASE(a_restart_into_a_session_that_is_over_tells_what_was_sent_a
 
 BOOST_AUTO_TEST_CASE(with_an_outbox_all_that_is_left_at_the_end_is_kept) {
     auto options = World::options(1, 4, 64);
-    options.has_outbox = true;
+    options.outbox_file = "outbox";
     World world{options};
     world.begin();
     world.push("sent");

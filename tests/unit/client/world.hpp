@@ -32,19 +32,17 @@ class World {
 public:
     explicit World(std::size_t nodes = 3, const KeptOutbox& earlier = {}, std::uint32_t batch_messages = 4,
                    std::size_t window_messages = 64)
-        : session{options(nodes, batch_messages, window_messages), earlier},
+        : World{options(nodes, batch_messages, window_messages), earlier} {}
+
+    explicit World(Options wanted, const KeptOutbox& earlier = {})
+        : session{std::move(wanted), [next = Instance{7}]() mutable { return std::exchange(next, next.next()); },
+                  earlier},
           marked_{earlier.acked.value + earlier.sent},
           session_{earlier.instance, earlier.birth, earlier.acked} {}
 
-    explicit World(SessionOptions wanted, const KeptOutbox& earlier = {})
-        : session{std::move(wanted), earlier},
-          marked_{earlier.acked.value + earlier.sent},
-          session_{earlier.instance, earlier.birth, earlier.acked} {}
-
-    static SessionOptions options(std::size_t nodes, std::uint32_t batch_messages, std::size_t window_messages) {
-        SessionOptions wanted;
+    static Options options(std::size_t nodes, std::uint32_t batch_messages, std::size_t window_messages) {
+        Options wanted;
         wanted.client_id = "tea";
-        wanted.fresh_instance = [next = Instance{7}]() mutable { return std::exchange(next, {next.value + 1}); };
         wanted.nodes = numbered(nodes);
         wanted.batch_messages = batch_messages;
         wanted.window_messages = window_messages;
