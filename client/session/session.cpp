@@ -76,8 +76,8 @@ Ordinal Session::add(Timestamp timestamp, std::string_view payload) {
 /// Closes the open batch and begins a new one.
 void Session::seal_open() {
     const auto expected = open_.count() >= options_.batch_messages ? open_.messages_bytes() : 0;
-    outbox_.push_back({open_ordinal_, ClientSequence{0}, std::move(open_)});
-    open_ordinal_ = last_ordinal_.next();
+    const Ordinal first{last_ordinal_.value - open_.count() + 1};
+    outbox_.push_back({first, ClientSequence{0}, std::move(open_)});
     open_ = Batch{options_.client_id, expected};
 }
 
@@ -100,7 +100,7 @@ void Session::settle(const Entry& entry, Outcome outcome, Actions& actions) {
 void Session::settle_acked(ClientSequence last, Sequence sequence, Round round, Actions& actions) {
     if (last <= acked_) return;
     cut_before(last.next());
-    while (!outbox_.empty() && outbox_.front().first.value != 0 && outbox_.front().last() <= last) {
+    while (has_numbered() && outbox_.front().last() <= last) {
         const auto& entry = outbox_.front();
         settle(entry, Durable{sequence, round}, actions);
         if (skipped_ > 0) --skipped_;
@@ -117,44 +117,44 @@ std::optional<std::size_t> Session::find(ClientSequence sequence) const {
     if (sequence.value == 0 || sequence <= acked_ || sequence > assigned_) return std::nullopt;
     // Numbered entries come first and in order (invariant 1).
     const auto above = std::partition_point(outbox_.begin(), outbox_.end(), [&](const Entry& entry) {
-        return entry.first.value != 0 && entry.last() < sequence;
+        return entry.numbered() && entry.last() < sequence;
     });
     ANEL_ASSERT(above != outbox_.end());
-    ANEL_ASSERT(above->first.value != 0 && above->first <= sequence);
+    ANEL_ASSERT(above->numbered() && above->first <= sequence);
     return static_cast<std::size_t>(above - outbox_.begin());
+}
+
+/// Makes two batches of the one at `index`. The first keeps `count` messages.
+void Session::split(std::size_t index, std::uint32_t count) {
+    auto& entry = outbox_[index];
+    const ClientSequence first{entry.numbered() ? entry.first.value + count : 0};
+    Entry tail{Ordinal{entry.ordinal.value + count}, first, entry.batch.split_behind(count), entry.sent_before};
+    outbox_.insert(outbox_.begin() + static_cast<std::ptrdiff_t>(index) + 1, std::move(tail));
+    if (index < skipped_) ++skipped_;
+    if (index < next_) send_next_from(next_ + 1);
 }
 
 /// Cuts a batch, so that this client sequence is the first of one. Does nothing if it is not in the outbox.
 void Session::cut_before(ClientSequence sequence) {
     const auto index = find(sequence);
     if (!index || outbox_[*index].first == sequence) return;
-    auto& entry = outbox_[*index];
-    const auto count = static_cast<std::uint32_t>(sequence.value - entry.first.value);
-    Entry tail{Ordinal{entry.ordinal.value + count}, sequence, entry.batch.split_behind(count), entry.sent_before};
-    outbox_.insert(outbox_.begin() + static_cast<std::ptrdiff_t>(*index) + 1, std::move(tail));
-    if (*index < next_) ++next_;
-    if (*index < skipped_) ++skipped_;
-    recount_in_flight();
+    split(*index, static_cast<std::uint32_t>(sequence.value - outbox_[*index].first.value));
 }
 
-void Session::recount_in_flight() {
+/// Makes the batch at `index` the next to be sent, and recounts what is in flight.
+void Session::send_next_from(std::size_t index) {
+    next_ = index;
+    skipped_ = std::min(skipped_, next_);
     in_flight_bytes_ = 0;
-    for (auto index = skipped_; index < next_; ++index) in_flight_bytes_ += outbox_[index].batch.frame_bytes();
+    for (auto sent = skipped_; sent < next_; ++sent) in_flight_bytes_ += outbox_[sent].batch.frame_bytes();
 }
 
 /// Makes the batch that begins with this client sequence the next to be sent. If the outbox has it not, because it is
 /// above all that was sent, what was never sent goes next.
 void Session::resend_from(ClientSequence sequence) {
     cut_before(sequence);
-    if (const auto index = find(sequence)) {
-        next_ = *index;
-    } else {
-        const auto unsent = std::partition_point(outbox_.begin(), outbox_.end(),
-                                                 [](const Entry& entry) { return entry.first.value != 0; });
-        next_ = static_cast<std::size_t>(unsent - outbox_.begin());
-    }
-    skipped_ = std::min(skipped_, next_);
-    recount_in_flight();
+    const auto unsent = std::ranges::partition_point(outbox_, &Entry::numbered);
+    send_next_from(find(sequence).value_or(static_cast<std::size_t>(unsent - outbox_.begin())));
 }
 
 /// Makes this batch and all after it as if they had never been sent.
@@ -164,9 +164,7 @@ void Session::take_numbers_back(std::size_t index) {
         outbox_[later].first = {0};
         outbox_[later].sent_before = false;
     }
-    next_ = std::min(next_, index);
-    skipped_ = std::min(skipped_, next_);
-    recount_in_flight();
+    send_next_from(std::min(next_, index));
 }
 
 /// Removes a message that was refused for good. No other node has seen its number or a higher one (`sent_before` is
@@ -176,13 +174,13 @@ void Session::take_numbers_back(std::size_t index) {
 /// For example, messages 5, 6 and 7 were sent, and the node refuses 6 because it is too large. When 5 is acked, the
 /// client becomes a new instance and takes its own session over, which stands at 5. The last message goes out again as
 /// its number 6.
-void Session::refuse_entry(std::size_t index, const Reject& reject, Actions& actions) {
+void Session::refuse_entry(std::size_t index, const Refused& refusal, Actions& actions) {
     ANEL_ASSERT(outbox_[index].batch.count() == 1);
     ANEL_ASSERT(!outbox_[index].sent_before);
-    if (outbox_[index].first.value != 0) numbering_ = Numbering::closed;
+    if (outbox_[index].numbered()) numbering_ = Numbering::closed;
     take_numbers_back(index);
     actions.emplace_back(ReplaceKept{});  // first, or a restart could send what the user knows as refused
-    settle(outbox_[index], Refused{std::string{name_of(reject.code)}, reject.text}, actions);
+    settle(outbox_[index], refusal, actions);
     outbox_.erase(outbox_.begin() + static_cast<std::ptrdiff_t>(index));
 }
 
@@ -192,40 +190,33 @@ void Session::settle_unknown(const std::string& why, Actions& actions) {
     if (options_.outbox_file) {
         SetAside aside;
         for (auto& entry : outbox_) {
-            if (entry.first.value == 0) break;
+            if (!entry.numbered()) break;
             entry.batch.for_each([&](Timestamp, std::string_view payload) { aside.payloads.emplace_back(payload); });
         }
         actions.emplace_back(std::move(aside));
     }
     for (; has_numbered(); outbox_.pop_front()) settle(outbox_.front(), Unknown{why}, actions);
-    next_ = 0;
-    skipped_ = 0;
-    in_flight_bytes_ = 0;
+    send_next_from(0);
     acked_ = assigned_;
     actions.emplace_back(ForgetKept{acked_});
 }
 
-void Session::settle_all(const std::string& why, const Refused& unsent, Actions& actions) {
-    if (!open_.empty()) seal_open();
-    for (const auto& entry : outbox_) {
-        if (options_.outbox_file) settle(entry, Unknown{why, true}, actions);
-        else if (entry.first.value != 0) settle(entry, Unknown{why}, actions);
-        else settle(entry, unsent, actions);
-    }
-    outbox_.clear();
-    next_ = 0;
-    skipped_ = 0;
-    in_flight_bytes_ = 0;
-    ANEL_ASSERT(unsettled_messages_ == 0);
-    ANEL_ASSERT(unsettled_bytes_ == 0);
-}
-
+/// Ends the session, and settles all messages that are left.
 void Session::end(const std::string& why, const Refused& unsent, Actions& actions) {
     state_ = LinkState::ended;
     ended_because_ = unsent;
     trouble_ = why;
     actions.emplace_back(CloseLink{});
-    settle_all(why, unsent, actions);
+    if (!open_.empty()) seal_open();
+    for (const auto& entry : outbox_) {
+        if (options_.outbox_file) settle(entry, Unknown{why, true}, actions);
+        else if (entry.numbered()) settle(entry, Unknown{why}, actions);
+        else settle(entry, unsent, actions);
+    }
+    outbox_.clear();
+    send_next_from(0);
+    ANEL_ASSERT(unsettled_messages_ == 0);
+    ANEL_ASSERT(unsettled_bytes_ == 0);
     actions.emplace_back(Ended{why});
 }
 
@@ -243,10 +234,7 @@ void Session::give_up(Actions& actions) {
 
 /// The words of a node tell more than that other nodes could not be reached. They count until it is that node's turn
 /// again.
-std::string Session::trouble() const {
-    if (node_said_) return fmt::format("{}: {}", node_said_->code, node_said_->text);
-    return trouble_;
-}
+std::string Session::trouble() const { return node_said_ ? text_of(*node_said_) : trouble_; }
 
 KeptOutbox Session::outbox() const {
     ANEL_ASSERT(state_ != LinkState::ended);
@@ -256,7 +244,7 @@ KeptOutbox Session::outbox() const {
     };
     for (const auto& entry : outbox_) {
         entry.batch.for_each(add);
-        if (entry.first.value != 0) kept.sent = kept.messages.size();
+        if (entry.numbered()) kept.sent = kept.messages.size();
     }
     open_.for_each(add);
     return kept;

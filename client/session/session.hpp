@@ -173,26 +173,29 @@ private:
         ClientSequence first;  ///< 0: the batch was never sent
         Batch batch;
         bool sent_before = false;  ///< it was sent over an earlier link, so another node may have it
+        [[nodiscard]] bool numbered() const { return first.value != 0; }
         [[nodiscard]] ClientSequence last() const { return {first.value + batch.count() - 1}; }
     };
+
+    [[nodiscard]] static std::string text_of(const Refused& refusal) { return refusal.code + ": " + refusal.text; }
 
     // session.cpp: the outbox
     [[nodiscard]] std::size_t message_bytes() const {
         return std::min(options_.message_bytes, node_limits_.message_bytes);
     }
     void seal_open();
-    [[nodiscard]] bool has_numbered() const { return !outbox_.empty() && outbox_.front().first.value != 0; }
+    [[nodiscard]] bool has_numbered() const { return !outbox_.empty() && outbox_.front().numbered(); }
     void settle(const Entry& entry, Outcome outcome, Actions& actions);
     void settle_acked(ClientSequence last, Sequence sequence, Round round, Actions& actions);
     void settle_unknown(const std::string& why, Actions& actions);
-    void settle_all(const std::string& why, const Refused& unsent, Actions& actions);
+    void split(std::size_t index, std::uint32_t count);
     void cut_before(ClientSequence sequence);
     [[nodiscard]] std::optional<std::size_t> find(ClientSequence sequence) const;
     void resend_from(ClientSequence sequence);
     void take_numbers_back(std::size_t index);
-    void refuse_entry(std::size_t index, const Reject& reject, Actions& actions);
+    void refuse_entry(std::size_t index, const Refused& refusal, Actions& actions);
     void end(const std::string& why, const Refused& unsent, Actions& actions);
-    void recount_in_flight();
+    void send_next_from(std::size_t index);
 
     // session_link.cpp: the link, what goes out over it, and time-outs
     void on(const LookingUp& input, Instant now, Actions& actions);
@@ -210,13 +213,12 @@ private:
     void greet(Instant now, Actions& actions);
     /// The birth that a hello has to name, because something was pushed in that session; 0: none.
     [[nodiscard]] Round birth_to_name() const { return sent_.value == 0 ? Round{} : birth_; }
-    [[nodiscard]] bool window_open(const Entry& entry) const;
     [[nodiscard]] bool may_go_out(const Entry& entry) const;
     void send_what_may(Instant now, Actions& actions);
-    void send_entry(Entry& entry, Actions& actions);
-    [[nodiscard]] bool refuse_next(const Reject& reject, Instant now, Actions& actions);
+    void send_next(Actions& actions);
     void leave_if_asked(Instant now, Actions& actions);
-    void expect_answer(Instant now);
+    void expect_answer(Instant now) { answer_deadline_ = now + link_timing_.answer_timeout; }
+    void expect_progress(Instant now) { progress_deadline_ = now + link_timing_.progress_timeout(); }
 
     // session_replies.cpp: the answers of a node
     void on(const Replied& input, Instant now, Actions& actions);
@@ -225,17 +227,16 @@ private:
     void on_reply(const Ack& ack, Instant now, Actions& actions);
     void on_reply(const Busy& busy, Instant now, Actions& actions);
     void on_reply(const Reject& reject, Instant now, Actions& actions);
-    void on_reply(const Byed& byed, Instant now, Actions& actions);
+    void on_reply(const Byed&, Instant now, Actions& actions);
     template <class Other>
     void on_reply(const Other&, Instant, Actions&) {}  // a status, for example, which nobody asked for here
-    [[nodiscard]] bool goes_on_in(const Welcome& welcome) const;
     void learn_nodes(const std::vector<std::string>& living);
     void lose_session(const Reject& reject, Instant now, Actions& actions);
-    void leave_session(const Reject& reject, Instant now, Actions& actions);
+    void leave_session(const Refused& refusal, Instant now, Actions& actions);
     void begin_anew(Instant now, Actions& actions);
-    void leave_node(const Reject& reject, Instant now, Actions& actions);
+    void leave_node(const Refused& refusal, Instant now, Actions& actions);
     void on_refused_batch(const Reject& reject, Instant now, Actions& actions);
-    void give_up_here(const Reject& reject, Instant now, Actions& actions);
+    void give_up_here(const Refused& refusal, Instant now, Actions& actions);
 
     Options options_;
     std::function<Instance()> fresh_instance_;
@@ -271,7 +272,6 @@ private:
     std::size_t next_ = 0;     ///< index of the next batch to send over this link
     std::size_t skipped_ = 0;  ///< the batches before this index are written, and only wait for an ack
     Batch open_;               ///< the batch that new messages go to. It comes after all of outbox_
-    Ordinal open_ordinal_{1};
     Ordinal last_ordinal_{0};
     ClientSequence sent_{0};  ///< the highest one that may have been pushed; the outbox knows it
     Round birth_{0};          ///< of the session in which they were pushed; 0: no welcome has told it

@@ -30,14 +30,10 @@ void Session::step(const Input& input, Instant now, Actions& actions) {
     std::visit([&](const auto& one) { on(one, now, actions); }, input);
 }
 
-bool Session::window_open(const Entry& entry) const {
-    return in_flight_bytes_ == 0 || in_flight_bytes_ + entry.batch.frame_bytes() <= node_limits_.window_bytes;
-}
-
 /// If this instance gives no more numbers, a message without one waits until all messages with one are settled.
 bool Session::may_go_out(const Entry& entry) const {
-    if (entry.first.value == 0 && numbering_ != Numbering::open && next_ > 0) return false;
-    return window_open(entry);
+    if (!entry.numbered() && numbering_ != Numbering::open && next_ > 0) return false;
+    return in_flight_bytes_ == 0 || in_flight_bytes_ + entry.batch.frame_bytes() <= node_limits_.window_bytes;
 }
 
 bool Session::wants_step() const {
@@ -83,23 +79,10 @@ void Session::open_link(Instant now, Actions& actions) {
 void Session::close_link(Actions& actions) {
     actions.emplace_back(CloseLink{});
     for (auto& entry : outbox_) {
-        if (entry.first.value == 0) break;
+        if (!entry.numbered()) break;
         entry.sent_before = true;
     }
-    next_ = 0;
-    skipped_ = 0;
-    in_flight_bytes_ = 0;
-}
-
-/// The next batch is one message that this node can only refuse. @return false: another node may have the message, so
-/// this node was left instead.
-bool Session::refuse_next(const Reject& reject, Instant now, Actions& actions) {
-    if (outbox_[next_].sent_before) {
-        give_up_here(reject, now, actions);
-        return false;
-    }
-    refuse_entry(next_, reject, actions);
-    return true;
+    send_next_from(0);
 }
 
 /// Goes to the next node. As long as not all nodes were tried, that happens at once. After that there is a pause before
@@ -145,49 +128,44 @@ void Session::greet(Instant now, Actions& actions) {
     actions.emplace_back(SendFrame{Blob::of(encode(hello))});
 }
 
-void Session::expect_answer(Instant now) { answer_deadline_ = now + link_timing_.answer_timeout; }
-
-void Session::send_entry(Entry& entry, Actions& actions) {
-    if (entry.first.value == 0) {
+void Session::send_next(Actions& actions) {
+    auto& entry = outbox_[next_++];
+    if (!entry.numbered()) {
         entry.first = assigned_.next();
         assigned_ = sent_ = entry.last();
         actions.emplace_back(KeepSent{sent_});
     }
     actions.emplace_back(SendFrame{entry.batch.frame(instance_, entry.first)});
+    in_flight_bytes_ += entry.batch.frame_bytes();
 }
 
 void Session::send_what_may(Instant now, Actions& actions) {
     if (state_ != LinkState::pushing) return;
     // To send something again is no progress, so the time until an ack is due begins with messages that were never
     // sent.
-    const bool all_new = outbox_.empty() || outbox_.front().first.value == 0;
-    if (all_new) progress_deadline_ = now + link_timing_.progress_timeout();
+    if (!has_numbered()) expect_progress(now);
     if (next_ == 0) expect_answer(now);
     while (true) {
         // If nothing is under way, the open batch goes at once. Otherwise it waits until it is full, or for the next
         // ack. So a lone message is not delayed, and under load batches are large.
-        if (next_ == outbox_.size() && next_ == 0 && !open_.empty()) seal_open();
+        if (outbox_.empty() && !open_.empty()) seal_open();
         if (next_ == outbox_.size() || !may_go_out(outbox_[next_])) break;
-        auto& entry = outbox_[next_];
-        if (entry.first.value == 0 && numbering_ != Numbering::open) {
+        const auto& entry = outbox_[next_];
+        if (!entry.numbered() && numbering_ != Numbering::open) {
             begin_anew(now, actions);
             return;
         }
-        if (const auto excess = excess_of(entry.batch, node_limits_)) {
-            if (entry.batch.count() == 1) {
-                if (!refuse_next(Reject{{}, entry.first, RejectCode::too_large, *excess}, now, actions)) return;
-                continue;
-            }
-            const auto half = entry.batch.count() / 2;
-            Entry tail{Ordinal{entry.ordinal.value + half}, ClientSequence{0}, entry.batch.split_behind(half),
-                       entry.sent_before};
-            if (entry.first.value != 0) tail.first = ClientSequence{entry.first.value + half};
-            outbox_.insert(outbox_.begin() + static_cast<std::ptrdiff_t>(next_) + 1, std::move(tail));
-            continue;
+        const auto excess = excess_of(entry.batch, node_limits_);
+        if (!excess) {
+            send_next(actions);
+        } else if (entry.batch.count() > 1) {
+            split(next_, entry.batch.count() / 2);
+        } else if (!entry.sent_before) {
+            refuse_entry(next_, {"too_large", *excess}, actions);
+        } else {
+            give_up_here({"too_large", *excess}, now, actions);
+            return;
         }
-        send_entry(entry, actions);
-        in_flight_bytes_ += entry.batch.frame_bytes();
-        ++next_;
     }
     if (timed_ <= acked_) {
         timed_ = assigned_;
@@ -225,7 +203,7 @@ void Session::on(const Disconnected& input, Instant now, Actions& actions) {
 
 void Session::on(const LeaveRequested&, Instant now, Actions& actions) {
     leave_requested_ = true;
-    if (state_ == LinkState::pushing) send_what_may(now, actions);
+    send_what_may(now, actions);
 }
 
 void Session::on(const Ticked&, Instant now, Actions& actions) {

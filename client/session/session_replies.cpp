@@ -13,19 +13,21 @@ constexpr auto busy_text = "the node takes no more messages for now";
 constexpr auto why_earlier =
     "perhaps the outbox file was copied or restored, or another process had its client id meanwhile";
 
-bool is_of(const std::string& client_id, const std::string& mine) { return client_id.empty() || client_id == mine; }
+Refused refusal_of(const Reject& reject) { return {std::string{name_of(reject.code)}, reject.text}; }
 
 }  // namespace
 
 void Session::on(const Replied& input, Instant now, Actions& actions) {
     if (state_ == LinkState::waiting || state_ == LinkState::connecting) return;
-    std::visit([&](const auto& reply) { on_reply(reply, now, actions); }, input.reply);
+    const auto handle = [&](const auto& reply) {
+        // The client id is empty if the node could not read it.
+        if constexpr (requires { reply.client_id; }) {
+            if (!reply.client_id.empty() && reply.client_id != options_.client_id) return;
+        }
+        on_reply(reply, now, actions);
+    };
+    std::visit(handle, input.reply);
 }
-
-/// What was pushed in one session must not go on in another, which does not know what the first one wrote. (No node
-/// welcomes a client to another session than the one that it names. But this process may have been restored from an
-/// earlier time.)
-bool Session::goes_on_in(const Welcome& welcome) const { return birth_to_name().value == 0 || welcome.birth == birth_; }
 
 /// So a client that was told one address survives the loss of that node.
 ///
@@ -64,11 +66,13 @@ void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
 }
 
 void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
-    if (state_ != LinkState::greeting || !is_of(welcome.client_id, options_.client_id)) return;
+    if (state_ != LinkState::greeting) return;
     node_limits_ = welcome.limits;
-    if (!goes_on_in(welcome)) {
-        constexpr auto other_session = "what was sent belongs to a session that has ended";
-        leave_session({{}, {}, RejectCode::session_retired, other_session}, now, actions);
+    // What was pushed in one session must not go on in another, which does not know what the first one wrote. (No node
+    // welcomes a client to another session than the one that it names. But this process may have been restored from an
+    // earlier time.)
+    if (birth_to_name().value != 0 && welcome.birth != birth_) {
+        leave_session({"session_retired", "what was sent belongs to a session that has ended"}, now, actions);
         return;
     }
     birth_ = welcome.birth;
@@ -78,8 +82,7 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         assigned_ = welcome.last;
         actions.emplace_back(KeepSession{instance_, birth_, acked_});
     } else if (welcome.last > assigned_ && numbering_ != Numbering::earlier) {
-        leave_session({{}, {}, RejectCode::conflict, "another process pushes under this client id and instance"}, now,
-                      actions);
+        leave_session({"conflict", "another process pushes under this client id and instance"}, now, actions);
         return;
     } else if (welcome.last < acked_) {
         fail_over(fmt::format("the node has messages up to {}, but {} was acked", welcome.last.value, acked_.value),
@@ -109,12 +112,11 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     }
     state_ = LinkState::pushing;
     expect_answer(now);
-    progress_deadline_ = now + link_timing_.progress_timeout();
+    expect_progress(now);
     send_what_may(now, actions);
 }
 
 void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
-    if (!is_of(ack.client_id, options_.client_id)) return;
     const auto last = numbering_ == Numbering::earlier ? std::min(ack.last, assigned_) : ack.last;
     if (last > assigned_ || last <= acked_) return;
     settle_acked(last, ack.sequence, ack.round, actions);
@@ -130,14 +132,13 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
         return;
     }
     expect_answer(now);
-    progress_deadline_ = now + link_timing_.progress_timeout();
+    expect_progress(now);
     send_what_may(now, actions);
 }
 
 void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
-    if (!is_of(busy.client_id, options_.client_id)) return;
     if (state_ == LinkState::greeting || state_ == LinkState::leaving) {
-        leave_node({{}, {}, RejectCode::busy, busy_text}, now, actions);
+        leave_node({"busy", busy_text}, now, actions);
         return;
     }
     if (!find(busy.first)) return;
@@ -156,30 +157,30 @@ void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
 void Session::lose_session(const Reject& reject, Instant now, Actions& actions) {
     // Another instance said its first hello in the same round, and was before this one. Its process may be dead by now.
     if (sent_.value == 0 && reject.code == RejectCode::conflict) {
-        leave_node(reject, now, actions);
+        leave_node(refusal_of(reject), now, actions);
         return;
     }
     if (numbering_ != Numbering::earlier) {
         cut_before(reject.sequence);
         if (const auto index = find(reject.sequence)) take_numbers_back(*index);
     }
-    leave_session(reject, now, actions);
+    leave_session(refusal_of(reject), now, actions);
 }
 
 /// Ends the session. The outcome of the messages that still have numbers stays unknown. The client goes on as a new
 /// instance if it only had to settle the messages of an earlier process, or if it lost nothing but a session that was
 /// idle for long.
-void Session::leave_session(const Reject& reject, Instant now, Actions& actions) {
-    const auto text = fmt::format("{}: {}", name_of(reject.code), reject.text);
+void Session::leave_session(const Refused& refusal, Instant now, Actions& actions) {
+    const auto text = text_of(refusal);
     const bool of_earlier = numbering_ == Numbering::earlier;
     const bool nothing_lost = !has_numbered();
     settle_unknown(of_earlier ? fmt::format("{}; {}", text, why_earlier) : text, actions);
-    if (of_earlier || (nothing_lost && reject.code == RejectCode::session_retired)) {
+    if (of_earlier || (nothing_lost && refusal.code == name_of(RejectCode::session_retired))) {
         begin_anew(now, actions);
         return;
     }
     actions.emplace_back(KeepUnsent{});
-    end(text, {std::string{name_of(reject.code)}, reject.text}, actions);
+    end(text, refusal, actions);
 }
 
 /// Goes on as a new instance, with the messages that have no numbers. It opens a new link, so that no late answer to
@@ -199,7 +200,6 @@ void Session::begin_anew(Instant now, Actions& actions) {
 }
 
 void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
-    if (!is_of(reject.client_id, options_.client_id)) return;
     switch (reject.code) {
         case RejectCode::too_large:
         case RejectCode::malformed: on_refused_batch(reject, now, actions); return;
@@ -208,16 +208,13 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
             else lose_session(reject, now, actions);
             return;
         case RejectCode::conflict: lose_session(reject, now, actions); return;
-        case RejectCode::wrong_name:
-            end(fmt::format("{}: {}", name_of(reject.code), reject.text),
-                {std::string{name_of(reject.code)}, reject.text}, actions);
-            return;
+        case RejectCode::wrong_name: end(text_of(refusal_of(reject)), refusal_of(reject), actions); return;
         case RejectCode::gap:
         case RejectCode::hello_first:
             // In answer to a batch that was sent before the hello: the answer to the hello will come. Without a
             // sequence it is that answer, because the session changed while the hello waited.
             if (state_ == LinkState::greeting && reject.sequence.value != 0) return;
-            if (hellos_in_row_ >= hellos_in_row_max) leave_node(reject, now, actions);
+            if (hellos_in_row_ >= hellos_in_row_max) leave_node(refusal_of(reject), now, actions);
             else greet(now, actions);
             return;
         case RejectCode::busy:  // only for plain text; a push gets a Busy
@@ -226,12 +223,12 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
         case RejectCode::shutting_down:
         case RejectCode::disk_full:
         case RejectCode::key_needed:
-        case RejectCode::ledger_away: leave_node(reject, now, actions); return;
+        case RejectCode::ledger_away: leave_node(refusal_of(reject), now, actions); return;
     }
 }
 
-void Session::leave_node(const Reject& reject, Instant now, Actions& actions) {
-    node_said_ = Refused{std::string{name_of(reject.code)}, reject.text};
+void Session::leave_node(const Refused& refusal, Instant now, Actions& actions) {
+    node_said_ = refusal;
     said_at_ = failures_in_row_;
     fail_over(trouble(), now, actions);
 }
@@ -239,41 +236,38 @@ void Session::leave_node(const Reject& reject, Instant now, Actions& actions) {
 /// `too_large` or `malformed` is final for one message. If its batch has several, the batch is halved until the message
 /// is found. The messages after it must not be lost.
 void Session::on_refused_batch(const Reject& reject, Instant now, Actions& actions) {
-    const auto text = fmt::format("{}: {}", name_of(reject.code), reject.text);
+    const auto refusal = refusal_of(reject);
     if (state_ == LinkState::greeting && reject.sequence.value == 0) {
         // The hello itself is refused, as any node would do.
-        end(text, {std::string{name_of(reject.code)}, reject.text}, actions);
+        end(text_of(refusal), refusal, actions);
         return;
     }
     if (reject.sequence > assigned_) return;  // its number was taken back since, and it goes out again
     const auto index = find(reject.sequence);
     if (!index || outbox_[*index].sent_before) {
-        give_up_here(reject, now, actions);
+        give_up_here(refusal, now, actions);
         return;
     }
     const auto first = outbox_[*index].first;
     if (first == reject.sequence && outbox_[*index].batch.count() > 1) {
-        cut_before(ClientSequence{first.value + outbox_[*index].batch.count() / 2});
-        resend_from(first);
+        split(*index, outbox_[*index].batch.count() / 2);
     } else {
         cut_before(reject.sequence);
         cut_before(reject.sequence.next());
-        refuse_entry(*find(reject.sequence), reject, actions);
-        resend_from(first);
+        refuse_entry(*find(reject.sequence), refusal, actions);
     }
+    resend_from(first);
     send_what_may(now, actions);
 }
 
 /// Another node may have taken the message, so its number cannot be given to another message.
-void Session::give_up_here(const Reject& reject, Instant now, Actions& actions) {
-    if (++final_refusals_ > 2 * nodes_.size()) leave_session(reject, now, actions);
-    else leave_node(reject, now, actions);
+void Session::give_up_here(const Refused& refusal, Instant now, Actions& actions) {
+    if (++final_refusals_ > 2 * nodes_.size()) leave_session(refusal, now, actions);
+    else leave_node(refusal, now, actions);
 }
 
-void Session::on_reply(const Byed& byed, Instant now, Actions& actions) {
-    (void)now;
-    if (state_ != LinkState::leaving || !is_of(byed.client_id, options_.client_id)) return;
-    end({}, {"closed", "the client was closed"}, actions);
+void Session::on_reply(const Byed&, Instant, Actions& actions) {
+    if (state_ == LinkState::leaving) end({}, {"closed", "the client was closed"}, actions);
 }
 
 }  // namespace anel::client
