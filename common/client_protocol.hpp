@@ -68,7 +68,7 @@ class MessageReader {
 public:
     explicit MessageReader(const PushRequest& push) : reader_{push.messages}, left_{push.count} {}
     [[nodiscard]] bool more() const { return left_ > 0; }
-    /// The next message. Only for a push that decode_request() has checked.
+    /// The next message. Only for a push that is known to be well formed.
     Message next();
     /// The next message of any push. None: there is no other, or what follows is no [timestamp, payload].
     std::optional<Message> try_next();

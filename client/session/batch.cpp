@@ -19,12 +19,6 @@ std::byte* put_big_endian(std::byte* at, std::uint8_t lead, Integer value) {
     return at + 1 + sizeof value;
 }
 
-template <class Integer>
-void append_big_endian(Bytes& bytes, std::uint8_t lead, Integer value) {
-    std::array<std::byte, sizeof(Integer) + 1> raw;
-    bytes.insert(bytes.end(), raw.data(), put_big_endian(raw.data(), lead, value));
-}
-
 void append_text(Bytes& bytes, std::string_view text) {
     const auto view = as_bytes(text);
     bytes.insert(bytes.end(), view.begin(), view.end());
@@ -36,25 +30,23 @@ constexpr std::uint8_t lead_bin16 = 0xc5;
 constexpr std::uint8_t lead_bin32 = 0xc6;
 constexpr std::uint8_t lead_uint64 = 0xcf;
 constexpr std::uint8_t lead_int64 = 0xd3;
-constexpr std::uint8_t lead_str8 = 0xd9;
 constexpr std::uint8_t lead_array16 = 0xdc;
 
-constexpr std::size_t count_field_bytes = 3;
+/// The start of [1, "push", client id, instance, first, messages], up to the length byte of the client id.
+constexpr std::string_view push_prefix = "\x96\x01\xa4push\xd9";
 constexpr std::size_t number_field_bytes = 9;
+/// The end of the head, which frame() writes: instance, first client sequence and count.
+using Numbers = std::array<std::byte, 2 * number_field_bytes + 3>;
 
 }  // namespace
 
 Batch::Batch(std::string_view client_id, std::size_t expected_bytes) : bytes_{std::make_shared<Bytes>()} {
     auto& bytes = *bytes_;
     bytes.reserve(expected_bytes + client_id.size() + 32);
-    bytes.push_back(std::byte{0x96});  // [1, "push", client id, instance, first, messages]
-    bytes.push_back(std::byte{0x01});
-    append_text(bytes, "\xa4push");
-    append_big_endian(bytes, lead_str8, static_cast<std::uint8_t>(client_id.size()));
+    append_text(bytes, push_prefix);
+    bytes.push_back(static_cast<std::byte>(client_id.size()));
     append_text(bytes, client_id);
-    append_big_endian(bytes, lead_uint64, std::uint64_t{0});
-    append_big_endian(bytes, lead_uint64, std::uint64_t{0});
-    append_big_endian(bytes, lead_array16, std::uint16_t{0});
+    bytes.resize(bytes.size() + sizeof(Numbers));
     head_bytes_ = bytes.size();
 }
 
@@ -78,15 +70,15 @@ std::size_t Batch::largest_payload() const {
 }
 
 Blob Batch::frame(Instance instance, ClientSequence first) {
-    Bytes fields;
-    append_big_endian(fields, lead_uint64, instance.value);
-    append_big_endian(fields, lead_uint64, first.value);
-    append_big_endian(fields, lead_array16, static_cast<std::uint16_t>(count_));
-    const auto at = head_bytes_ - count_field_bytes - 2 * number_field_bytes;
-    if (!std::equal(fields.begin(), fields.end(), bytes_->begin() + static_cast<std::ptrdiff_t>(at))) {
+    Numbers fields;
+    auto* end = put_big_endian(fields.data(), lead_uint64, instance.value);
+    end = put_big_endian(end, lead_uint64, first.value);
+    put_big_endian(end, lead_array16, static_cast<std::uint16_t>(count_));
+    const auto at = static_cast<std::ptrdiff_t>(head_bytes_ - fields.size());
+    if (!std::equal(fields.begin(), fields.end(), bytes_->begin() + at)) {
         // libzmq may still be sending the bytes as they are, so a frame that was given out is never changed.
         if (given_out_) bytes_ = std::make_shared<Bytes>(*bytes_);
-        std::copy(fields.begin(), fields.end(), bytes_->begin() + static_cast<std::ptrdiff_t>(at));
+        std::copy(fields.begin(), fields.end(), bytes_->begin() + at);
     }
     given_out_ = true;
     return Blob{bytes_, BytesView{*bytes_}};
@@ -95,22 +87,13 @@ Blob Batch::frame(Instance instance, ClientSequence first) {
 Batch Batch::split_behind(std::uint32_t count) {
     ANEL_ASSERT(count > 0);
     ANEL_ASSERT(count < count_);
-    MsgpackReader reader{messages()};
-    for (std::uint32_t index = 0; index < count; ++index) {
-        const auto pair = reader.array();
-        const auto timestamp = reader.integer();
-        const auto payload = reader.text_or_binary();
-        ANEL_ASSERT(pair && timestamp && payload);
-    }
-    const auto kept = bytes_->size() - reader.rest().size();
-    Batch tail{*this};
-    tail.bytes_ = std::make_shared<Bytes>(bytes_->begin(), bytes_->begin() + static_cast<std::ptrdiff_t>(head_bytes_));
-    tail.bytes_->insert(tail.bytes_->end(), reader.rest().begin(), reader.rest().end());
-    tail.count_ = count_ - count;
-    tail.given_out_ = false;
-    bytes_ = std::make_shared<Bytes>(bytes_->begin(), bytes_->begin() + static_cast<std::ptrdiff_t>(kept));
-    count_ = count;
-    given_out_ = false;
+    const auto client_id = as_text(*bytes_).substr(0, head_bytes_ - sizeof(Numbers)).substr(push_prefix.size() + 1);
+    Batch head{client_id};
+    Batch tail{client_id};
+    for_each([&](Timestamp timestamp, std::string_view payload) {
+        (head.count() < count ? head : tail).append(timestamp, payload);
+    });
+    *this = std::move(head);
     return tail;
 }
 

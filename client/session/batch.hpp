@@ -5,8 +5,7 @@
 #include <memory>
 #include <string_view>
 
-#include "common/blob.hpp"
-#include "common/ids.hpp"
+#include "common/client_protocol.hpp"
 
 namespace anel::client {
 
@@ -39,11 +38,15 @@ public:
 
     /// Calls `each(timestamp, payload)` for every message.
     template <class Each>
-    void for_each(Each each) const;
+    void for_each(Each each) const {
+        const PushRequest push{{}, {}, {}, count_, BytesView{*bytes_}.subspan(head_bytes_)};
+        for (MessageReader reader{push}; reader.more();) {
+            const auto [timestamp, payload] = reader.next();
+            each(timestamp, payload);
+        }
+    }
 
 private:
-    [[nodiscard]] BytesView messages() const { return BytesView{*bytes_}.subspan(head_bytes_); }
-
     std::size_t head_bytes_ = 0;
     std::uint32_t count_ = 0;
     bool given_out_ = false;  ///< bytes_ may still be being sent
@@ -51,18 +54,3 @@ private:
 };
 
 }  // namespace anel::client
-
-#include "common/assert.hpp"
-#include "common/msgpack/msgpack_reader.hpp"
-
-template <class Each>
-void anel::client::Batch::for_each(Each each) const {
-    MsgpackReader reader{messages()};
-    for (std::uint32_t index = 0; index < count_; ++index) {
-        const auto pair = reader.array();
-        const auto timestamp = reader.integer();
-        const auto payload = reader.text_or_binary();
-        ANEL_ASSERT(pair && timestamp && payload);
-        each(Timestamp{*timestamp}, *payload);
-    }
-}

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "client/session/session.hpp"
+#include "common/assert.hpp"
 
 namespace anel::client {
 namespace {
