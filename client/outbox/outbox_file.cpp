@@ -59,17 +59,22 @@ void copy_file_rights(int from, int to) {
     ::fchmod(to, rights.st_mode & ACCESSPERMS);
 }
 
-}  // namespace
-
-tl::unexpected<Error> OutboxFile::failed(const char* what) const {
-    return failure(ErrorCode::io_failed,
-                   fmt::format("outbox file {}: {}: {}", path_.string(), what, std::strerror(errno)));
+std::string record_of(char kind, std::uint64_t number, std::string_view text = {}) {
+    std::string record;
+    put_record(record, kind, number, text);
+    return record;
 }
 
-tl::unexpected<Error> OutboxFile::sync_failed(const char* what) const {
-    auto error = failed(what).value();
-    error.code = ErrorCode::sync_failed;
-    return tl::unexpected{std::move(error)};
+/// The birth comes last: if that record is torn, the messages have no numbers.
+std::string session_records(std::string_view client_id, Instance instance, Round birth, ClientSequence acked) {
+    return record_of(kind_identity, instance.value, client_id) + record_of(kind_acked, acked.value) +
+           record_of(kind_birth, birth.value);
+}
+
+}  // namespace
+
+tl::unexpected<Error> OutboxFile::failed(const char* what, ErrorCode code) const {
+    return failure(code, fmt::format("outbox file {}: {}: {}", path_.string(), what, std::strerror(errno)));
 }
 
 Result<OutboxFile> OutboxFile::open(const std::filesystem::path& path, const Wanted& wanted) {
@@ -86,9 +91,7 @@ Result<OutboxFile> OutboxFile::open(const std::filesystem::path& path, const Wan
         ANEL_TRY(outbox.take_numbers_back());
     }
     // Also for a file that was there: its last process may have died before it synced the file or the folder.
-    if (wanted.sync) {
-        ANEL_TRY(outbox.sync());
-    }
+    if (wanted.sync) ANEL_TRY(outbox.sync());
     ANEL_TRY(outbox.sync_name());
     if (!wanted.client_id.empty() && wanted.client_id != outbox.client_id_) {
         return failure(ErrorCode::bad_configuration, fmt::format("outbox file {} belongs to client id '{}', not '{}'",
@@ -113,7 +116,8 @@ Result<void> OutboxFile::sync_name() const {
     if (!sync_) return {};
     const auto parent = path_.parent_path();
     const auto folder = open_file(parent.empty() ? "." : parent.string(), O_RDONLY | O_DIRECTORY);
-    if (!folder.valid() || ::fsync(folder.get()) != 0) return sync_failed("its folder cannot be synced");
+    if (!folder.valid() || ::fsync(folder.get()) != 0)
+        return failed("its folder cannot be synced", ErrorCode::sync_failed);
     return {};
 }
 
@@ -205,7 +209,7 @@ Result<void> OutboxFile::append(const std::string& records) {
 }
 
 Result<void> OutboxFile::sync() {
-    if (::fdatasync(file_.get()) != 0) return sync_failed("cannot be synced");
+    if (::fdatasync(file_.get()) != 0) return failed("cannot be synced", ErrorCode::sync_failed);
     return {};
 }
 
@@ -218,31 +222,12 @@ Result<void> OutboxFile::add(Timestamp timestamp, std::span<const std::string_vi
 }
 
 Result<void> OutboxFile::begin_session(Instance instance, Round birth, ClientSequence acked) {
-    std::string records;
-    put_record(records, kind_identity, instance.value, client_id_);
-    put_record(records, kind_acked, acked.value);
-    // This record comes last: if it is torn, the messages have no numbers.
-    put_record(records, kind_birth, birth.value);
-    return append(records);
+    return append(session_records(client_id_, instance, birth, acked));
 }
 
-Result<void> OutboxFile::mark_pushed(ClientSequence last) {
-    std::string record;
-    put_record(record, kind_pushed, last.value);
-    return append(record);
-}
-
-Result<void> OutboxFile::forget(ClientSequence last) {
-    std::string record;
-    put_record(record, kind_acked, last.value);
-    return append(record);
-}
-
-Result<void> OutboxFile::take_numbers_back() {
-    std::string record;
-    put_record(record, kind_identity, 0, client_id_);
-    return append(record);
-}
+Result<void> OutboxFile::mark_pushed(ClientSequence last) { return append(record_of(kind_pushed, last.value)); }
+Result<void> OutboxFile::forget(ClientSequence last) { return append(record_of(kind_acked, last.value)); }
+Result<void> OutboxFile::take_numbers_back() { return append(record_of(kind_identity, 0, client_id_)); }
 
 bool OutboxFile::is_bloated(std::size_t messages, std::size_t bytes) const {
     return file_bytes_ > failed_at_bytes_ + bloated_bytes && file_bytes_ > 2 * (messages * bare_record_bytes + bytes);
@@ -250,10 +235,7 @@ bool OutboxFile::is_bloated(std::size_t messages, std::size_t bytes) const {
 
 Result<void> OutboxFile::replace(const KeptOutbox& outbox) {
     failed_at_bytes_ = file_bytes_;
-    std::string records;
-    put_record(records, kind_identity, outbox.instance.value, client_id_);
-    put_record(records, kind_acked, outbox.acked.value);
-    put_record(records, kind_birth, outbox.birth.value);
+    auto records = session_records(client_id_, outbox.instance, outbox.birth, outbox.acked);
     for (const auto& [timestamp, payload] : outbox.messages) {
         put_record(records, kind_message, static_cast<std::uint64_t>(timestamp), payload);
     }
@@ -282,7 +264,8 @@ Result<void> OutboxFile::set_aside(const std::vector<std::string>& payloads) con
     }
     const auto file = open_file(aside_path_, O_WRONLY | O_CREAT | O_APPEND);
     if (!file.valid() || !write_all(file.get(), lines)) return failed("what is of unknown outcome cannot be written");
-    if (sync_ && ::fdatasync(file.get()) != 0) return sync_failed("what is of unknown outcome cannot be synced");
+    if (sync_ && ::fdatasync(file.get()) != 0)
+        return failed("what is of unknown outcome cannot be synced", ErrorCode::sync_failed);
     return {};
 }
 

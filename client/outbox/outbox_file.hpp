@@ -73,8 +73,7 @@ private:
     [[nodiscard]] Result<void> append(const std::string& records);
     /// If `sync` was asked for: makes the file's name survive a power cut, also after a rewrite.
     [[nodiscard]] Result<void> sync_name() const;
-    [[nodiscard]] tl::unexpected<Error> failed(const char* what) const;
-    [[nodiscard]] tl::unexpected<Error> sync_failed(const char* what) const;
+    [[nodiscard]] tl::unexpected<Error> failed(const char* what, ErrorCode code = ErrorCode::io_failed) const;
     [[nodiscard]] tl::unexpected<Error> damaged() const;
 
     std::filesystem::path path_;  ///< of the file itself, because a rewrite would replace a link

@@ -1,6 +1,5 @@
 #include "client/outbox/outbox_records.hpp"
 
-#include <array>
 #include <cstring>
 
 #include "common/limits.hpp"
@@ -21,9 +20,7 @@ std::uint64_t checksum_of(std::string_view bytes) {
 
 template <class Integer>
 void put(std::string& into, Integer value) {
-    std::array<char, sizeof value> raw{};
-    std::memcpy(raw.data(), &value, sizeof value);
-    into.append(raw.data(), raw.size());
+    into.append(reinterpret_cast<const char*>(&value), sizeof value);
 }
 
 template <class Integer>
