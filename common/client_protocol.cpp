@@ -7,6 +7,7 @@
 
 #include "common/assert.hpp"
 #include "common/msgpack/msgpack_writer.hpp"
+#include "common/try.hpp"
 
 namespace anel {
 namespace {
@@ -35,125 +36,108 @@ constexpr std::array reject_names{
     RejectName{RejectCode::busy, "busy", false},
 };
 
-/// Reads the fields of a request. The first one that is wrong is described in a BadRequest.
+const RejectName& entry_of(RejectCode code) {
+    const auto entry = std::ranges::find(reject_names, code, &RejectName::code);
+    ANEL_ASSERT(entry != reject_names.end());
+    return *entry;
+}
+
+tl::unexpected<Error> bad(std::string text, ErrorCode code = ErrorCode::malformed) {
+    return failure(code, std::move(text));
+}
+
+/// Reads the fields of a request. The error describes the first one that is wrong.
 class RequestReader {
 public:
     /// @param limits  null: the messages of a push are not checked
     RequestReader(BytesView frame, const limits::ClientLimits* limits) : reader_{frame}, limits_{limits} {}
 
-    tl::expected<ClientRequest, BadRequest> read() {
-        const auto elements = reader_.array(2);
-        if (!elements) return wrong("the request", "an array [1, kind, ...]");
-        const auto version = reader_.number();
-        if (!version) return wrong("the version", "1");
-        if (*version != client_protocol_version) {
-            return bad(fmt::format("version {} is not known here, only 1", *version), ErrorCode::unsupported);
+    Result<ClientRequest> read() {
+        const auto [kind, fields] = ANEL_TRY(reader_.head(protocol, "the request"));
+        if (kind == "push") return read_push(fields);
+        if (kind == "hello") return read_hello(fields);
+        if (kind == "bye") return read_bye(fields);
+        if (kind != "status" && kind != "nodes") {
+            return bad("unknown kind; hello, push, bye, status and nodes are known", ErrorCode::unsupported);
         }
-        const auto kind = reader_.text();
-        if (!kind) return wrong("the kind", "a string");
-        const std::uint32_t fields = *elements - 2;
-        if (*kind == "push") return read_push(fields);
-        if (*kind == "hello") return read_hello(fields);
-        if (*kind == "bye") return read_bye(fields);
-        if (*kind == "status") return read_status(fields);
-        if (*kind == "nodes") return read_nodes(fields);
-        return bad("unknown kind; hello, push, bye, status and nodes are known", ErrorCode::unsupported);
+        if (fields != 0 || !reader_.done()) return bad(fmt::format("{} has no fields", kind));
+        return kind == "status" ? ClientRequest{StatusRequest{}} : ClientRequest{NodesRequest{}};
     }
 
     /// A refusal with what was read of the sender.
-    tl::unexpected<BadRequest> bad(std::string text, ErrorCode code = ErrorCode::malformed) const {
+    tl::unexpected<BadRequest> refusal(ErrorCode code, std::string text) const {
         return tl::unexpected{BadRequest{code, std::move(text), std::string{client_id_}, instance_, sequence_}};
     }
 
 private:
-    /// The last value that was read is not what it has to be.
-    tl::unexpected<BadRequest> wrong(std::string_view field, std::string_view allowed) const {
-        return bad(fmt::format("{} is {}; allowed is {}", field, reader_.found(), allowed));
-    }
-    tl::unexpected<BadRequest> trailing() const { return bad("there are bytes after the request"); }
+    static tl::unexpected<Error> trailing() { return bad("there are bytes after the request"); }
 
-    [[nodiscard]] bool read_client_id() {
-        const auto read = reader_.text(1, limits::client_id_bytes_max);
-        if (read) client_id_ = *read;
-        return read.has_value();
+    Result<void> read_sender() {
+        const auto client_id = reader_.text(1, limits::client_id_bytes_max);
+        if (!client_id) return reader_.wrong("the client id", "a string of 1 to 64 bytes");
+        client_id_ = *client_id;
+        const auto instance = reader_.random_bits();
+        if (!instance) return reader_.wrong("the instance", "an integer that is not 0");
+        instance_ = Instance{*instance};
+        return {};
     }
-    [[nodiscard]] bool read_instance() {
-        const auto read = reader_.random_bits();
-        if (read) instance_ = Instance{*read};
-        return read.has_value();
-    }
-    tl::unexpected<BadRequest> wrong_client_id() const { return wrong("the client id", "a string of 1 to 64 bytes"); }
-    tl::unexpected<BadRequest> wrong_instance() const { return wrong("the instance", "an integer that is not 0"); }
 
-    tl::expected<ClientRequest, BadRequest> read_hello(std::uint32_t fields) {
+    Result<ClientRequest> read_hello(std::uint32_t fields) {
         if (fields != 3 && fields != 4) {
             return bad(fmt::format("hello has 3 or 4 fields: client id, instance, sent, birth; here are {}", fields));
         }
-        if (!read_client_id()) return wrong_client_id();
-        if (!read_instance()) return wrong_instance();
+        ANEL_TRY(read_sender());
         const auto sent = reader_.number();
-        if (!sent) return wrong("sent", "a whole number, 0 or more");
+        if (!sent) return reader_.wrong("sent", "a whole number, 0 or more");
         const auto birth = fields == 4 ? reader_.number() : std::uint64_t{0};
-        if (!birth) return wrong("the birth", "a whole number, 0 or more");
+        if (!birth) return reader_.wrong("the birth", "a whole number, 0 or more");
         if (!reader_.done()) return trailing();
         return HelloRequest{std::string{client_id_}, instance_, ClientSequence{*sent}, Round{*birth}};
     }
 
-    tl::expected<ClientRequest, BadRequest> read_bye(std::uint32_t fields) {
+    Result<ClientRequest> read_bye(std::uint32_t fields) {
         if (fields != 2) return bad(fmt::format("bye has 2 fields: client id, instance; here are {}", fields));
-        if (!read_client_id()) return wrong_client_id();
-        if (!read_instance()) return wrong_instance();
+        ANEL_TRY(read_sender());
         if (!reader_.done()) return trailing();
         return ByeRequest{std::string{client_id_}, instance_};
     }
 
-    tl::expected<ClientRequest, BadRequest> read_status(std::uint32_t fields) {
-        if (fields != 0 || !reader_.done()) return bad("status has no fields");
-        return StatusRequest{};
-    }
-
-    tl::expected<ClientRequest, BadRequest> read_nodes(std::uint32_t fields) {
-        if (fields != 0 || !reader_.done()) return bad("nodes has no fields");
-        return NodesRequest{};
-    }
-
-    tl::expected<ClientRequest, BadRequest> read_push(std::uint32_t fields) {
+    Result<ClientRequest> read_push(std::uint32_t fields) {
         if (fields != 4) {
             return bad(fmt::format(
                 "push has 4 fields: client id, instance, first client sequence, messages; here are {}", fields));
         }
-        if (!read_client_id()) return wrong_client_id();
-        if (!read_instance()) return wrong_instance();
+        ANEL_TRY(read_sender());
         const auto first = reader_.number(1);
-        if (!first) return wrong("the first client sequence", "a whole number, 1 or more");
+        if (!first) return reader_.wrong("the first client sequence", "a whole number, 1 or more");
         sequence_ = ClientSequence{*first};
         const auto count = reader_.array(1);
-        if (!count) return wrong("the list of messages", "an array of [timestamp, payload], 1 or more");
+        if (!count) return reader_.wrong("the list of messages", "an array of [timestamp, payload], 1 or more");
         if (*count > limits::batch_messages_max) {
             return bad(fmt::format("{} messages in a batch, {} are allowed", *count, limits::batch_messages_max),
                        ErrorCode::too_large);
         }
         if (*first > UINT64_MAX - *count) return bad("the client sequence does not fit 64 bits");
         PushRequest push{client_id_, instance_, sequence_, *count, reader_.rest()};
-        if (limits_ == nullptr) return push;
-        if (auto checked = check_messages(push); !checked) return tl::unexpected{std::move(checked.error())};
+        if (limits_ != nullptr) ANEL_TRY(check_messages(push));
         return push;
     }
 
     /// All its calls are inlined, because a node checks millions of messages a second.
-    [[gnu::flatten]] tl::expected<void, BadRequest> check_messages(const PushRequest& push) {
+    [[gnu::flatten]] Result<void> check_messages(const PushRequest& push) {
         for (std::uint32_t index = 0; index < push.count; ++index) {
             const auto of_message = [&](std::string_view part) { return fmt::format("{} of message {}", part, index); };
-            if (!reader_.array(2, 2)) return wrong(fmt::format("message {}", index), "an array [timestamp, payload]");
-            if (!reader_.moment()) return wrong(of_message("timestamp"), "a number of 64 bits");
+            if (!reader_.array(2, 2))
+                return reader_.wrong(fmt::format("message {}", index), "an array [timestamp, payload]");
+            if (!reader_.moment()) return reader_.wrong(of_message("timestamp"), "a number of 64 bits");
             const auto payload = reader_.payload();
-            if (!payload) return wrong(of_message("payload"), "str or bin");
+            if (!payload) return reader_.wrong(of_message("payload"), "str or bin");
             if (payload->size() > limits_->message_bytes) return too_large(*payload, index);
         }
         if (!reader_.done()) return trailing();
         return {};
     }
-    tl::unexpected<BadRequest> too_large(std::string_view payload, std::uint32_t index) {
+    tl::unexpected<Error> too_large(std::string_view payload, std::uint32_t index) {
         sequence_ = ClientSequence{sequence_.value + index};
         return bad(fmt::format("a message of {} bytes, {} are allowed", payload.size(), limits_->message_bytes),
                    ErrorCode::too_large);
@@ -254,10 +238,13 @@ Message MessageReader::next() {
 tl::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const limits::ClientLimits& limits) {
     RequestReader reader{frame, &limits};
     auto read = reader.read();
-    if (frame.size() <= limits.batch_bytes) return read;
-    // It was read nevertheless, so that the refusal reaches the right batch.
-    return reader.bad(fmt::format("a frame of {} bytes, {} are allowed", frame.size(), limits.batch_bytes),
-                      ErrorCode::too_large);
+    if (frame.size() > limits.batch_bytes) {
+        // It was read nevertheless, so that the refusal reaches the right batch.
+        return reader.refusal(ErrorCode::too_large,
+                              fmt::format("a frame of {} bytes, {} are allowed", frame.size(), limits.batch_bytes));
+    }
+    if (!read) return reader.refusal(read.error().code, std::move(read.error().text));
+    return std::move(*read);
 }
 
 std::optional<ClientRequest> decode_taken(BytesView frame) {
@@ -293,26 +280,14 @@ Bytes encode_push(std::string_view client_id, Instance instance, ClientSequence 
     return std::move(sink.bytes);
 }
 
-std::string_view name_of(RejectCode code) {
-    for (const auto& entry : reject_names) {
-        if (entry.code == code) return entry.name;
-    }
-    ANEL_ASSERT(code == RejectCode::busy);  // all other codes are in the table
-    return {};
-}
+std::string_view name_of(RejectCode code) { return entry_of(code).name; }
+bool is_final(RejectCode code) { return entry_of(code).final; }
 
 std::optional<RejectCode> reject_code_named(std::string_view name) {
     for (const auto& entry : reject_names) {
         if (entry.name == name) return entry.code;
     }
     return std::nullopt;
-}
-
-bool is_final(RejectCode code) {
-    for (const auto& entry : reject_names) {
-        if (entry.code == code) return entry.final;
-    }
-    return false;
 }
 
 Bytes encode(const ClientReply& reply) {

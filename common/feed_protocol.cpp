@@ -33,27 +33,7 @@ const RefusalName& entry_of(FeedRefusal refusal) {
     return refusal_names.front();
 }
 
-tl::unexpected<Error> bad(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
-
-/// The last value that was read is not what it has to be.
-tl::unexpected<Error> wrong(const FieldReader& reader, std::string_view field, std::string_view allowed) {
-    return bad(fmt::format("{} is {}; allowed is {}", field, reader.found(), allowed));
-}
-
-/// Reads version and kind. The fields come next. Refuses other versions.
-Result<std::string_view> read_head(FieldReader& reader, std::uint32_t& fields) {
-    const auto elements = reader.array(2);
-    if (!elements) return wrong(reader, "a message of the feed", "an array [1, kind, ...]");
-    const auto version = reader.number();
-    if (!version) return wrong(reader, "the version", "1");
-    if (*version != feed_protocol_version) {
-        return failure(ErrorCode::unsupported, fmt::format("version {} is not known here, only 1", *version));
-    }
-    const auto kind = reader.text();
-    if (!kind) return wrong(reader, "the kind", "a string");
-    fields = *elements - 2;
-    return *kind;
-}
+tl::unexpected<Error> bad_frame(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
 
 Result<FeedAnswer> read_output(FieldReader& reader) {
     const auto ledger = reader.text(0, limits::feed_ledger_bytes_max);
@@ -62,16 +42,16 @@ Result<FeedAnswer> read_output(FieldReader& reader) {
     const auto round = reader.number();
     const auto bytes = reader.payload();
     if (!ledger || !offset || !end || !round || !bytes || !reader.done()) {
-        return bad("output has 5 fields: ledger, offset, end, round, bytes");
+        return bad_frame("output has 5 fields: ledger, offset, end, round, bytes");
     }
-    if (*offset > *end || bytes->size() > *end - *offset) return bad("output that goes beyond its end");
+    if (*offset > *end || bytes->size() > *end - *offset) return bad_frame("output that goes beyond its end");
     return FeedOutput{std::string{*ledger}, *offset, *end, Round{*round}, *bytes};
 }
 
 Result<FeedAnswer> read_reject(FieldReader& reader) {
     const auto code = reader.text();
     const auto text = reader.text();
-    if (!code || !text || !reader.done()) return bad("reject has 2 fields: code, text");
+    if (!code || !text || !reader.done()) return bad_frame("reject has 2 fields: code, text");
     // A later program may have more codes. The text is all that this reader can make of them.
     return FeedReject{feed_refusal_named(*code).value_or(FeedRefusal::unreadable), std::string{*text}};
 }
@@ -102,34 +82,33 @@ Bytes encode(const FeedAnswer& answer) {
 
 Result<FeedRead> decode_feed_request(BytesView frame) {
     if (frame.size() > limits::feed_request_bytes_max) {
-        return bad(fmt::format("a request of {} bytes, {} are allowed", frame.size(), limits::feed_request_bytes_max));
+        return bad_frame(
+            fmt::format("a request of {} bytes, {} are allowed", frame.size(), limits::feed_request_bytes_max));
     }
     FieldReader reader{frame};
-    std::uint32_t fields = 0;
-    const auto kind = ANEL_TRY(read_head(reader, fields));
-    if (kind != "read") return bad("unknown kind; read is the one request of the feed");
-    if (fields != 3) return bad(fmt::format("read has 3 fields: ledger, offset, bytes at most; here are {}", fields));
+    const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
+    if (kind != "read") return bad_frame("unknown kind; read is the one request of the feed");
+    if (fields != 3)
+        return bad_frame(fmt::format("read has 3 fields: ledger, offset, bytes at most; here are {}", fields));
     const auto ledger = reader.text(0, limits::feed_ledger_bytes_max);
     if (!ledger) {
-        return wrong(reader, "the ledger",
-                     fmt::format("a string of at most {} bytes, empty for any", limits::feed_ledger_bytes_max));
+        return reader.wrong("the ledger",
+                            fmt::format("a string of at most {} bytes, empty for any", limits::feed_ledger_bytes_max));
     }
     const auto offset = reader.number();
-    if (!offset) return wrong(reader, "the offset", "a whole number, 0 or more");
+    if (!offset) return reader.wrong("the offset", "a whole number, 0 or more");
     const auto bytes_max = reader.number();
-    if (!bytes_max) return wrong(reader, "the number of bytes at most", "a whole number, 0 or more");
-    if (!reader.done()) return bad("bytes after the request");
+    if (!bytes_max) return reader.wrong("the number of bytes at most", "a whole number, 0 or more");
+    if (!reader.done()) return bad_frame("bytes after the request");
     return FeedRead{std::string{*ledger}, *offset, *bytes_max};
 }
 
 Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     FieldReader reader{frame};
-    std::uint32_t fields = 0;
-    const auto kind = read_head(reader, fields);
-    if (!kind) return tl::unexpected{kind.error()};
-    if (*kind == "output" && fields == 5) return read_output(reader);
-    if (*kind == "reject" && fields == 2) return read_reject(reader);
-    return bad("an answer that is neither output nor reject");
+    const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
+    if (kind == "output" && fields == 5) return read_output(reader);
+    if (kind == "reject" && fields == 2) return read_reject(reader);
+    return bad_frame("an answer that is neither output nor reject");
 }
 
 }  // namespace anel

@@ -60,6 +60,23 @@ std::optional<std::string_view> FieldReader::text_of_binary(BytesView at) {
     return reader_.binary();
 }
 
+Result<FieldReader::Head> FieldReader::head(std::uint64_t version, std::string_view name) {
+    const auto elements = array(2);
+    if (!elements) return wrong(name, fmt::format("an array [{}, kind, ...]", version));
+    const auto sent = number();
+    if (!sent) return wrong("the version", std::to_string(version));
+    if (*sent != version) {
+        return failure(ErrorCode::unsupported, fmt::format("version {} is not known here, only {}", *sent, version));
+    }
+    const auto kind = text();
+    if (!kind) return wrong("the kind", "a string");
+    return Head{*kind, *elements - 2};
+}
+
+tl::unexpected<Error> FieldReader::wrong(std::string_view field, std::string_view allowed) const {
+    return failure(ErrorCode::malformed, fmt::format("{} is {}; allowed is {}", field, found(), allowed));
+}
+
 std::string FieldReader::found() const {
     if (refused_.empty()) return "missing";
     if (const auto read = MsgpackReader{refused_}.unsigned_integer()) return fmt::format("{}", *read);

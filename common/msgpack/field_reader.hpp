@@ -14,10 +14,11 @@
 
 #include "common/blob.hpp"
 #include "common/msgpack/msgpack_reader.hpp"
+#include "common/result.hpp"
 
 namespace anel {
 
-/// Reads one value after the other. After the first failure every read fails, and found() says what was there.
+/// Reads one value after the other. After the first failure every read fails, and wrong() says what was there.
 class FieldReader {
 public:
     explicit FieldReader(BytesView bytes) : reader_{bytes} {}
@@ -25,8 +26,16 @@ public:
     /// All bytes were read.
     [[nodiscard]] bool done() const { return reader_.done(); }
     [[nodiscard]] BytesView rest() const { return reader_.rest(); }
-    /// What was there when a read failed, for people: "a float with a fraction", "an array of length 3".
-    [[nodiscard]] std::string found() const;
+    /// The error for a read that has failed. It names the field, what was found there, and what is allowed.
+    [[nodiscard]] tl::unexpected<Error> wrong(std::string_view field, std::string_view allowed) const;
+
+    struct Head {
+        std::string_view kind;
+        std::uint32_t fields = 0;  ///< how many follow the kind
+    };
+    /// Reads the start of [version, kind, fields...], and refuses other versions.
+    /// @param name  what an error calls the whole message
+    [[nodiscard]] Result<Head> head(std::uint64_t version, std::string_view name);
 
     /// The number of elements of an array, which must be within these bounds.
     std::optional<std::uint32_t> array(std::uint32_t least = 0, std::uint32_t most = UINT32_MAX) {
@@ -77,6 +86,8 @@ public:
     }
 
 private:
+    /// What was there when a read failed, for people: "a float with a fraction", "an array of length 3".
+    [[nodiscard]] std::string found() const;
     std::nullopt_t refuse(BytesView at) {
         refused_ = at;
         return reader_.refuse();
