@@ -8,7 +8,7 @@ namespace anel::client {
 namespace {
 
 /// After so much silence a node may forget this client, which says hello again when it goes on.
-constexpr std::chrono::seconds node_patience{30};
+constexpr std::chrono::seconds heartbeat_ttl{30};
 
 int milliseconds(Duration duration) {
     return static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
@@ -41,7 +41,7 @@ std::optional<std::string> Link::open(const std::string& endpoint, Duration hear
         socket.set(zmq::sockopt::handshake_ivl, milliseconds(timing_.connect_timeout()));
         socket.set(zmq::sockopt::heartbeat_ivl, milliseconds(timing_.heartbeat_interval()));
         socket.set(zmq::sockopt::heartbeat_timeout, milliseconds(heartbeat_timeout));
-        socket.set(zmq::sockopt::heartbeat_ttl, milliseconds(node_patience));
+        socket.set(zmq::sockopt::heartbeat_ttl, milliseconds(heartbeat_ttl));
     };
     try {
         dealer_.open(endpoint, prepare);

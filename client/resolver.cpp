@@ -17,7 +17,7 @@ Result<std::string> endpoint_at(Result<std::string> numeric, std::uint16_t port)
 }
 
 /// If an answer comes too late for its connection, the next one may still use it for this long.
-constexpr std::chrono::seconds answer_lasts{10};
+constexpr std::chrono::seconds answer_lifetime{10};
 
 }  // namespace
 
@@ -58,7 +58,7 @@ std::optional<Result<std::string>> Resolver::endpoint_of(const Endpoint& address
         if (!asked->second.numeric) return std::nullopt;
         const auto lookup = std::move(asked->second);
         by_host.erase(asked);
-        if (std::chrono::steady_clock::now() - lookup.answered < answer_lasts) {
+        if (std::chrono::steady_clock::now() - lookup.answered < answer_lifetime) {
             return endpoint_at(*lookup.numeric, address.port);
         }
     }

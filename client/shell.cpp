@@ -27,20 +27,20 @@ std::chrono::steady_clock::time_point after(std::chrono::milliseconds time) {
 
 constexpr std::size_t replies_at_once = 256;
 /// A user's thread waits at the socket for this long. If an ack takes longer, it hardly matters which thread reads it.
-constexpr std::chrono::milliseconds quick_ack{5};
+constexpr std::chrono::milliseconds ack_wait_max{5};
 
 /// Keeps signals from a thread while it uses a socket: they go to another thread, or come later. Otherwise libzmq fails
 /// in the middle of an operation, with EINTR.
-class WithoutSignals {
+class SignalBlock {
 public:
-    WithoutSignals() {
+    SignalBlock() {
         sigset_t all;
         sigfillset(&all);
         pthread_sigmask(SIG_BLOCK, &all, &before_);
     }
-    WithoutSignals(const WithoutSignals&) = delete;
-    WithoutSignals& operator=(const WithoutSignals&) = delete;
-    ~WithoutSignals() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+    SignalBlock(const SignalBlock&) = delete;
+    SignalBlock& operator=(const SignalBlock&) = delete;
+    ~SignalBlock() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
 
 private:
     sigset_t before_{};
@@ -94,8 +94,8 @@ tl::expected<Taken, Refused> Client::Shell::push(std::span<const std::string_vie
     std::unique_lock lock{mutex_};
     auto taken = add(timestamp, payloads);
     // A callback runs on the client's own thread. If it waited for room, it would wait for itself.
-    const bool of_callback = is_own_thread();
-    while (!taken && taken.error().code == "would_block" && options_.when_full == WhenFull::block && !of_callback) {
+    const bool in_callback = is_own_thread();
+    while (!taken && taken.error().code == "would_block" && options_.when_full == WhenFull::block && !in_callback) {
         const auto until = awaited_until.value_or(after(std::chrono::milliseconds::max()));
         if (!changed_.wait_until(lock, until, [&] { return session_.has_room() || ended_; })) break;
         taken = add(timestamp, payloads);
@@ -104,7 +104,7 @@ tl::expected<Taken, Refused> Client::Shell::push(std::span<const std::string_vie
     if (callback) callbacks_.push_back({taken->last, std::move(callback)});
     const bool to_sync = outbox_ && options_.sync_outbox;
     const bool wanted = to_sync || session_.wants_step();
-    const bool alone = wanted && !of_callback && session_.sends_alone();
+    const bool alone = wanted && !in_callback && session_.sends_alone();
     const auto written = written_;
     lock.unlock();
     if (wanted && !(alone && send_alone(awaited_until ? std::optional{taken->last} : std::nullopt))) wake();
@@ -140,13 +140,13 @@ tl::expected<Taken, Refused> Client::Shell::add(Timestamp timestamp, std::span<c
     const auto fits = [this](std::string_view payload) { return session_.fits(payload); };
     const auto count = std::find_if_not(payloads.begin(), payloads.end(), fits) - payloads.begin();
     payloads = payloads.first(static_cast<std::size_t>(count));
-    if (outbox_ && outbox_trouble_.empty()) {
-        if (const auto written = outbox_->add(timestamp, payloads); !written) outbox_trouble_ = written.error().text;
+    if (outbox_ && outbox_error_.empty()) {
+        if (const auto written = outbox_->add(timestamp, payloads); !written) outbox_error_ = written.error().text;
         ++written_;
     }
-    if (!outbox_trouble_.empty()) {
+    if (!outbox_error_.empty()) {
         wake();
-        return tl::unexpected{Refused{"closed", outbox_trouble_}};
+        return tl::unexpected{Refused{"closed", outbox_error_}};
     }
     Taken taken{session_.last_ordinal().next(), {}};
     for (const auto payload : payloads) taken.last = session_.add(timestamp, payload);
@@ -159,7 +159,7 @@ tl::expected<Taken, Refused> Client::Shell::add(Timestamp timestamp, std::span<c
 /// @return false: the client's own thread has something to do.
 bool Client::Shell::send_alone(std::optional<Ordinal> awaited) {
     const std::unique_lock link{link_mutex_, std::try_to_lock};
-    if (!link || link_news_ || !link_.is_open()) return false;
+    if (!link || pending_input_ || !link_.is_open()) return false;
     Actions actions;
     {
         const std::lock_guard lock{mutex_};
@@ -169,24 +169,24 @@ bool Client::Shell::send_alone(std::optional<Ordinal> awaited) {
         if (options_.on_settled || session_.unsettled_messages() > 1 || awaited != session_.last_ordinal())
             awaited.reset();
     }
-    const WithoutSignals quiet;
+    const SignalBlock blocked;
     if (awaited) link_.mute();
     for (const auto& action : actions) {
         if (const auto* send = std::get_if<SendFrame>(&action)) link_.send(send->frame);
     }
     if (awaited) await_ack();
-    return !link_news_ && !link_.has_reply();
+    return !pending_input_ && !link_.has_reply();
 }
 
 /// Reads the answer to a lone message. Only the usual case is handled here: it is an ack, and no other message was
 /// pushed meanwhile. All else is left to the client's own thread.
 void Client::Shell::await_ack() {
-    link_news_ = link_.wait_for_reply(quick_ack);
+    pending_input_ = link_.wait_for_reply(ack_wait_max);
     link_.unmute();
-    const auto* replied = link_news_ ? std::get_if<Replied>(&*link_news_) : nullptr;
+    const auto* replied = pending_input_ ? std::get_if<Replied>(&*pending_input_) : nullptr;
     if (replied == nullptr || !std::holds_alternative<Ack>(replied->reply)) return;
     std::unique_lock lock{mutex_};
-    if (session_.unsettled_messages() == 1) step(*std::exchange(link_news_, std::nullopt), std::move(lock));
+    if (session_.unsettled_messages() == 1) step(*std::exchange(pending_input_, std::nullopt), std::move(lock));
 }
 
 /// A callback does not wait, because it would wait for its own thread.
@@ -237,7 +237,7 @@ std::size_t Client::Shell::unsettled() {
 
 bool Client::Shell::ended() {
     const std::lock_guard lock{mutex_};
-    return ended_ || !outbox_trouble_.empty();
+    return ended_ || !outbox_error_.empty();
 }
 
 std::string Client::Shell::trouble() {
@@ -268,7 +268,7 @@ int Client::Shell::poll_milliseconds() {
 }
 
 void Client::Shell::run() {
-    const WithoutSignals quiet;
+    const SignalBlock blocked;
     std::unique_lock link{link_mutex_};
     while (true) {
         shrink_outbox();
@@ -293,9 +293,9 @@ void Client::Shell::run() {
             std::uint64_t count = 0;
             (void)!::read(wake_fd_.get(), &count, sizeof count);
             woken_ = false;
-            if (wanted_node_) connect();
+            if (target_node_) connect();
         }
-        if (const auto news = std::exchange(link_news_, std::nullopt)) step(*news);
+        if (const auto pending = std::exchange(pending_input_, std::nullopt)) step(*pending);
         link_.receive(replies_at_once, [this](const Input& input) { step(input); });
     }
     Actions actions;
@@ -308,12 +308,12 @@ void Client::Shell::run() {
 
 /// @param lock  of `mutex_`; it is given up before the actions are performed
 void Client::Shell::step(const Input& input, std::unique_lock<std::mutex> lock) {
-    auto actions = std::exchange(spare_, {});
+    auto actions = std::exchange(spare_actions_, {});
     session_.step(input, session_time(), actions);
     perform_all(actions, std::move(lock));
     actions.clear();
-    spare_ = std::move(actions);
-    if (const auto news = std::exchange(link_news_, std::nullopt)) step(*news);
+    spare_actions_ = std::move(actions);
+    if (const auto pending = std::exchange(pending_input_, std::nullopt)) step(*pending);
 }
 
 /// @param lock  of `mutex_`, held since the session gave these actions
@@ -324,18 +324,18 @@ void Client::Shell::perform_all(const Actions& actions, std::unique_lock<std::mu
 }
 
 void Client::Shell::connect() {
-    const auto endpoint = resolver_.endpoint_of(*wanted_node_);
+    const auto endpoint = resolver_.endpoint_of(*target_node_);
     if (!endpoint) {
-        link_news_ = LookingUp{wanted_node_->host};
+        pending_input_ = LookingUp{target_node_->host};
         return;
     }
-    wanted_node_.reset();
+    target_node_.reset();
     if (!*endpoint) {
-        link_news_ = Disconnected{endpoint->error().text};
+        pending_input_ = Disconnected{endpoint->error().text};
     } else if (const auto why = link_.open(**endpoint, heartbeat_timeout_)) {
-        link_news_ = Disconnected{"the address cannot be used: " + *why};
+        pending_input_ = Disconnected{"the address cannot be used: " + *why};
     } else {
-        link_news_ = LookedUp{};
+        pending_input_ = LookedUp{};
     }
 }
 
@@ -346,15 +346,15 @@ void Client::Shell::perform(const Action& action) {
                 auto address = parse_address(open.node);
                 if (address && options_.key_file) address = encrypted(*address);
                 if (address) {
-                    wanted_node_ = *address;
+                    target_node_ = *address;
                     heartbeat_timeout_ = open.heartbeat_timeout;
                     connect();
                 } else {
-                    link_news_ = Disconnected{address.error().text};
+                    pending_input_ = Disconnected{address.error().text};
                 }
             },
             [&](const CloseLink&) {
-                wanted_node_.reset();
+                target_node_.reset();
                 link_.close();
             },
             [&](const SendFrame& send) { link_.send(send.frame); },
@@ -395,7 +395,7 @@ template <class Write>
 void Client::Shell::keep(Write write) {
     if (!options_.outbox_file) return;
     std::unique_lock lock{mutex_};
-    if (outbox_trouble_.empty()) {
+    if (outbox_error_.empty()) {
         if (const Result<void> written = write(*outbox_); !written) outbox_failed(written.error());
     }
     lock.unlock();
@@ -435,7 +435,7 @@ void Client::Shell::sync_outbox() {
 
 /// Nothing more is written to the file. The caller holds `mutex_`.
 void Client::Shell::outbox_failed(const Error& error) {
-    outbox_trouble_ = error.text;
+    outbox_error_ = error.text;
     // A second sync may succeed without writing what the first one lost.
     if (error.code == ErrorCode::sync_failed) outbox_.reset();
 }
@@ -445,7 +445,7 @@ void Client::Shell::end_if_outbox_failed() {
     if (!options_.outbox_file) return;
     Actions actions;
     std::unique_lock lock{mutex_};
-    if (!outbox_trouble_.empty()) session_.abandon(outbox_trouble_, actions);
+    if (!outbox_error_.empty()) session_.abandon(outbox_error_, actions);
     perform_all(actions, std::move(lock));
 }
 
@@ -454,11 +454,11 @@ void Client::Shell::settled(const Settled& run) {
     const auto* unknown = std::get_if<Unknown>(&run.outcome);
     if (unknown && unknown->kept && options_.sync_outbox) {
         sync_outbox();
-        if (run.first <= last_synced_) tell({run.first, std::min(run.last, last_synced_), run.outcome});
+        if (run.first <= last_synced_) deliver({run.first, std::min(run.last, last_synced_), run.outcome});
         if (run.last > last_synced_)
-            tell({std::max(run.first, last_synced_.next()), run.last, Unknown{outbox_trouble_}});
+            deliver({std::max(run.first, last_synced_.next()), run.last, Unknown{outbox_error_}});
     } else {
-        tell(run);
+        deliver(run);
     }
     const std::lock_guard lock{mutex_};
     ANEL_ASSERT(undelivered_ > 0);
@@ -466,7 +466,7 @@ void Client::Shell::settled(const Settled& run) {
     changed_.notify_all();
 }
 
-void Client::Shell::tell(const Settled& run) {
+void Client::Shell::deliver(const Settled& run) {
     std::vector<Callback> due;
     {
         const std::lock_guard lock{mutex_};

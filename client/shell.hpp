@@ -63,7 +63,7 @@ private:
     void perform(const Action& action);
     void connect();
     void settled(const Settled& run);
-    void tell(const Settled& run);
+    void deliver(const Settled& run);
     tl::expected<Taken, Refused> add(Timestamp timestamp, std::span<const std::string_view> payloads);
     template <class Write>
     void keep(Write write);
@@ -85,16 +85,16 @@ private:
     Descriptor wake_fd_;
     std::atomic<bool> woken_{false};
     Resolver resolver_;
-    std::optional<Endpoint> wanted_node_;  ///< the node to connect to, while its name is being looked up
+    std::optional<Endpoint> target_node_;  ///< the node to connect to, while its name is being looked up
     Duration heartbeat_timeout_{};         ///< for the link to that node
     Duration in_callbacks_{};              ///< how long all callbacks have taken
-    std::optional<Input> link_news_;       ///< what connect() or await_ack() found out, for the session's next step
-    Actions spare_;                        ///< empty between two steps; keeps its room
+    std::optional<Input> pending_input_;   ///< what connect() or await_ack() found out, for the session's next step
+    Actions spare_actions_;                ///< empty between two steps; keeps its room
 
     std::mutex mutex_;  ///< guards everything below
     std::condition_variable changed_;
     std::optional<OutboxFile> outbox_;  ///< only the client's own thread syncs, replaces and closes it
-    std::string outbox_trouble_;        ///< why the outbox file cannot be written any more
+    std::string outbox_error_;          ///< why the outbox file cannot be written any more
     std::uint64_t written_ = 0;         ///< how many records were written that a power cut must not take
     std::uint64_t synced_ = 0;          ///< how many of those are on the disk
     Ordinal last_synced_;               ///< the last message that is on the disk

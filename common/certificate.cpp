@@ -19,7 +19,7 @@ constexpr std::size_t key_characters = 40;
 constexpr std::size_t name_characters_max = 40;
 constexpr std::size_t file_bytes_max = 64 * 1024;
 /// Bytes a second. A full batch of the libraries then takes five seconds; after eight they would leave the node.
-constexpr std::uint64_t rate_least = 50'000;
+constexpr std::uint64_t rate_min = 50'000;
 constexpr std::string_view letters_and_digits = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 tl::unexpected<Error> malformed(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
@@ -157,9 +157,9 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
     if (const auto rate = metadata.find("rate"); rate != metadata.end()) {
         const auto& text = rate->second;
         rights.rate = parse_number(text).value_or(0);
-        if (rights.rate < rate_least) {
+        if (rights.rate < rate_min) {
             return malformed(
-                fmt::format("rate '{}': a whole number of bytes a second is allowed, at least {}", text, rate_least));
+                fmt::format("rate '{}': a whole number of bytes a second is allowed, at least {}", text, rate_min));
         }
     }
     return rights;

@@ -52,7 +52,7 @@ std::filesystem::path target_of_links(std::filesystem::path path) {
 }
 
 /// Copies owner and mode, as far as this user and the file system allow it.
-void copy_file_rights(int from, int to) {
+void copy_permissions(int from, int to) {
     struct stat rights {};
     if (::fstat(from, &rights) != 0) return;
     (void)!::fchown(to, ::geteuid() == 0 ? rights.st_uid : ::geteuid(), rights.st_gid);
@@ -141,10 +141,10 @@ Result<void> OutboxFile::read_all() {
         return failure(ErrorCode::bad_configuration, fmt::format("{} is not an outbox file of anel", path_.string()));
     }
     if (first_record(rest) || has_later_record(rest)) return damaged();
-    return cut_back();
+    return truncate_tail();
 }
 
-Result<void> OutboxFile::cut_back() {
+Result<void> OutboxFile::truncate_tail() {
     if (::ftruncate(file_.get(), static_cast<off_t>(file_bytes_)) != 0) return failed("cannot be written");
     if (::lseek(file_.get(), 0, SEEK_END) < 0) return failed("cannot be written");
     return {};
@@ -201,7 +201,7 @@ Result<void> OutboxFile::append(const std::string& records) {
     if (!write_all(file_.get(), records)) {
         const auto error = failed("cannot be written");
         // Some of the records may be whole. The next process would send messages that this one has refused.
-        (void)cut_back();
+        (void)truncate_tail();
         return error;
     }
     file_bytes_ += records.size();
@@ -243,7 +243,7 @@ Result<void> OutboxFile::replace(const KeptOutbox& outbox) {
     const auto fresh_path = path_.string() + ".new";
     auto fresh = open_file(fresh_path, O_RDWR | O_CREAT | O_TRUNC, 0600);
     if (!fresh.valid()) return failed("cannot be rewritten");
-    copy_file_rights(file_.get(), fresh.get());
+    copy_permissions(file_.get(), fresh.get());
     const bool written = write_all(fresh.get(), records) && ::fdatasync(fresh.get()) == 0;
     if (!written || ::rename(fresh_path.c_str(), path_.c_str()) != 0) {
         const auto error = failed("cannot be rewritten");

@@ -67,7 +67,7 @@ private:
     [[nodiscard]] Result<void> lock();
     [[nodiscard]] Result<void> read_all();
     /// Cuts off what follows the last record that counts.
-    [[nodiscard]] Result<void> cut_back();
+    [[nodiscard]] Result<void> truncate_tail();
     [[nodiscard]] bool read_record(const OutboxRecord& record);
     void drop_settled(ClientSequence last);
     [[nodiscard]] Result<void> append(const std::string& records);

@@ -84,7 +84,7 @@ Blob Batch::frame(Instance instance, ClientSequence first) {
     return Blob{bytes_, BytesView{*bytes_}};
 }
 
-Batch Batch::split_behind(std::uint32_t count) {
+Batch Batch::split_after(std::uint32_t count) {
     ANEL_ASSERT(count > 0);
     ANEL_ASSERT(count < count_);
     const auto client_id = as_text(*bytes_).substr(0, head_bytes_ - sizeof(Numbers)).substr(push_prefix.size() + 1);

@@ -34,7 +34,7 @@ public:
     [[nodiscard]] Blob frame(Instance instance, ClientSequence first);
 
     /// Cuts the batch: keeps the first `count` messages, and returns the others. 0 < count < count().
-    [[nodiscard]] Batch split_behind(std::uint32_t count);
+    [[nodiscard]] Batch split_after(std::uint32_t count);
 
     /// Calls `each(timestamp, payload)` for every message.
     template <class Each>

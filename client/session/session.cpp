@@ -30,7 +30,7 @@ Session::Session(Options options, std::function<Instance()> fresh_instance, cons
         return;
     }
     instance_ = kept.instance;
-    numbering_ = Numbering::earlier;
+    numbering_ = Numbering::inherited;
     birth_ = kept.birth;
     acked_ = assigned_ = kept.acked;
     for (auto& entry : outbox_) {
@@ -128,7 +128,7 @@ std::optional<std::size_t> Session::find(ClientSequence sequence) const {
 void Session::split(std::size_t index, std::uint32_t count) {
     auto& entry = outbox_[index];
     const ClientSequence first{entry.numbered() ? entry.first.value + count : 0};
-    Entry tail{Ordinal{entry.ordinal.value + count}, first, entry.batch.split_behind(count), entry.sent_before};
+    Entry tail{Ordinal{entry.ordinal.value + count}, first, entry.batch.split_after(count), entry.sent_before};
     outbox_.insert(outbox_.begin() + static_cast<std::ptrdiff_t>(index) + 1, std::move(tail));
     if (index < skipped_) ++skipped_;
     if (index < next_) send_next_from(next_ + 1);
@@ -228,13 +228,13 @@ void Session::abandon(const std::string& why, Actions& actions) {
 void Session::give_up(Actions& actions) {
     if (state_ == LinkState::ended) return;
     const auto why = trouble();
-    if (node_said_) end(why, Refused{*node_said_}, actions);
+    if (last_refusal_) end(why, Refused{*last_refusal_}, actions);
     else abandon("gave up: " + (why.empty() ? "no ack came in time" : why), actions);
 }
 
 /// The words of a node tell more than that other nodes could not be reached. They count until it is that node's turn
 /// again.
-std::string Session::trouble() const { return node_said_ ? text_of(*node_said_) : trouble_; }
+std::string Session::trouble() const { return last_refusal_ ? text_of(*last_refusal_) : trouble_; }
 
 KeptOutbox Session::outbox() const {
     ANEL_ASSERT(state_ != LinkState::ended);

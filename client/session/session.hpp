@@ -105,7 +105,7 @@ enum class Numbering {
     open,  ///< each message gets the next one
     /// No more under this instance: a message was refused, and in copies of the outbox its number has another message.
     closed,
-    earlier,  ///< not yet: the instance is that of an earlier process, whose messages have to be settled first
+    inherited,  ///< not yet: the instance is that of an earlier process, whose messages have to be settled first
 };
 
 /// One outbox of one client id. Its invariants:
@@ -213,8 +213,8 @@ private:
     void greet(Instant now, Actions& actions);
     /// The birth that a hello has to name, because something was pushed in that session; 0: none.
     [[nodiscard]] Round birth_to_name() const { return sent_.value == 0 ? Round{} : birth_; }
-    [[nodiscard]] bool may_go_out(const Entry& entry) const;
-    void send_what_may(Instant now, Actions& actions);
+    [[nodiscard]] bool may_send(const Entry& entry) const;
+    void send_pending(Instant now, Actions& actions);
     void send_next(Actions& actions);
     void leave_if_asked(Instant now, Actions& actions);
     void expect_answer(Instant now) { answer_deadline_ = now + link_timing_.answer_timeout; }
@@ -233,10 +233,10 @@ private:
     void learn_nodes(const std::vector<std::string>& living);
     void lose_session(const Reject& reject, Instant now, Actions& actions);
     void leave_session(const Refused& refusal, Instant now, Actions& actions);
-    void begin_anew(Instant now, Actions& actions);
+    void renew_instance(Instant now, Actions& actions);
     void leave_node(const Refused& refusal, Instant now, Actions& actions);
     void on_refused_batch(const Reject& reject, Instant now, Actions& actions);
-    void give_up_here(const Refused& refusal, Instant now, Actions& actions);
+    void retry_elsewhere(const Refused& refusal, Instant now, Actions& actions);
 
     Options options_;
     std::function<Instance()> fresh_instance_;
@@ -261,11 +261,11 @@ private:
     Instant pause_until_{};
     Instant answer_deadline_{};
     Instant progress_deadline_{};
-    std::string looked_up_;  ///< the name that is being looked up; empty: none
+    std::string resolving_;  ///< the name that is being looked up; empty: none
     std::string trouble_;
     /// The last refusal because of which a node was left; none: a node has acked since.
-    std::optional<Refused> node_said_;
-    std::size_t said_at_ = 0;  ///< what failures_in_row_ was then
+    std::optional<Refused> last_refusal_;
+    std::size_t last_refusal_at_ = 0;  ///< what failures_in_row_ was then
     Refused ended_because_;
 
     std::deque<Entry> outbox_;

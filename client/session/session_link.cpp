@@ -16,7 +16,7 @@ constexpr std::size_t slow_link_bytes = 16 * 1024;
 ///
 /// The node must not be left to find that out. It disconnects a client whose frame is too large. And if it refuses the
 /// messages 1 and 2, the later ones get new numbers after the first reject, so the second one may name another message.
-std::optional<std::string> excess_of(const Batch& batch, const limits::ClientLimits& node) {
+std::optional<std::string> why_too_large(const Batch& batch, const limits::ClientLimits& node) {
     if (batch.frame_bytes() > node.batch_bytes) return fmt::format("the node takes {} bytes at once", node.batch_bytes);
     if (batch.messages_bytes() <= node.message_bytes || batch.largest_payload() <= node.message_bytes)
         return std::nullopt;
@@ -31,21 +31,21 @@ void Session::step(const Input& input, Instant now, Actions& actions) {
 }
 
 /// If this instance gives no more numbers, a message without one waits until all messages with one are settled.
-bool Session::may_go_out(const Entry& entry) const {
+bool Session::may_send(const Entry& entry) const {
     if (!entry.numbered() && numbering_ != Numbering::open && next_ > 0) return false;
     return in_flight_bytes_ == 0 || in_flight_bytes_ + entry.batch.frame_bytes() <= node_limits_.window_bytes;
 }
 
 bool Session::wants_step() const {
     if (state_ != LinkState::pushing) return false;
-    if (next_ < outbox_.size()) return may_go_out(outbox_[next_]);
+    if (next_ < outbox_.size()) return may_send(outbox_[next_]);
     return next_ == 0 && !open_.empty();
 }
 
 bool Session::sends_alone() const {
     if (has_more_time()) return false;  // the ack may lead to a new link
     return state_ == LinkState::pushing && numbering_ == Numbering::open && outbox_.empty() && !open_.empty() &&
-           !excess_of(open_, node_limits_) && !options_.outbox_file && !leave_requested_;
+           !why_too_large(open_, node_limits_) && !options_.outbox_file && !leave_requested_;
 }
 
 std::optional<Instant> Session::next_wakeup() const {
@@ -68,7 +68,7 @@ std::optional<Instant> Session::next_wakeup() const {
 void Session::open_link(Instant now, Actions& actions) {
     state_ = LinkState::connecting;
     hellos_in_row_ = 0;
-    looked_up_.clear();
+    resolving_.clear();
     answer_deadline_ = now + options_.timing.connect_timeout();
     timed_ = {};
     link_timing_ = options_.timing;
@@ -92,7 +92,7 @@ void Session::close_link(Actions& actions) {
 /// lap there are 100 ms before each try, in the third 200 ms, and 400 ms from the fourth on.
 void Session::fail_over(const std::string& why, Instant now, Actions& actions) {
     trouble_ = why;
-    if (node_said_ && failures_in_row_ >= said_at_ + nodes_.size()) node_said_.reset();
+    if (last_refusal_ && failures_in_row_ >= last_refusal_at_ + nodes_.size()) last_refusal_.reset();
     close_link(actions);
     node_ = (node_ + 1) % nodes_.size();
     ++failures_in_row_;
@@ -139,7 +139,7 @@ void Session::send_next(Actions& actions) {
     in_flight_bytes_ += entry.batch.frame_bytes();
 }
 
-void Session::send_what_may(Instant now, Actions& actions) {
+void Session::send_pending(Instant now, Actions& actions) {
     if (state_ != LinkState::pushing) return;
     // To send something again is no progress, so the time until an ack is due begins with messages that were never
     // sent.
@@ -149,21 +149,21 @@ void Session::send_what_may(Instant now, Actions& actions) {
         // If nothing is under way, the open batch goes at once. Otherwise it waits until it is full, or for the next
         // ack. So a lone message is not delayed, and under load batches are large.
         if (outbox_.empty() && !open_.empty()) seal_open();
-        if (next_ == outbox_.size() || !may_go_out(outbox_[next_])) break;
+        if (next_ == outbox_.size() || !may_send(outbox_[next_])) break;
         const auto& entry = outbox_[next_];
         if (!entry.numbered() && numbering_ != Numbering::open) {
-            begin_anew(now, actions);
+            renew_instance(now, actions);
             return;
         }
-        const auto excess = excess_of(entry.batch, node_limits_);
-        if (!excess) {
+        const auto too_large = why_too_large(entry.batch, node_limits_);
+        if (!too_large) {
             send_next(actions);
         } else if (entry.batch.count() > 1) {
             split(next_, entry.batch.count() / 2);
         } else if (!entry.sent_before) {
-            refuse_entry(next_, {"too_large", *excess}, actions);
+            refuse_entry(next_, {"too_large", *too_large}, actions);
         } else {
-            give_up_here({"too_large", *excess}, now, actions);
+            retry_elsewhere({"too_large", *too_large}, now, actions);
             return;
         }
     }
@@ -182,12 +182,12 @@ void Session::leave_if_asked(Instant now, Actions& actions) {
     actions.emplace_back(SendFrame{Blob::of(encode(ByeRequest{options_.client_id, instance_}))});
 }
 
-void Session::on(const LookingUp& input, Instant, Actions&) { looked_up_ = input.name; }
+void Session::on(const LookingUp& input, Instant, Actions&) { resolving_ = input.name; }
 
 /// The look-up may have taken most of the time, so the connection gets all of its own.
 void Session::on(const LookedUp&, Instant now, Actions&) {
     if (state_ != LinkState::connecting) return;
-    looked_up_.clear();
+    resolving_.clear();
     answer_deadline_ = now + options_.timing.connect_timeout();
 }
 
@@ -203,7 +203,7 @@ void Session::on(const Disconnected& input, Instant now, Actions& actions) {
 
 void Session::on(const LeaveRequested&, Instant now, Actions& actions) {
     leave_requested_ = true;
-    send_what_may(now, actions);
+    send_pending(now, actions);
 }
 
 void Session::on(const Ticked&, Instant now, Actions& actions) {
@@ -213,8 +213,8 @@ void Session::on(const Ticked&, Instant now, Actions& actions) {
             return;
         case LinkState::connecting:
             if (now < answer_deadline_) return;
-            if (looked_up_.empty()) fail_over("no connection in time", now, actions);
-            else fail_over(fmt::format("the name '{}' is not resolved in time", looked_up_), now, actions);
+            if (resolving_.empty()) fail_over("no connection in time", now, actions);
+            else fail_over(fmt::format("the name '{}' is not resolved in time", resolving_), now, actions);
             return;
         case LinkState::greeting:
         case LinkState::leaving:
@@ -226,13 +226,13 @@ void Session::on(const Ticked&, Instant now, Actions& actions) {
             } else if (now >= pause_until_) {
                 state_ = LinkState::pushing;
                 expect_answer(now);
-                send_what_may(now, actions);
+                send_pending(now, actions);
             }
             return;
         case LinkState::pushing:
             if (next_ > 0 && now >= answer_deadline_) lose_link("no answer in time", now, actions);
             else if (next_ > 0 && now >= progress_deadline_) fail_over("no ack in time", now, actions);
-            else send_what_may(now, actions);
+            else send_pending(now, actions);
             return;
         case LinkState::ended: return;
     }

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t hellos_in_row_max = 3;
 constexpr auto busy_text = "the node takes no more messages for now";
-constexpr auto why_earlier =
+constexpr auto stale_outbox_hint =
     "perhaps the outbox file was copied or restored, or another process had its client id meanwhile";
 
 Refused refusal_of(const Reject& reject) { return {std::string{name_of(reject.code)}, reject.text}; }
@@ -82,7 +82,7 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         acked_ = welcome.last;
         assigned_ = welcome.last;
         actions.emplace_back(KeepSession{instance_, birth_, acked_});
-    } else if (welcome.last > assigned_ && numbering_ != Numbering::earlier) {
+    } else if (welcome.last > assigned_ && numbering_ != Numbering::inherited) {
         leave_session({"conflict", "another process pushes under this client id and instance"}, now, actions);
         return;
     } else if (welcome.last < acked_) {
@@ -109,19 +109,19 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     trouble_.clear();
     if (unsettled_messages_ == 0) {
         failures_in_row_ = 0;
-        node_said_.reset();
+        last_refusal_.reset();
     }
     state_ = LinkState::pushing;
     expect_answer(now);
     expect_progress(now);
-    send_what_may(now, actions);
+    send_pending(now, actions);
 }
 
 void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
-    const auto last = numbering_ == Numbering::earlier ? std::min(ack.last, assigned_) : ack.last;
+    const auto last = numbering_ == Numbering::inherited ? std::min(ack.last, assigned_) : ack.last;
     if (last > assigned_ || last <= acked_) return;
     settle_acked(last, ack.sequence, ack.round, actions);
-    node_said_.reset();
+    last_refusal_.reset();
     failures_in_row_ = 0;
     hellos_in_row_ = 0;
     stalls_ = 0;
@@ -134,7 +134,7 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     }
     expect_answer(now);
     expect_progress(now);
-    send_what_may(now, actions);
+    send_pending(now, actions);
 }
 
 void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
@@ -147,8 +147,8 @@ void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
     const std::chrono::milliseconds asked{std::clamp<std::uint64_t>(busy.retry_after_ms, 1, 60'000)};
     pause_until_ = now + std::min<Duration>(asked, options_.timing.answer_timeout);
     state_ = LinkState::paused;
-    node_said_ = Refused{"busy", busy_text};
-    said_at_ = failures_in_row_;
+    last_refusal_ = Refused{"busy", busy_text};
+    last_refusal_at_ = failures_in_row_;
 }
 
 /// The session is over: the ledger has forgotten it, or another instance has the client id. If this answers a push, it
@@ -161,7 +161,7 @@ void Session::lose_session(const Reject& reject, Instant now, Actions& actions) 
         leave_node(refusal_of(reject), now, actions);
         return;
     }
-    if (numbering_ != Numbering::earlier) {
+    if (numbering_ != Numbering::inherited) {
         cut_before(reject.sequence);
         if (const auto index = find(reject.sequence)) take_numbers_back(*index);
     }
@@ -173,11 +173,11 @@ void Session::lose_session(const Reject& reject, Instant now, Actions& actions) 
 /// idle for long.
 void Session::leave_session(const Refused& refusal, Instant now, Actions& actions) {
     const auto text = text_of(refusal);
-    const bool of_earlier = numbering_ == Numbering::earlier;
+    const bool inherited = numbering_ == Numbering::inherited;
     const bool nothing_lost = !has_numbered();
-    settle_unknown(of_earlier ? fmt::format("{}; {}", text, why_earlier) : text, actions);
-    if (of_earlier || (nothing_lost && refusal.code == name_of(RejectCode::session_retired))) {
-        begin_anew(now, actions);
+    settle_unknown(inherited ? fmt::format("{}; {}", text, stale_outbox_hint) : text, actions);
+    if (inherited || (nothing_lost && refusal.code == name_of(RejectCode::session_retired))) {
+        renew_instance(now, actions);
         return;
     }
     actions.emplace_back(KeepUnsent{});
@@ -186,7 +186,7 @@ void Session::leave_session(const Refused& refusal, Instant now, Actions& action
 
 /// Goes on as a new instance, with the messages that have no numbers. It opens a new link, so that no late answer to
 /// the last instance can be taken for one to this.
-void Session::begin_anew(Instant now, Actions& actions) {
+void Session::renew_instance(Instant now, Actions& actions) {
     ANEL_ASSERT(!has_numbered());
     instance_ = fresh_instance_();
     numbering_ = Numbering::open;
@@ -229,8 +229,8 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
 }
 
 void Session::leave_node(const Refused& refusal, Instant now, Actions& actions) {
-    node_said_ = refusal;
-    said_at_ = failures_in_row_;
+    last_refusal_ = refusal;
+    last_refusal_at_ = failures_in_row_;
     fail_over(trouble(), now, actions);
 }
 
@@ -246,7 +246,7 @@ void Session::on_refused_batch(const Reject& reject, Instant now, Actions& actio
     if (reject.sequence > assigned_) return;  // its number was taken back since, and it goes out again
     const auto index = find(reject.sequence);
     if (!index || outbox_[*index].sent_before) {
-        give_up_here(refusal, now, actions);
+        retry_elsewhere(refusal, now, actions);
         return;
     }
     const auto first = outbox_[*index].first;
@@ -258,11 +258,11 @@ void Session::on_refused_batch(const Reject& reject, Instant now, Actions& actio
         refuse_entry(*find(reject.sequence), refusal, actions);
     }
     resend_from(first);
-    send_what_may(now, actions);
+    send_pending(now, actions);
 }
 
 /// Another node may have taken the message, so its number cannot be given to another message.
-void Session::give_up_here(const Refused& refusal, Instant now, Actions& actions) {
+void Session::retry_elsewhere(const Refused& refusal, Instant now, Actions& actions) {
     if (++final_refusals_ > 2 * nodes_.size()) leave_session(refusal, now, actions);
     else leave_node(refusal, now, actions);
 }

@@ -111,7 +111,7 @@ class Client(Shell):
         try:
             future = settled.get(timeout=None if timeout is None else max(0.0, begin + timeout - monotonic()))
         except queue.Empty:
-            raise TimeoutError(f"no ack after {timeout} s; {self._excuse()}") from None
+            raise TimeoutError(f"no ack after {timeout} s; {self._why_no_ack()}") from None
         return future.result()
 
     def flush(self, timeout: float | None = None) -> None:
@@ -124,7 +124,7 @@ class Client(Shell):
         self._refuse_own_thread()
         errors = self._errors
         if not self._wait_for(lambda: self.unsettled == 0, timeout):
-            raise TimeoutError(f"{self.unsettled} messages without an ack; {self._excuse()}")
+            raise TimeoutError(f"{self.unsettled} messages without an ack; {self._why_no_ack()}")
         self._raise_first_error(errors)
 
     def close(self, timeout: float | None = CLOSE_TIMEOUT, *, bye: bool = True) -> None:

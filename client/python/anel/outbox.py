@@ -34,7 +34,7 @@ class Batch:
         self.tokens.append(token)
         self.size += len(message)
 
-    def split_behind(self, count: int) -> Batch:
+    def split_after(self, count: int) -> Batch:
         """Keeps the first `count` messages, and returns the others."""
         tail = Batch()
         tail.first = self.first + count if self.first else 0
@@ -124,7 +124,7 @@ class Outbox:
     def cut(self, place: int, count: int) -> None:
         """Makes two batches of one. The first keeps `count` messages."""
         batch = self.batches[place]
-        self.batches.insert(place + 1, batch.split_behind(count))
+        self.batches.insert(place + 1, batch.split_after(count))
         self.numbered += 1 if batch.first else 0
         self.next += 1 if place < self.next else 0
         self.skipped += 1 if place < self.skipped else 0

@@ -67,7 +67,7 @@ class Session:
         self._late = ""  # what to say if the link does not come in time
         self.reason = ""  # why there is no progress, for people
         self.reason_code = "closed"  # the code that a node gave with it
-        self._said_at = 0  # what _failures_in_row was then
+        self._reason_at = 0  # what _failures_in_row was then
         self._message_bytes = options.message_bytes
         self._batch_bytes = options.batch_bytes
         self._said_hello = False
@@ -163,7 +163,7 @@ class Session:
             case Leave():
                 self._leave_requested = True
                 if self._said_hello:
-                    self._send_what_may(now)
+                    self._send_pending(now)
                 elif self.outbox.messages == 0:
                     self._end(self.refusal, self.refusal)  # the ring has never heard of this client
             case Abandon(code, why):
@@ -188,13 +188,13 @@ class Session:
             case State.PAUSED if now >= self._pause_until:
                 self.state = State.PUSHING
                 self._expect_answer(now)
-                self._send_what_may(now)
+                self._send_pending(now)
             case State.PUSHING if self.outbox.next > 0 and now >= self._answer_deadline:
                 self._lose_link("no answer in time", now)
             case State.PUSHING if self.outbox.next > 0 and now >= self._progress_deadline:
                 self._fail_over("no ack in time", now)
             case State.PUSHING:
-                self._send_what_may(now)
+                self._send_pending(now)
 
     def _open_link(self, now: float) -> None:
         self.state = State.CONNECTING
@@ -228,8 +228,8 @@ class Session:
 
     def _note_trouble(self, reason: str, code: str) -> None:
         """The words of a node tell more than that other nodes cannot be reached. They count until its next turn."""
-        if code != "closed" or self.reason_code == "closed" or self._failures_in_row >= self._said_at + len(self._nodes):
-            self.reason, self.reason_code, self._said_at = reason, code, self._failures_in_row
+        if code != "closed" or self.reason_code == "closed" or self._failures_in_row >= self._reason_at + len(self._nodes):
+            self.reason, self.reason_code, self._reason_at = reason, code, self._failures_in_row
 
     def _no_trouble(self) -> None:
         self.reason, self.reason_code = "", "closed"
@@ -271,7 +271,7 @@ class Session:
         size = outbox.in_flight_bytes + outbox.batches[outbox.next].frame_bytes
         return outbox.in_flight_bytes == 0 or size <= self.limits.window_bytes
 
-    def _excess(self, batch: Batch) -> str:
+    def _why_too_large(self, batch: Batch) -> str:
         """Why the batch is too large for this node; empty: it is not.
 
         The node must not be left to find that out. For example, it refuses 1 and 2. After the first reject the later
@@ -282,7 +282,7 @@ class Session:
         size, allowed = max(map(len, batch.messages)) - wire.MESSAGE_OVERHEAD, self.limits.max_message_bytes
         return f"a message of {size} bytes, {allowed} are allowed" if size > allowed else ""
 
-    def _send_what_may(self, now: float) -> None:
+    def _send_pending(self, now: float) -> None:
         outbox = self.outbox
         if self.state is not State.PUSHING:
             return
@@ -298,17 +298,17 @@ class Session:
             if outbox.next == len(outbox.batches) or not self._window_open():
                 break
             batch = outbox.batches[outbox.next]
-            excess = self._excess(batch)
-            if not excess:
+            too_large = self._why_too_large(batch)
+            if not too_large:
                 batch = outbox.number_next()
                 self._actions.append(Send(wire.push(self.client_id, self.instance, batch.first, batch.messages)))
                 outbox.sent_next()
             elif len(batch.messages) > 1:
                 outbox.cut(outbox.next, len(batch.messages) // 2)
             else:
-                error = Refused("too_large", excess)
+                error = Refused("too_large", too_large)
                 if batch.sent_before:
-                    self._give_up_here(error, now)
+                    self._retry_elsewhere(error, now)
                     return
                 self._actions += outbox.refuse(outbox.next, error)
         if self._timed <= outbox.acked:
@@ -407,7 +407,7 @@ class Session:
         self.state = State.PUSHING
         self._expect_answer(now)
         self._expect_progress(now)
-        self._send_what_may(now)
+        self._send_pending(now)
 
     def _on_ack(self, ack: wire.Ack, now: float) -> None:
         if not self.outbox.acked < ack.last <= self.outbox.assigned:
@@ -425,7 +425,7 @@ class Session:
             return
         self._expect_answer(now)
         self._expect_progress(now)
-        self._send_what_may(now)
+        self._send_pending(now)
 
     def _on_busy(self, busy: wire.Busy, now: float) -> None:
         if self.state in (State.GREETING, State.LEAVING):
@@ -484,7 +484,7 @@ class Session:
         outbox = self.outbox
         place = outbox.find(reject.sequence)
         if place is None or outbox.batches[place].sent_before:
-            self._give_up_here(error, now)
+            self._retry_elsewhere(error, now)
             return
         first = outbox.batches[place].first
         if first == reject.sequence and len(outbox.batches[place].messages) > 1:
@@ -492,9 +492,9 @@ class Session:
         else:
             self._actions += outbox.refuse_one(reject.sequence, error)
         outbox.resend_from(first)
-        self._send_what_may(now)
+        self._send_pending(now)
 
-    def _give_up_here(self, error: Error, now: float) -> None:
+    def _retry_elsewhere(self, error: Error, now: float) -> None:
         """Another node may have taken the message, so its number cannot be given to another message."""
         self._final_refusals += 1
         if self._final_refusals > 2 * len(self._nodes):

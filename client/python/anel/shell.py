@@ -150,7 +150,7 @@ class Shell:
         reason = self._with_node(self._session.reason) or NO_ACK
         self._step(Abandon(self._session.reason_code, f"gave up: {reason}"))
 
-    def _excuse(self) -> str:
+    def _why_no_ack(self) -> str:
         return self.trouble or NO_ACK
 
     def _with_node(self, reason: str) -> str:

@@ -52,7 +52,7 @@ BOOST_AUTO_TEST_CASE(a_split_batch_holds_the_same_messages) {
     Batch batch{"id"};
     for (int number = 0; number < 5; ++number) batch.append(number, std::to_string(number));
     const auto bytes = batch.messages_bytes();
-    auto tail = batch.split_behind(2);
+    auto tail = batch.split_after(2);
     BOOST_TEST(batch.count() == 2U);
     BOOST_TEST(tail.count() == 3U);
     BOOST_TEST(batch.messages_bytes() + tail.messages_bytes() == bytes);
