@@ -1,4 +1,4 @@
-# The client library; it needs common alone.
+# The client library; it depends only on common.
 add_library(anel_client STATIC
   client.cpp dealer.cpp key.cpp link.cpp options.cpp resolver.cpp shell.cpp
   outbox/outbox_file.cpp outbox/outbox_records.cpp

@@ -24,7 +24,7 @@ Result<std::unique_ptr<Client::Shell>> Client::start_shell(Options options) {
     if (options.client_id.empty()) options.client_id = outbox ? outbox->client_id() : fresh_id;
     try {
         return std::make_unique<Shell>(std::move(options), std::move(key), std::move(outbox));
-    } catch (const std::exception& error) {  // of the system or of libzmq: threads and descriptors are bounded
+    } catch (const std::exception& error) {  // the system or libzmq has run out of threads or descriptors
         return failure(ErrorCode::io_failed, std::string{"a client cannot start: "} + error.what());
     }
 }

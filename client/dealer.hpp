@@ -12,25 +12,25 @@
 
 namespace anel::client {
 
-/// Each open() makes a new socket, so nothing of an older connection can arrive. The address has to be numeric, because
-/// libzmq looks names up on its I/O thread each time it connects again.
+/// Each open() makes a new socket, so nothing from an older connection can arrive. The address has to be numeric,
+/// because libzmq looks names up on its I/O thread each time it reconnects.
 class Dealer {
 public:
-    /// @param key  with one, all connections are encrypted, and go to encrypted() addresses
+    /// @param key  with a key, all connections are encrypted and must go to encrypted() addresses
     explicit Dealer(zmq::context_t& context, std::optional<Key> key = std::nullopt)
         : context_{context}, key_{std::move(key)} {}
     ~Dealer() { close(); }
     Dealer(const Dealer&) = delete;
     Dealer& operator=(const Dealer&) = delete;
 
-    /// Throws zmq::error_t. Then close() has to be called.
+    /// May throw zmq::error_t, after which the caller must call close().
     /// @param prepare  sets more options before the socket connects
     void open(const std::string& endpoint, const std::function<void(zmq::socket_t&)>& prepare);
     void close();
     [[nodiscard]] bool is_open() const { return static_cast<bool>(socket_); }
 
     [[nodiscard]] zmq::socket_t& socket() { return socket_; }
-    /// Can be read when there is an event.
+    /// Becomes readable when there is an event.
     [[nodiscard]] zmq::socket_t& monitor() { return monitor_; }
 
     struct Connected {};
@@ -39,7 +39,7 @@ public:
         std::string why;
     };
     using Event = std::variant<Connected, Gone>;
-    /// The next event that has come; none: there is no other.
+    /// The next event, if one is waiting.
     [[nodiscard]] std::optional<Event> next_event();
 
 private:

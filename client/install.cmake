@@ -1,10 +1,10 @@
-# What `cmake --install` gives to people who write clients in C++: libanel.a, its headers under include/anel, and what
-# find_package(anel) and pkg-config need. Nothing else of the tree is for them.
+# What `cmake --install` installs for clients in C++: libanel.a, its headers under include/anel, and what
+# find_package(anel) and pkg-config need. The rest of the tree is internal.
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)
 find_package(tl-expected REQUIRED)
 
-# In the tree a header is included by its path from the root, which would be a name like any other on a user's machine
+# In the tree a header is included by its path from the root, which could clash with a user's own headers
 # (common/result.hpp); installed, it is <anel/result.hpp>. A header that includes one that is not installed is an error.
 set(public_headers client/client.hpp client/options.hpp client/outcome.hpp client/timing.hpp
                    common/ids.hpp common/result.hpp common/strong.hpp)
@@ -24,9 +24,9 @@ foreach(header ${public_headers})
   list(APPEND installed_headers ${CMAKE_CURRENT_BINARY_DIR}/include/anel/${name})
 endforeach()
 
-# One archive: whoever links it need not know that the client protocol is a library of its own here.
+# One archive: users need not know that the client protocol is a separate library here.
 add_library(anel_library STATIC $<TARGET_OBJECTS:anel_client> $<TARGET_OBJECTS:common>)
-# It may become part of somebody's shared library. Nothing in it is there to be replaced at run time.
+# It may become part of somebody's shared library. None of its symbols is meant to be replaced at run time.
 set_target_properties(anel_client common PROPERTIES POSITION_INDEPENDENT_CODE ON)
 foreach(target anel_client common)
   target_compile_options(${target} PRIVATE -fno-semantic-interposition)
@@ -47,7 +47,7 @@ write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/anelConfigVersion.c
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/anelConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/anelConfigVersion.cmake
         DESTINATION ${config_folder} COMPONENT development)
 
-# The prefix is where the file lies, so an installation can be moved.
+# The prefix is relative to the file's location, so an installation can be moved.
 file(RELATIVE_PATH up_to_prefix /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 configure_file(anel.pc.in ${CMAKE_CURRENT_BINARY_DIR}/anel.pc @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/anel.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)

@@ -1,4 +1,5 @@
-// The key of a client. With one it speaks to the encrypted ports of the nodes (docs/PROTOCOL.md, section 1.3).
+// The key of a client. A client with a key connects to the encrypted ports of the nodes (docs/PROTOCOL.md, section
+// 1.3).
 #pragma once
 
 #include <filesystem>
@@ -18,7 +19,7 @@ struct Key {
 /// Reads the file that `anel key new` makes.
 [[nodiscard]] Result<Key> read_key(const std::filesystem::path& file);
 
-/// A client id that the key may use. If it may use many, nobody else has this one.
+/// A client id that the key may use. If the key allows a prefix, the id gets a random suffix that makes it unique.
 [[nodiscard]] std::string fresh_client_id(const Key& key);
 
 }  // namespace anel::client

@@ -7,7 +7,7 @@
 namespace anel::client {
 namespace {
 
-/// After so much silence a node may forget this client, which says hello again when it goes on.
+/// A node may forget a client that is silent for this long. The client says hello again when it resumes.
 constexpr std::chrono::seconds heartbeat_ttl{30};
 
 int milliseconds(Duration duration) {
@@ -16,7 +16,7 @@ int milliseconds(Duration duration) {
 
 void release(void*, void* blob) { delete static_cast<Blob*>(blob); }
 
-/// Makes a message of the frame without a copy. The bytes do not change any more (Batch::frame).
+/// Wraps the frame in a message without copying it. The bytes do not change any more (Batch::frame).
 zmq::message_t message_of(const Blob& frame) {
     auto owner = std::make_unique<Blob>(frame);
     auto* bytes = const_cast<std::byte*>(frame.bytes().data());
@@ -60,11 +60,11 @@ std::optional<std::string> Link::open(const std::string& endpoint, Duration hear
 void Link::send(const Blob& frame) {
     if (!is_open()) return;
     try {
-        // If the frame cannot be queued, the connection is about to close. The session hears that from its event, or by
-        // a time-out.
+        // If the frame cannot be queued, the connection is about to close. The session learns that from an event or a
+        // time-out.
         (void)dealer_.socket().send(message_of(frame), zmq::send_flags::dontwait);
     } catch (const zmq::error_t&) {
-        return;  // the same
+        return;  // as above
     }
 }
 
@@ -106,7 +106,7 @@ std::optional<Input> Link::next_reply() {
         }
         if (!reply) return Disconnected{reply.error().text};
         if (*reply) return Replied{std::move(**reply)};
-        // A later node may send other kinds. They are not for this client.
+        // Replies of unknown kinds, which a newer node may send, are ignored.
     }
     return std::nullopt;
 }

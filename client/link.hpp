@@ -19,23 +19,23 @@ public:
     Link(zmq::context_t& context, Timing timing, std::optional<Key> key)
         : timing_{timing}, dealer_{context, std::move(key)} {}
 
-    /// @return why the address cannot be used; none: the link is being made.
+    /// @return why the address cannot be used, or none if the connection is being made.
     [[nodiscard]] std::optional<std::string> open(const std::string& endpoint, Duration heartbeat_timeout);
     void close();
     [[nodiscard]] bool is_open() const { return dealer_.is_open(); }
     void send(const Blob& frame);
 
-    /// Becomes readable when something comes; -1 while the link is closed.
+    /// Becomes readable when something arrives; -1 while the link is closed.
     [[nodiscard]] int descriptor() const { return epoll_.get(); }
-    /// Whether receive() has something to read. Ask before you sleep on the descriptor: it stays silent about what came
-    /// while the link was used.
+    /// Whether receive() has something to read. Call this before sleeping on the descriptor, which does not signal what
+    /// arrived while the link was in use.
     [[nodiscard]] bool can_receive();
-    /// The same, if events of the connection were not read meanwhile.
+    /// Like can_receive(), but ignores the events of the connection.
     [[nodiscard]] bool has_reply();
-    /// Reads what has come, at most `most` replies, and then the events of the connection.
+    /// Reads up to `most` waiting replies, and then the events of the connection.
     void receive(std::size_t most, const std::function<void(Input)>& each);
 
-    // For a thread that wants a reply itself, while another one sleeps on descriptor(). The link has to be open.
+    // For a thread that reads a reply itself, while another one sleeps on descriptor(). The link has to be open.
     /// Until unmute(), replies do not wake the other thread. Events of the connection do.
     void mute();
     void unmute();
@@ -48,7 +48,7 @@ private:
 
     Timing timing_;
     Dealer dealer_;
-    Descriptor epoll_;  ///< has the descriptors of the dealer's socket and monitor
+    Descriptor epoll_;  ///< watches the descriptors of the dealer's socket and monitor
 };
 
 }  // namespace anel::client

@@ -24,25 +24,25 @@ enum class WhenFull {
 struct Options {
     std::vector<std::string> nodes;  ///< "host:port" each; tried in this order, beginning with `first_node`
     std::string client_id{};         ///< 1 to 64 bytes; empty: a random one, or that of the outbox file
-    /// The file that `anel key new` made for this client. With it the client is let in where keys are needed, and all
-    /// that it sends is encrypted. `nodes` stay the same.
+    /// The file that `anel key new` made for this client. With it, the client is accepted by rings that require keys,
+    /// and its traffic is encrypted. `nodes` still names the plain ports.
     std::optional<std::filesystem::path> key_file{};
     std::size_t first_node = 0;  ///< index in `nodes` of the node to try first
-    /// Keeps every message from the moment when push() returns until its outcome is known, also while no node can be
+    /// Keeps every message from the moment when push() returns until its outcome is known, even while no node can be
     /// reached. The next client that starts with this file sends what is left, exactly once. The file survives a crash
     /// of the process, and with `sync_outbox` a power cut.
     std::optional<std::filesystem::path> outbox_file{};
     /// push() returns only when the message is on the disk, which takes some milliseconds. If the sync fails, ended()
     /// is true when push() returns, and the outcome is Unknown and not `kept`: the next client may find it or not.
     bool sync_outbox = false;
-    std::uint32_t batch_messages = 256;    ///< limit of one push frame, 1 to 65535
-    std::size_t batch_bytes = 256 * 1024;  ///< limit of one push frame; a larger message goes in a frame of its own
-    /// Limit of one message. A larger one is refused at once. A node may allow less, or more if this is raised.
+    std::uint32_t batch_messages = 256;    ///< most messages in one push frame, 1 to 65535
+    std::size_t batch_bytes = 256 * 1024;  ///< largest push frame; a larger message gets a frame of its own
+    /// The largest message. A larger one is refused at once. A node may allow less, or more if this is raised.
     std::size_t message_bytes = 1024 * 1024;
-    std::size_t window_messages = 64 * 1024;     ///< limit of messages without an outcome, sent or not
+    std::size_t window_messages = 64 * 1024;     ///< most messages without an outcome, sent or not
     std::size_t window_bytes = 8 * 1024 * 1024;  ///< the same in bytes
     WhenFull when_full = WhenFull::block;        ///< what push() does when a window is full
-    Timing timing{};                             ///< how long a node may be silent, and what follows from it
+    Timing timing{};                             ///< how long a node may be silent, and the times derived from it
     /// Called on the client's own thread with each run of messages whose outcome is known. This is the cheap way to
     /// follow many messages.
     std::function<void(const Settled&)> on_settled{};
@@ -51,7 +51,7 @@ struct Options {
 /// Checks the options as far as that is possible without a node.
 [[nodiscard]] Result<void> check(const Options& options);
 
-/// Reads a list of nodes as people write it: "host:port" or "[v6]:port", with commas between. "host:5000..5004" stands
+/// Reads a list of nodes as people write it: "host:port" or "[v6]:port", separated by commas. "host:5000..5004" stands
 /// for five ports of one host. The error says what is wrong and what is allowed.
 [[nodiscard]] Result<std::vector<std::string>> parse_nodes(const std::string& text);
 

@@ -27,7 +27,7 @@ Result<std::string> resolve_now(const Endpoint& address) {
 
 struct Resolver::Lookups {
     struct Lookup {
-        std::optional<Result<std::string>> numeric;  ///< none: the look-up has not ended
+        std::optional<Result<std::string>> numeric;  ///< none while the look-up is running
         std::chrono::steady_clock::time_point answered;
     };
     std::mutex mutex;

@@ -1,4 +1,4 @@
-// Looks names up, each on a thread of its own, because a name server that is gone costs seconds.
+// Looks names up, each on a thread of its own, because an unreachable name server can block for seconds.
 #pragma once
 
 #include <functional>
@@ -14,23 +14,23 @@ namespace anel::client {
 /// host and says why it has no address.
 [[nodiscard]] Result<std::string> resolve_now(const Endpoint& address);
 
-/// Looks the name up for each connection. A container that was made anew has its old name and another address.
+/// Looks the name up for each connection, because a recreated container keeps its name but gets a new address.
 class Resolver {
 public:
-    /// @param woken  called on a thread of the resolver when an answer has come, and never after the destructor
+    /// @param woken  called on a thread of the resolver when an answer has arrived, and never after the destructor
     explicit Resolver(std::function<void()> woken);
-    /// Does not wait for look-ups that have not ended.
+    /// Does not wait for running look-ups.
     ~Resolver();
     Resolver(const Resolver&) = delete;
     Resolver& operator=(const Resolver&) = delete;
 
-    /// The same as resolve_now(). If the host is a name, there is no answer at first; `woken` tells when to ask again.
-    /// Each answer is given out once, so the next connection has the name looked up again.
+    /// Like resolve_now(), but never blocks. If the host is a name, the first call returns none; ask again after
+    /// `woken` was called. Each answer is returned only once, so the next connection looks the name up again.
     [[nodiscard]] std::optional<Result<std::string>> endpoint_of(const Endpoint& address);
 
 private:
     struct Lookups;
-    std::shared_ptr<Lookups> lookups_;  ///< shared with the threads, which may live longer than this object
+    std::shared_ptr<Lookups> lookups_;  ///< shared with the threads, which may outlive this object
 };
 
 }  // namespace anel::client

@@ -29,8 +29,8 @@ constexpr std::size_t replies_at_once = 256;
 /// A user's thread waits at the socket for this long. If an ack takes longer, it hardly matters which thread reads it.
 constexpr std::chrono::milliseconds ack_wait_max{5};
 
-/// Keeps signals from a thread while it uses a socket: they go to another thread, or come later. Otherwise libzmq fails
-/// in the middle of an operation, with EINTR.
+/// Blocks signals on a thread while it uses a socket: they go to another thread, or arrive later. Otherwise libzmq
+/// fails in the middle of an operation, with EINTR.
 class SignalBlock {
 public:
     SignalBlock() {
@@ -112,7 +112,7 @@ tl::expected<Taken, Refused> Client::Shell::push(std::span<const std::string_vie
     return taken;
 }
 
-/// With `sync_outbox`, waits until so many records of the outbox file are on the disk.
+/// With `sync_outbox`, waits until this many records of the outbox file are on the disk.
 void Client::Shell::wait_until_synced(std::uint64_t written) {
     if (!options_.sync_outbox) return;
     if (is_own_thread()) {
@@ -153,10 +153,10 @@ tl::expected<Taken, Refused> Client::Shell::add(Timestamp timestamp, std::span<c
     return taken;
 }
 
-/// Sends a message on the user's thread when nothing else is under way, so that it does not wait until the client's own
+/// Sends a message on the user's thread when nothing else is in flight, so that it does not wait until the client's own
 /// thread is awake.
 /// @param awaited  the caller waits for the outcome of this message, so it may as well read the ack
-/// @return false: the client's own thread has something to do.
+/// @return false if the client's own thread has something to do.
 bool Client::Shell::send_alone(std::optional<Ordinal> awaited) {
     const std::unique_lock link{link_mutex_, std::try_to_lock};
     if (!link || pending_input_ || !link_.is_open()) return false;
@@ -179,7 +179,7 @@ bool Client::Shell::send_alone(std::optional<Ordinal> awaited) {
 }
 
 /// Reads the answer to a lone message. Only the usual case is handled here: it is an ack, and no other message was
-/// pushed meanwhile. All else is left to the client's own thread.
+/// pushed meanwhile. Everything else is left to the client's own thread.
 void Client::Shell::await_ack() {
     pending_input_ = link_.wait_for_reply(ack_wait_max);
     link_.unmute();
@@ -260,7 +260,8 @@ Instant Client::Shell::session_time() const { return now() - in_callbacks_; }
 int Client::Shell::poll_milliseconds() {
     const std::lock_guard lock{mutex_};
     if (stopping_ || session_.wants_step()) return 0;
-    // A message that is sent on a user's thread does not wake this one, which has to be awake when its answer is due.
+    // A message that is sent on a user's thread does not wake this thread, which must still be awake when the answer is
+    // due.
     const auto time = session_time();
     const auto due = std::min(session_.next_wakeup().value_or(Instant::max()), time + options_.timing.answer_timeout);
     const auto wait = std::chrono::ceil<std::chrono::milliseconds>(due - time).count();
@@ -306,7 +307,7 @@ void Client::Shell::run() {
     outbox_.reset();  // the next client may have the file
 }
 
-/// @param lock  of `mutex_`; it is given up before the actions are performed
+/// @param lock  of `mutex_`; it is released before the actions are performed
 void Client::Shell::step(const Input& input, std::unique_lock<std::mutex> lock) {
     auto actions = std::exchange(spare_actions_, {});
     session_.step(input, session_time(), actions);
@@ -316,7 +317,7 @@ void Client::Shell::step(const Input& input, std::unique_lock<std::mutex> lock) 
     if (const auto pending = std::exchange(pending_input_, std::nullopt)) step(*pending);
 }
 
-/// @param lock  of `mutex_`, held since the session gave these actions
+/// @param lock  of `mutex_`, held since the session returned these actions
 void Client::Shell::perform_all(const Actions& actions, std::unique_lock<std::mutex> lock) {
     for (const auto& action : actions) undelivered_ += std::holds_alternative<Settled>(action) ? 1 : 0;
     lock.unlock();
@@ -402,13 +403,14 @@ void Client::Shell::keep(Write write) {
     end_if_outbox_failed();
 }
 
-/// Writes a bloated outbox file anew. The session has the same messages as the file only between two steps, and only
-/// until it ends.
+/// Rewrites a bloated outbox file. The session has the same messages as the file only between two steps, and only until
+/// it ends.
 void Client::Shell::shrink_outbox() {
     keep([&](OutboxFile& outbox) -> Result<void> {
         if (ended_ || !outbox.is_bloated(session_.unsettled_messages(), session_.unsettled_bytes())) return {};
         auto replaced = outbox.replace(session_.outbox());
-        // A rewrite only saves space, so its error matters only if a power cut could now take what is kept later.
+        // A rewrite only saves space, so its error matters only if a power cut could now lose records that are written
+        // later.
         if (!replaced && replaced.error().code == ErrorCode::sync_failed) return replaced;
         return {};
     });

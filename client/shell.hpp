@@ -30,7 +30,7 @@ public:
     /// @param callback  for the last of the messages
     /// @param awaited_until  the caller will wait for the outcome until then, so it waits no longer for room
     /// @return the ordinals of the messages that were accepted: all, or those before one that is too large. An error
-    /// says why the first one was not.
+    /// says why the first message was refused.
     tl::expected<Taken, Refused> push(std::span<const std::string_view> payloads, Timestamp timestamp,
                                       Callback callback,
                                       std::optional<std::chrono::steady_clock::time_point> awaited_until = {});
@@ -77,8 +77,8 @@ private:
     [[nodiscard]] Instant session_time() const;
 
     const Options options_;
-    /// The client's own thread holds it, except while it sleeps. It guards all that the other mutex does not. Threads
-    /// of the user only try to take it, so a callback, which runs under it, keeps nobody waiting.
+    /// The client's own thread holds it, except while it sleeps. It guards everything that `mutex_` does not. User
+    /// threads only try_lock it, so a callback, which runs under it, blocks nobody.
     std::mutex link_mutex_;
     std::shared_ptr<zmq::context_t> context_;
     Link link_;
@@ -89,24 +89,24 @@ private:
     Duration heartbeat_timeout_{};         ///< for the link to that node
     Duration in_callbacks_{};              ///< how long all callbacks have taken
     std::optional<Input> pending_input_;   ///< what connect() or await_ack() found out, for the session's next step
-    Actions spare_actions_;                ///< empty between two steps; keeps its room
+    Actions spare_actions_;                ///< empty between two steps; kept for its capacity
 
     std::mutex mutex_;  ///< guards everything below
     std::condition_variable changed_;
     std::optional<OutboxFile> outbox_;  ///< only the client's own thread syncs, replaces and closes it
     std::string outbox_error_;          ///< why the outbox file cannot be written any more
-    std::uint64_t written_ = 0;         ///< how many records were written that a power cut must not take
+    std::uint64_t written_ = 0;         ///< how many records were written that must survive a power cut
     std::uint64_t synced_ = 0;          ///< how many of those are on the disk
     Ordinal last_synced_;               ///< the last message that is on the disk
     Session session_;
     std::deque<Waiting> callbacks_;  ///< in the order of ordinals
-    std::size_t undelivered_ = 0;    ///< runs of outcomes that callbacks have not been told yet
+    std::size_t undelivered_ = 0;    ///< runs of outcomes that callbacks have not received yet
     bool leave_requested_ = false;
     bool stopping_ = false;
     bool ended_ = false;
     bool bye_durable_ = false;
     bool any_unknown_ = false;                ///< the outcome of some message was Unknown
-    std::atomic<std::thread::id> thread_id_;  ///< while it runs. Other threads cannot ask `thread_`: close() changes it
+    std::atomic<std::thread::id> thread_id_;  ///< set while it runs; close() changes `thread_` itself
     std::once_flag joined_;
     std::thread thread_;
 };

@@ -1,4 +1,4 @@
-// Bytes that do not change any more, shared without copying.
+// Immutable bytes, shared without copying.
 #pragma once
 
 #include <cstddef>
@@ -21,8 +21,8 @@ using BytesView = std::span<const std::byte>;
     return {reinterpret_cast<const std::byte*>(text.data()), text.size()};
 }
 
-/// Bytes that do not change, with shared ownership of whatever holds them (a vector, a received message). To copy a
-/// Blob copies no byte of them. Two blobs are equal if their bytes are.
+/// Immutable bytes, with shared ownership of whatever holds them (a vector, a received message). Copying a Blob does
+/// not copy the bytes. Two blobs are equal if their bytes are.
 class Blob {
 public:
     Blob() = default;

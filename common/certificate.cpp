@@ -18,20 +18,21 @@ namespace {
 constexpr std::size_t key_characters = 40;
 constexpr std::size_t name_characters_max = 40;
 constexpr std::size_t file_bytes_max = 64 * 1024;
-/// Bytes a second. A full batch of the libraries then takes five seconds; after eight they would leave the node.
+/// In bytes per second. At this rate a full batch of the client libraries takes five seconds; they leave a node after
+/// eight.
 constexpr std::uint64_t rate_min = 50'000;
 constexpr std::string_view letters_and_digits = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 tl::unexpected<Error> malformed(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
 
-/// Letters, digits, and what is in `others`.
+/// Whether the text has only letters, digits and characters of `others`.
 bool has_only(std::string_view text, std::string_view others) {
     return std::all_of(text.begin(), text.end(), [&](char one) {
         return letters_and_digits.find(one) != std::string_view::npos || others.find(one) != std::string_view::npos;
     });
 }
 
-/// The values of a list with commas, at least one.
+/// The values of a comma-separated list; there is always at least one.
 std::vector<std::string> split(std::string_view list) {
     std::vector<std::string> values;
     do {
@@ -40,14 +41,14 @@ std::vector<std::string> split(std::string_view list) {
     return values;
 }
 
-/// pyzmq writes metadata without quotes, CZMQ with them. None: a quote is not closed.
+/// pyzmq writes metadata without quotes, CZMQ with them. Returns none if a quote is not closed.
 std::optional<std::string_view> without_quotes(std::string_view value) {
     if (value.empty() || (value.front() != '"' && value.front() != '\'')) return value;
     if (value.size() < 2 || value.back() != value.front()) return std::nullopt;
     return value.substr(1, value.size() - 2);
 }
 
-/// Reads one `name = value` of a section. @return what is wrong with it; empty: nothing.
+/// Reads one `name = value` of a section. @return what is wrong with it, or an empty string.
 std::string read_entry(std::string_view section, std::string_view line, Certificate& certificate) {
     const auto equals = line.find('=');
     const auto name = trimmed(line.substr(0, equals));

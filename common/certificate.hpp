@@ -1,4 +1,4 @@
-// The files that have the keys of clients and nodes. They have the format of CZMQ's `zcert` and of `zmq.auth` in pyzmq,
+// The files that hold the keys of clients and nodes. They have the format of CZMQ's `zcert` and of `zmq.auth` in pyzmq,
 // so those tools can make and read them, too.
 //
 //     metadata
@@ -19,13 +19,13 @@
 
 namespace anel {
 
-/// Clients with keys find a node this much above the port for those without, and readers find its feed so, too.
+/// A node's encrypted client port is this much higher than its plain one. The same holds for its feed port.
 inline constexpr std::uint16_t encrypted_port_distance = 1000;
 
 /// Keys are in Z85: 40 characters for 32 bytes.
 struct Certificate {
     std::string public_key{};
-    std::string secret_key{};  ///< empty: the file has only the public half
+    std::string secret_key{};  ///< empty if the file has only the public half
     std::map<std::string, std::string> metadata{};
     friend bool operator==(const Certificate&, const Certificate&) = default;
 };
@@ -34,16 +34,16 @@ struct Certificate {
 
 /// The error names the line, and says what is allowed there.
 [[nodiscard]] Result<Certificate> parse_certificate(std::string_view text);
-/// The same for a file, which the error names.
+/// Like parse_certificate(), for a file. The error names the file.
 [[nodiscard]] Result<Certificate> read_certificate(const std::filesystem::path& file);
-/// The text of a file. The values of the metadata have no quotes and no line feeds.
+/// The text of a file. The metadata values must not contain quotes or line feeds.
 [[nodiscard]] std::string text_of(const Certificate& certificate);
 
-/// 1 to 40 letters, digits and any of "._-", the first one a letter or a digit. So it is the name of a file, and room
-/// is left in a client id for what follows it.
+/// 1 to 40 letters, digits and any of "._-", the first one a letter or a digit. Such a name is a valid file name, and
+/// leaves room for a suffix in a client id.
 [[nodiscard]] bool is_client_name(std::string_view name);
 
-/// What a client may do that has a certificate.
+/// What a client with a certificate may do.
 struct ClientRights {
     std::vector<std::string> ids{};  ///< client ids that it may use; "alice/*" stands for all that begin with "alice/"
     bool push = true;
@@ -52,9 +52,9 @@ struct ClientRights {
 
     [[nodiscard]] bool may_use(std::string_view client_id) const;
 };
-/// Reads `ids`, `rights` and `rate` of the metadata. Without `ids` they are the name and all that begins with "NAME/";
-/// without `rights` the client has both.
-/// @param name  of the client, which is that of its file
+/// Reads `ids`, `rights` and `rate` of the metadata. Without `ids` the client may use its name and any id that begins
+/// with "NAME/"; without `rights` the client has both.
+/// @param name  the client's name, which is also the name of its file
 [[nodiscard]] Result<ClientRights> rights_of(const Certificate& certificate, std::string_view name);
 
 }  // namespace anel

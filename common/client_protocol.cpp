@@ -49,7 +49,7 @@ tl::unexpected<Error> bad(std::string text, ErrorCode code = ErrorCode::malforme
 /// Reads the fields of a request. The error describes the first one that is wrong.
 class RequestReader {
 public:
-    /// @param limits  null: the messages of a push are not checked
+    /// @param limits  if null, the messages of a push are not checked
     RequestReader(BytesView frame, const limits::ClientLimits* limits) : reader_{frame}, limits_{limits} {}
 
     Result<ClientRequest> read() {
@@ -64,7 +64,7 @@ public:
         return kind == "status" ? ClientRequest{StatusRequest{}} : ClientRequest{NodesRequest{}};
     }
 
-    /// A refusal with what was read of the sender.
+    /// A refusal that names the sender, as far as it could be read.
     tl::unexpected<BadRequest> refusal(ErrorCode code, std::string text) const {
         return tl::unexpected{BadRequest{code, std::move(text), std::string{client_id_}, instance_, sequence_}};
     }
@@ -239,7 +239,7 @@ tl::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const li
     RequestReader reader{frame, &limits};
     auto read = reader.read();
     if (frame.size() > limits.batch_bytes) {
-        // It was read nevertheless, so that the refusal reaches the right batch.
+        // The frame was read anyway, so that the refusal reaches the right batch.
         return reader.refusal(ErrorCode::too_large,
                               fmt::format("a frame of {} bytes, {} are allowed", frame.size(), limits.batch_bytes));
     }

@@ -24,8 +24,8 @@ inline constexpr std::uint64_t client_protocol_version = 1;
 struct HelloRequest {
     std::string client_id;
     Instance instance;
-    ClientSequence sent;  ///< the highest client sequence that this instance ever pushed; 0: none
-    Round birth{};        ///< of the session that it goes on with, as its welcome said; 0: it may begin in any session
+    ClientSequence sent;  ///< the highest client sequence that this instance ever pushed, or 0
+    Round birth{};        ///< of the session to continue, as its welcome said; 0 if any session will do
     friend bool operator==(const HelloRequest&, const HelloRequest&) = default;
 };
 
@@ -70,9 +70,9 @@ public:
     [[nodiscard]] bool more() const { return left_ > 0; }
     /// The next message. Only for a push that is known to be well formed.
     Message next();
-    /// The next message of any push. None: there is no other, or what follows is no [timestamp, payload].
+    /// The next message of any push. Returns none at the end, or if what follows is not [timestamp, payload].
     std::optional<Message> try_next();
-    /// All messages were read, and no bytes follow them.
+    /// Whether all messages were read, and no bytes follow them.
     [[nodiscard]] bool done() const { return left_ == 0 && reader_.done(); }
 
 private:
@@ -85,9 +85,9 @@ private:
 struct BadRequest {
     ErrorCode code = ErrorCode::malformed;  ///< malformed, too_large or unsupported
     std::string text;
-    std::string client_id;    ///< empty where it could not be read
-    Instance instance;        ///< 0 where it could not be read
-    ClientSequence sequence;  ///< the first client sequence of the batch, 0 where it could not be read
+    std::string client_id;    ///< empty if it could not be read
+    Instance instance;        ///< 0 if it could not be read
+    ClientSequence sequence;  ///< the first client sequence of the batch, 0 if it could not be read
 };
 
 /// Reads and checks one frame of a client: version, kind, types, sizes against `limits`, and that no bytes follow.
@@ -95,8 +95,8 @@ struct BadRequest {
 [[nodiscard]] tl::expected<ClientRequest, BadRequest> decode_request(BytesView frame,
                                                                      const limits::ClientLimits& limits);
 
-/// Reads a frame that a node has taken, so its sizes were checked. The messages of a push are not looked at here. A
-/// MessageReader will see whether they can be read.
+/// Reads a frame that a node has already accepted, so its sizes were checked. The messages of a push are not checked
+/// here; MessageReader::try_next() does that.
 [[nodiscard]] std::optional<ClientRequest> decode_taken(BytesView frame);
 
 [[nodiscard]] Bytes encode(const HelloRequest& request);
@@ -107,7 +107,7 @@ struct BadRequest {
                                 const std::vector<Message>& messages);
 
 /// Whether a frame is plain text and not msgpack. A msgpack array, map or string begins with a byte from 0x80 to 0xbf,
-/// or with one from 0xdc to 0xdf that no byte from 0x80 to 0xbf follows. No UTF-8 text begins so.
+/// or with one from 0xdc to 0xdf that no byte from 0x80 to 0xbf follows. No UTF-8 text begins that way.
 [[nodiscard]] inline bool is_plain_text(BytesView frame) {
     const auto continues = [&](std::size_t at) {
         return at < frame.size() && (std::to_integer<unsigned>(frame[at]) & 0xc0U) == 0x80U;
@@ -121,7 +121,7 @@ inline constexpr std::string_view anonymous_prefix = "anon:";
 // --- from a node ---------------------------------------------------------------------------------
 
 enum class RejectCode {
-    // final: the same request will never be taken
+    // final: the same request will never be accepted
     too_large,
     malformed,
     conflict,
@@ -134,7 +134,7 @@ enum class RejectCode {
     too_many_sessions,
     shutting_down,
     disk_full,
-    key_needed,   ///< this ring serves nobody without a key
+    key_needed,   ///< this ring serves only clients with a key
     ledger_away,  ///< the servers that keep the ledger of a ring on several machines do not answer
     busy,         ///< for plain text only. A push is answered by a Busy, which says when to try again
 };
@@ -186,11 +186,11 @@ struct TextError {
     friend bool operator==(const TextError&, const TextError&) = default;
 };
 struct NodesReply {
-    LedgerId ledger{};                 ///< the one that the node writes
-    std::vector<std::string> nodes{};  ///< where clients reach the nodes that live, "172.18.0.3:5000"
+    LedgerId ledger{};                 ///< the ledger that the node writes
+    std::vector<std::string> nodes{};  ///< where clients reach the live nodes, "172.18.0.3:5000"
     friend bool operator==(const NodesReply&, const NodesReply&) = default;
 };
-/// What a node says of itself and the ring, as one JSON document. docs/PROTOCOL.md lists its keys.
+/// What a node reports about itself and the ring, as one JSON document. docs/PROTOCOL.md lists its keys.
 struct StatusReply {
     std::string json;
     friend bool operator==(const StatusReply&, const StatusReply&) = default;
@@ -199,8 +199,8 @@ struct StatusReply {
 using ClientReply = std::variant<Welcome, Ack, Busy, Reject, Byed, TextOk, TextError, StatusReply, NodesReply>;
 
 [[nodiscard]] Bytes encode(const ClientReply& reply);
-/// For clients: reads a msgpack reply (not the answers to plain text). None: the kind is not known here, and the client
-/// has to ignore it.
+/// For clients: reads a msgpack reply (not the answers to plain text). Returns none for an unknown kind, which the
+/// client must ignore.
 [[nodiscard]] Result<std::optional<ClientReply>> decode_reply(BytesView frame);
 
 }  // namespace anel

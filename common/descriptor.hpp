@@ -7,11 +7,11 @@
 
 namespace anel {
 
-/// Closes what it owns, and does not say whether that succeeded. What has to last is synced before.
+/// Closes what it owns, and ignores errors of close(). Data that must last has to be synced first.
 class Descriptor {
 public:
     Descriptor() = default;
-    /// @param fd  what open() and the like returned; below 0: none
+    /// @param fd  what open() and the like returned; a negative value means none
     explicit Descriptor(int fd) : fd_{fd} {}
     Descriptor(Descriptor&& other) noexcept : fd_{std::exchange(other.fd_, -1)} {}
     Descriptor& operator=(Descriptor&& other) noexcept {

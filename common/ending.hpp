@@ -9,7 +9,7 @@ namespace anel {
 
 struct Ending {
     int exit_code = 0;
-    std::string text;  ///< empty: it was told to end
+    std::string text;  ///< empty if the node was asked to stop
 };
 
 /// docs/OPERATIONS.md lists the exit codes.

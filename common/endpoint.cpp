@@ -23,7 +23,7 @@ Result<std::string> numeric_address(const std::string& host, int flags) {
     hints.ai_flags = flags;
     addrinfo* found = nullptr;
     if (const int error = getaddrinfo(host.c_str(), nullptr, &hints, &found); error != 0) return failed(error);
-    // Takes IPv4 if there is any. Containers and the name of this machine have it, and IPv6 often works only in part.
+    // Prefer IPv4. Containers and the name of this machine have it, and IPv6 often works only in part.
     const addrinfo* best = found;
     for (const auto* one = found; one != nullptr; one = one->ai_next) {
         if (one->ai_family == AF_INET) {

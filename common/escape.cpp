@@ -8,7 +8,8 @@
 namespace anel {
 namespace {
 
-/// The length of the first UTF-8 character of `text`; 0: it is not well formed (table 3-7 of the Unicode standard).
+/// The length of the first UTF-8 character of `text`, or 0 if it is not well formed (table 3-7 of the Unicode
+/// standard).
 std::size_t utf8_length(std::string_view text) {
     const auto at = [&](std::size_t index) -> unsigned {
         return index < text.size() ? static_cast<unsigned char>(text[index]) : 0U;
@@ -33,9 +34,9 @@ std::size_t utf8_length(std::string_view text) {
     return 0;
 }
 
-/// Like utf8_length, but also 0 for characters that should not stand in a text file as they are: control characters
-/// (C0, DEL, and C1, U+0080..U+009F), the line and paragraph separators (U+2028, U+2029), and the backslash, which
-/// begins an escape.
+/// Like utf8_length, but also 0 for characters that should not appear unescaped in a text file: control characters (C0,
+/// DEL, and C1, U+0080..U+009F), the line and paragraph separators (U+2028, U+2029), and the backslash, which begins an
+/// escape.
 std::size_t printable_length(std::string_view text) {
     const std::size_t length = utf8_length(text);
     const auto at = [&](std::size_t index) { return static_cast<unsigned char>(text[index]); };
@@ -50,9 +51,9 @@ constexpr bool is_plain(char character) {
     return byte >= 0x20 && byte < 0x7f && byte != '\\';
 }
 
-/// How many characters at the start are plain ASCII that needs no escape. Looks at sixteen bytes at a time.
+/// How many characters at the start are plain ASCII that needs no escape. Checks sixteen bytes at a time.
 std::size_t plain_length(std::string_view text) {
-    using Vector = std::uint8_t __attribute__((vector_size(16)));  // of GCC and Clang, on every processor
+    using Vector = std::uint8_t __attribute__((vector_size(16)));  // GCC and Clang support this on every processor
     constexpr std::uint8_t first = 0x20;
     constexpr std::uint8_t last = 0x7e;
     std::size_t length = 0;
@@ -139,7 +140,7 @@ std::size_t add_json_special(Pieces& pieces, std::string_view raw) {
     return 1;
 }
 
-/// Does the same for the classic format.
+/// Like add_json_special(), for the classic format.
 std::size_t add_special(Pieces& pieces, std::string_view raw) {
     const auto byte = static_cast<unsigned char>(raw.front());
     if (const std::size_t length = byte < 0x80 ? 0 : printable_length(raw); length > 0) {
@@ -201,7 +202,7 @@ void append_json_string(std::string& text, std::string_view raw) {
         const std::size_t plain = plain_length(raw);
         append_json_plain(text, raw.substr(0, plain));
         raw.remove_prefix(plain);
-        // These are looked at one at a time, because a quotation mark among them counts as plain.
+        // Stop at the first plain character, because it may be a quotation mark, which needs an escape here.
         Pieces pieces{text};
         while (!raw.empty() && !is_plain(raw.front())) raw.remove_prefix(add_json_special(pieces, raw));
     }

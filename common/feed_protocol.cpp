@@ -52,7 +52,7 @@ Result<FeedAnswer> read_reject(FieldReader& reader) {
     const auto code = reader.text();
     const auto text = reader.text();
     if (!code || !text || !reader.done()) return bad_frame("reject has 2 fields: code, text");
-    // A later program may have more codes. The text is all that this reader can make of them.
+    // A newer node may send other codes. This reader treats them as `unreadable`, and passes their text on.
     return FeedReject{feed_refusal_named(*code).value_or(FeedRefusal::unreadable), std::string{*text}};
 }
 

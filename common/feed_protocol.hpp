@@ -22,12 +22,12 @@ namespace limits {
 
 inline constexpr std::size_t feed_ledger_bytes_max = 64;    ///< a ledger's name
 inline constexpr std::size_t feed_request_bytes_max = 256;  ///< a request
-/// A larger frame than a request is refused. Above this size the connection is closed.
+/// A frame that is too large for a request is refused. Above this size the connection is closed.
 inline constexpr std::size_t feed_frame_bytes_max = 64 * 1024;
 inline constexpr std::uint64_t feed_answer_bytes_max = 256 * 1024;  ///< output in one answer
 inline constexpr std::size_t feed_readers_max = 1024;               ///< readers that wait at one node
-/// Output on its way to all readers of one node together. A reader that does not read holds one answer, until its
-/// connection is given up.
+/// The total output in flight to the readers of one node. A reader that does not read holds one answer, until its
+/// connection is closed.
 inline constexpr std::size_t feed_bytes_under_way_max = 64 * 1024 * 1024;
 static_assert(feed_ledger_bytes_max < feed_request_bytes_max);
 static_assert(16 * feed_answer_bytes_max <= feed_bytes_under_way_max);
@@ -38,21 +38,21 @@ static_assert(16 * feed_answer_bytes_max <= feed_bytes_under_way_max);
 /// knows that the node is gone.
 inline constexpr std::chrono::seconds feed_heartbeat{1};
 
-/// The one request of a reader.
+/// The only request that a reader can make.
 struct FeedRead {
-    std::string ledger;           ///< to whose output the offset belongs; empty: any
+    std::string ledger;           ///< the ledger that the offset refers to; empty for any
     std::uint64_t offset = 0;     ///< bytes, in output.txt
-    std::uint64_t bytes_max = 0;  ///< how much the answer may have; 0: it comes at once and only says where the end is
+    std::uint64_t bytes_max = 0;  ///< largest answer wanted; with 0 the node answers at once and only reports the end
     friend bool operator==(const FeedRead&, const FeedRead&) = default;
 };
 
 /// Output, from the offset that the request named.
 struct FeedOutput {
     std::string ledger;  ///< its name, for the next request
-    /// Of the first byte. If the request asked for no bytes, of the first one that is still there.
+    /// The offset of the first byte. If the request asked for no bytes, that of the first byte that still exists.
     std::uint64_t offset = 0;
     std::uint64_t end = 0;   ///< how many bytes of output.txt are durable now. A round ends there
-    Round round;             ///< the last one before `end`
+    Round round;             ///< the last round before `end`
     std::string_view bytes;  ///< points into the frame. Whole lines, except where a line is longer than an answer
     friend bool operator==(const FeedOutput&, const FeedOutput&) = default;
 };
@@ -61,9 +61,9 @@ enum class FeedRefusal {
     malformed,         ///< the request cannot be read
     other_ledger,      ///< this node has another ledger, or its ledger was repaired since
     removed,           ///< the files that had those bytes were removed
-    behind,            ///< this node does not know yet that so many bytes are durable
+    behind,            ///< this node does not know yet that this many bytes are durable
     too_many_readers,  ///< too many readers wait at this node already
-    shutting_down,     ///< this node leaves
+    shutting_down,     ///< this node is shutting down
     key_needed,        ///< readers of this ring need a key
     unreadable,        ///< this node cannot read its ledger
 };
@@ -84,7 +84,7 @@ using FeedAnswer = std::variant<FeedOutput, FeedReject>;
 /// Reads a request strictly: version, kind, types, sizes, and no bytes after it. Never throws. The error is a line for
 /// the sender.
 [[nodiscard]] Result<FeedRead> decode_feed_request(BytesView frame);
-/// For readers. Checks the form of the answer, and not whether it is true.
+/// For readers. Checks the form of the answer, but not its content.
 [[nodiscard]] Result<FeedAnswer> decode_feed_answer(BytesView frame);
 
 }  // namespace anel

@@ -1,5 +1,5 @@
-// Tells when another program changes a file or a folder (inotify). Some file systems do not report such changes, so no
-// wait may depend on it.
+// Reports when another program changes a file or a folder (inotify). Some file systems do not report such changes, so
+// every wait needs a time-out.
 #pragma once
 
 #include <chrono>
@@ -16,11 +16,11 @@ public:
 
     /// @param events  those of inotify, such as IN_MODIFY   @return whether they will be reported.
     bool add(const std::filesystem::path& path, std::uint32_t events);
-    /// For poll(): readable when something has happened; -1: there is no inotify.
+    /// For poll(): readable when something has happened; -1 if inotify is not available.
     [[nodiscard]] int descriptor() const { return inotify_.get(); }
     /// Forgets all events so far.
     void clear() const;
-    /// Waits until something happens, `most` has passed, or a signal comes. Then forgets all events.
+    /// Waits until something happens, `most` has passed, or a signal arrives. Then forgets all events.
     void wait(std::chrono::milliseconds most) const;
 
 private:

@@ -1,4 +1,4 @@
-// The numbers of the ring. docs/DESIGN.md, section 1, says what they are, and docs/PROTOCOL.md, section 1.2, too.
+// The numbers of the ring. They are defined in docs/DESIGN.md, section 1, and docs/PROTOCOL.md, section 1.2.
 #pragma once
 
 #include <string>

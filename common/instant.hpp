@@ -8,7 +8,8 @@ namespace anel {
 
 struct MonotonicTime {};
 using Duration = std::chrono::microseconds;
-/// A time on the monotonic clock of one process, in microseconds. It cannot be compared with one of another process.
+/// A time on the monotonic clock of one process, in microseconds. It cannot be compared with a time from another
+/// process.
 using Instant = std::chrono::time_point<MonotonicTime, Duration>;
 
 /// What time it is. Monotonic time is for intervals, wall time for people.

@@ -9,21 +9,22 @@ namespace anel::limits {
 inline constexpr std::size_t nodes_max = 64;  ///< ids 0 to 63, because votes are kept as 64 bits
 inline constexpr std::size_t client_id_bytes_max = 64;
 inline constexpr std::size_t batch_messages_max = 65'535;
-/// Limit of one bid; its first batch may have more. Each message gets longer in the output, so bytes alone are no
-/// limit.
+/// The most messages in one bid, unless its first batch has more. Each message grows in the output, so a limit on bytes
+/// is not enough.
 inline constexpr std::size_t bid_messages_max = 16'384;
-/// Where keys are needed, those without one have no more than this part of the connections, to hear what they lack.
+/// If a ring requires keys, clients without one get at most 1/8 of the connections: enough to be told that they need a
+/// key.
 inline constexpr std::size_t strangers_part = 8;
 inline constexpr std::size_t address_bytes_max = 256;
 inline constexpr std::size_t control_bytes_max = 64 * 1024;
 inline constexpr std::size_t wake_bid_bytes_max = 16 * 1024;  ///< of the copies that come with a wake
 static_assert(2 * wake_bid_bytes_max < control_bytes_max);    // with the entries of many small pushes
 
-/// What a client may ask of a node. The node tells it in `welcome`.
+/// What a client may ask of a node. The node reports it in `welcome`.
 struct ClientLimits {
     std::size_t message_bytes = 1024 * 1024;     ///< one payload
     std::size_t batch_bytes = 4 * 1024 * 1024;   ///< one push frame
-    std::size_t window_bytes = 8 * 1024 * 1024;  ///< what one client may have under way at one node
+    std::size_t window_bytes = 8 * 1024 * 1024;  ///< what one client may have in flight at one node
     friend bool operator==(const ClientLimits&, const ClientLimits&) = default;
 };
 static_assert(ClientLimits{}.message_bytes < ClientLimits{}.batch_bytes);

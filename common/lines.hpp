@@ -1,4 +1,4 @@
-// Takes text apart that people write by hand: lines of files, arguments, names.
+// Helpers to parse text that people write by hand: lines of files, arguments, names.
 #pragma once
 
 #include <algorithm>
@@ -11,14 +11,14 @@ namespace anel {
 
 inline constexpr std::string_view blanks = " \t\r";
 
-/// Without the blanks around it.
+/// The text without leading and trailing blanks.
 inline std::string_view trimmed(std::string_view text) {
     const auto begin = text.find_first_not_of(blanks);
     if (begin == std::string_view::npos) return {};
     return text.substr(begin, text.find_last_not_of(blanks) - begin + 1);
 }
 
-/// Cuts off what comes before the next `separator`, or all.
+/// Removes and returns the text before the next `separator`, or all of it if there is none. The separator is dropped.
 inline std::string_view take_until(char separator, std::string_view& text) {
     const auto end = std::min(text.find(separator), text.size());
     const auto part = text.substr(0, end);
@@ -26,7 +26,7 @@ inline std::string_view take_until(char separator, std::string_view& text) {
     return part;
 }
 
-/// None: the text is not just decimal digits, or the number does not fit.
+/// Returns none if the text is not just decimal digits, or the number does not fit.
 template <class Number = std::uint64_t>
 std::optional<Number> parse_number(std::string_view text) {
     Number number{};

@@ -1,6 +1,6 @@
-// Errors that are expected are values: a Result, or an Error with its kind and a line for people. A bug is none of
-// them: it ends the program (common/assert.hpp). An error that nothing can be done about is passed up to the program,
-// which reports it once as it exits.
+// Expected errors are values: a Result, or an Error with its kind and a line for people. A bug is different: it ends
+// the program (common/assert.hpp). An error that nothing can be done about is passed up to the program, which reports
+// it once as it exits.
 #pragma once
 
 #include <string>
@@ -17,16 +17,16 @@ enum class ErrorCode {
     fenced,               ///< the segment is sealed, or another node was first
     newer_epoch,          ///< the ledger has a newer epoch than the caller knows
     disk_full,            ///< there is no space, and nothing was decided
-    output_full,          ///< the output has to go on in a new file first, and nothing was decided
+    output_full,          ///< the output has to continue in a new file first, and nothing was decided
     io_failed,            ///< the file system refused something that has to work
     sync_failed,          ///< fsync or fdatasync failed, so nothing can be called durable any more
     ledger_damaged,       ///< a decided record cannot be read back
     modified_externally,  ///< something other than the ring changed, shortened, replaced or removed its files
-    /// The data folder is missing, read-only, on a file system that cannot be used, or of another ring.
+    /// The data folder is missing, is read-only, is on an unsupported file system, or belongs to another ring.
     folder_unusable,
     bad_configuration,  ///< wrong usage or configuration
     address_in_use,     ///< another program has the port
-    id_taken,           ///< a living node has this id
+    id_taken,           ///< a live node has this id
     unreachable,        ///< nobody answers there
 };
 
@@ -46,7 +46,7 @@ using Result = tl::expected<T, Error>;
     return tl::unexpected<Error>{Error{code, std::move(text)}};
 }
 
-/// Makes one visitor of several lambdas: std::visit(Overloaded{[](const Durable&) {...}, [](const auto&) {...}},
+/// Combines several lambdas into one visitor: std::visit(Overloaded{[](const Durable&) {...}, [](const auto&) {...}},
 /// outcome).
 template <class... Handlers>
 struct Overloaded : Handlers... {

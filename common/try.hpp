@@ -15,7 +15,7 @@ T value_of(Result<T>& found) {
     if constexpr (!std::is_void_v<T>) return std::move(*found);
 }
 
-/// The value of a Result, or the end of the calling function with its error, as `try` of Zig and `?` of Rust:
+/// Yields the value of a Result, or returns its error from the calling function, like `try` in Zig and `?` in Rust:
 ///
 ///     const auto slots = ANEL_TRY(segment.slots());
 ///

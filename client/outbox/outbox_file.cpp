@@ -40,7 +40,7 @@ bool has_name(int file, const std::string& path) {
            own.st_dev == named.st_dev;
 }
 
-/// Where symbolic links lead, also if no file is there yet.
+/// Follows symbolic links, even if their target does not exist yet.
 std::filesystem::path target_of_links(std::filesystem::path path) {
     constexpr int links_max = 40;  // as in Linux
     std::error_code no_link;
@@ -90,7 +90,7 @@ Result<OutboxFile> OutboxFile::open(const std::filesystem::path& path, const Wan
         outbox.client_id_ = wanted.client_id.empty() ? wanted.fresh_client_id : wanted.client_id;
         ANEL_TRY(outbox.take_numbers_back());
     }
-    // Also for a file that was there: its last process may have died before it synced the file or the folder.
+    // An existing file is synced too: its last process may have died before it synced the file or the folder.
     if (wanted.sync) ANEL_TRY(outbox.sync());
     ANEL_TRY(outbox.sync_name());
     if (!wanted.client_id.empty() && wanted.client_id != outbox.client_id_) {

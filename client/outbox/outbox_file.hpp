@@ -12,23 +12,21 @@
 
 namespace anel::client {
 
-/// Keeps messages from the moment when they are accepted until their outcome is known. The file is a row of records,
-/// each with its length and a checksum. Records are appended; now and then the file is written anew under another name
-/// and renamed.
+/// Keeps messages from the moment when they are accepted until their outcome is known. The file is a series of records,
+/// each with its length and a checksum. Records are appended; now and then the file is rewritten under another name and
+/// renamed.
 ///
 /// If the last record is torn, it is dropped: the caller was never told that this message was accepted. If a damaged
-/// record has good ones after it, the file is refused. Without that record the others would get wrong numbers. One
-/// thread may use this class at a time, but sync() may run beside add().
+/// record has good ones after it, the file is refused, because without that record the others would get wrong numbers.
+/// One thread may use this class at a time, but sync() may run concurrently with add().
 class OutboxFile {
 public:
-    /// Opens or creates the file. One process at a time may have it open.
-    /// @param client_id  empty: that of the file, or `fresh_client_id` for a new file. If the file has another one, it
-    /// is refused.
     struct Wanted {
-        std::string client_id;
-        std::string fresh_client_id;
-        bool sync = false;  ///< a power cut must not take the file or its name
+        std::string client_id;        ///< if empty, the one in the file; a file of another client id is refused
+        std::string fresh_client_id;  ///< for a new file, if `client_id` is empty
+        bool sync = false;            ///< the file and its name must survive a power cut
     };
+    /// Opens or creates the file. One process at a time may have it open.
     [[nodiscard]] static Result<OutboxFile> open(const std::filesystem::path& path, const Wanted& wanted);
 
     [[nodiscard]] const std::string& client_id() const { return client_id_; }
@@ -37,8 +35,8 @@ public:
 
     /// Adds these messages after all others, with one write. If that fails, none of them is added.
     [[nodiscard]] Result<void> add(Timestamp timestamp, std::span<const std::string_view> payloads);
-    /// The messages, those that come included, get the client sequences that follow `acked` in this session. None of
-    /// them was pushed yet.
+    /// The messages, including later ones, get the client sequences that follow `acked` in this session. None of them
+    /// was pushed yet.
     [[nodiscard]] Result<void> begin_session(Instance instance, Round birth, ClientSequence acked);
     /// Client sequences up to here may have been pushed from now on.
     [[nodiscard]] Result<void> mark_pushed(ClientSequence last);
@@ -48,16 +46,16 @@ public:
     [[nodiscard]] Result<void> take_numbers_back();
     /// When this returns, all that was written before is on the disk.
     [[nodiscard]] Result<void> sync();
-    /// Writes the file anew with these messages only. `sync_failed`: that was done, but a power cut may bring the old
-    /// file back. After any other error the old file is in use.
+    /// Rewrites the file with only these messages. After `sync_failed` the new file is in use, but a power cut may
+    /// bring the old file back. After any other error the old file is in use.
     [[nodiscard]] Result<void> replace(const KeptOutbox& outbox);
-    /// The file is large, and most of it is not needed any more: time for a replace().
+    /// Whether the file is large and mostly obsolete, so that it is time for a replace().
     /// @param messages, bytes  what is still needed
     [[nodiscard]] bool is_bloated(std::size_t messages, std::size_t bytes) const;
 
     /// Appends these messages to a text file beside this one, for people: one on each line, as in output.txt.
     [[nodiscard]] Result<void> set_aside(const std::vector<std::string>& payloads) const;
-    /// The session has ended, and nothing is left to go on with.
+    /// Deletes the file, once the session has ended and no message is left.
     void remove();
 
 private:
@@ -66,7 +64,7 @@ private:
     /// Locks a file beside the outbox for as long as this object lives.
     [[nodiscard]] Result<void> lock();
     [[nodiscard]] Result<void> read_all();
-    /// Cuts off what follows the last record that counts.
+    /// Truncates the file after the last valid record.
     [[nodiscard]] Result<void> truncate_tail();
     [[nodiscard]] bool read_record(const OutboxRecord& record);
     void drop_settled(ClientSequence last);
@@ -85,8 +83,8 @@ private:
     Descriptor lock_;  ///< declared before the file, so it is released last
     Descriptor file_;
     std::size_t file_bytes_ = 0;
-    std::size_t failed_at_bytes_ = 0;  ///< the size of the file when the last rewrite failed; 0: it did not
-    std::string added_;                ///< used by add() alone; keeps its room
+    std::size_t failed_at_bytes_ = 0;  ///< the size of the file when the last rewrite failed; 0 if it succeeded
+    std::string added_;                ///< the buffer of add(), kept for its capacity
 };
 
 }  // namespace anel::client

@@ -10,8 +10,8 @@ namespace {
 // A record: length (4 bytes), checksum (8), then a kind and its data. All numbers little endian.
 constexpr std::size_t head_bytes = 12;
 
-/// FNV-1a with 64 bits. It finds torn and damaged records. It does not protect against forgery, which nobody gains
-/// from.
+/// FNV-1a with 64 bits. It detects torn and damaged records. It does not protect against forgery, from which nobody
+/// would gain.
 std::uint64_t checksum_of(std::string_view bytes) {
     std::uint64_t hash = 0xcbf29ce484222325U;
     for (const char byte : bytes) hash = (hash ^ static_cast<unsigned char>(byte)) * 0x100000001b3U;

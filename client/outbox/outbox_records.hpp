@@ -30,13 +30,13 @@ struct OutboxRecord {
 /// Appends a record with a number, and text after it if there is any.
 void put_record(std::string& into, char kind, std::uint64_t number, std::string_view text = {});
 
-/// The number that the first 8 of these bytes are.
+/// Reads the first 8 of these bytes as a number.
 [[nodiscard]] std::uint64_t number_of(std::string_view data);
 
-/// The record at the start of these bytes; none: it is torn or damaged.
+/// The record at the start of these bytes, or none if it is torn or damaged.
 [[nodiscard]] std::optional<OutboxRecord> first_record(std::string_view bytes);
-/// Whether another whole record begins after the first byte. If there is one after a bad record, the file has not just
-/// a torn end: a record is written only when all before it are in the file.
+/// Whether another whole record begins after the first byte. If there is one after a bad record, the damage is more
+/// than a torn end, because a record is written only when all earlier ones are in the file.
 [[nodiscard]] bool has_later_record(std::string_view bytes);
 /// Whether this is what a crash leaves of the first record of a file: its beginning, or zeros in its place.
 [[nodiscard]] bool is_torn_identity(std::string_view bytes);

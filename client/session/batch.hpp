@@ -9,14 +9,14 @@
 
 namespace anel::client {
 
-/// One `push` of the client protocol that is being made. Its head has a fixed length, because integers in it have their
-/// longest form, which every msgpack reader accepts. So the instance, the first client sequence and the count can be
-/// written into the head when the batch is sent.
+/// One `push` of the client protocol under construction. Its head has a fixed length, because its integers are written
+/// in their longest form, which every msgpack reader accepts. So the instance, the first client sequence and the count
+/// can be written into the head when the batch is sent.
 class Batch {
 public:
     explicit Batch(std::string_view client_id, std::size_t expected_bytes = 0);
 
-    /// Appends one message. The caller keeps to the limits: 65,535 messages, and the sizes that the node allows.
+    /// Appends one message. The caller must respect the limits: 65,535 messages, and the sizes that the node allows.
     void append(Timestamp timestamp, std::string_view payload);
 
     [[nodiscard]] std::uint32_t count() const { return count_; }
@@ -29,7 +29,7 @@ public:
     /// The most bytes that append() adds to the frame for a payload of this size.
     [[nodiscard]] static std::size_t bytes_for(std::size_t payload_bytes) { return payload_bytes + 15; }
 
-    /// The frame, with its first message numbered `first` by this instance. Frames that were given out earlier do not
+    /// The frame, with its first message numbered `first` by this instance. Frames that were returned earlier do not
     /// change.
     [[nodiscard]] Blob frame(Instance instance, ClientSequence first);
 
@@ -49,7 +49,7 @@ public:
 private:
     std::size_t head_bytes_ = 0;
     std::uint32_t count_ = 0;
-    bool given_out_ = false;  ///< bytes_ may still be being sent
+    bool given_out_ = false;  ///< libzmq may still be sending bytes_
     std::shared_ptr<Bytes> bytes_;
 };
 

@@ -19,7 +19,7 @@ Session::Session(Options options, std::function<Instance()> fresh_instance, cons
     ANEL_ASSERT(options_.batch_messages > 0);
     ANEL_ASSERT(options_.batch_messages <= limits::batch_messages_max);
     ANEL_ASSERT(kept.sent <= kept.messages.size());
-    node_limits_.message_bytes = options_.message_bytes;  // until a welcome tells the limit of the node
+    node_limits_.message_bytes = options_.message_bytes;  // until a welcome reports the limit of the node
     std::size_t taken = 0;
     for (const auto& [timestamp, payload] : kept.messages) {
         add(timestamp, payload);
@@ -81,7 +81,7 @@ void Session::seal_open() {
     open_ = Batch{options_.client_id, expected};
 }
 
-/// Tells the outcome of a batch. Batches that follow each other with the same outcome are told as one run.
+/// Reports the outcome of a batch. Consecutive batches with the same outcome are reported as one run.
 void Session::settle(const Entry& entry, Outcome outcome, Actions& actions) {
     const auto count = entry.batch.count();
     ANEL_ASSERT(unsettled_messages_ >= count);
@@ -112,7 +112,7 @@ void Session::settle_acked(ClientSequence last, Sequence sequence, Round round, 
     actions.emplace_back(ForgetKept{acked_});
 }
 
-/// The batch that has this client sequence.
+/// The index of the batch that has this client sequence.
 std::optional<std::size_t> Session::find(ClientSequence sequence) const {
     if (sequence.value == 0 || sequence <= acked_ || sequence > assigned_) return std::nullopt;
     // Numbered entries come first and in order (invariant 1).
@@ -149,15 +149,15 @@ void Session::send_next_from(std::size_t index) {
     for (auto sent = skipped_; sent < next_; ++sent) in_flight_bytes_ += outbox_[sent].batch.frame_bytes();
 }
 
-/// Makes the batch that begins with this client sequence the next to be sent. If the outbox has it not, because it is
-/// above all that was sent, what was never sent goes next.
+/// Makes the batch that begins with this client sequence the next to be sent. If the sequence is higher than any that
+/// was sent, the first unsent batch goes next.
 void Session::resend_from(ClientSequence sequence) {
     cut_before(sequence);
     const auto unsent = std::ranges::partition_point(outbox_, &Entry::numbered);
     send_next_from(find(sequence).value_or(static_cast<std::size_t>(unsent - outbox_.begin())));
 }
 
-/// Makes this batch and all after it as if they had never been sent.
+/// Marks this batch and all later ones as never sent.
 void Session::take_numbers_back(std::size_t index) {
     assigned_ = index == 0 ? acked_ : outbox_[index - 1].last();
     for (auto later = index; later < outbox_.size(); ++later) {
@@ -172,8 +172,8 @@ void Session::take_numbers_back(std::size_t index) {
 /// in a copy of the outbox the same numbers may have other messages.
 ///
 /// For example, messages 5, 6 and 7 were sent, and the node refuses 6 because it is too large. When 5 is acked, the
-/// client becomes a new instance and takes its own session over, which stands at 5. The last message goes out again as
-/// its number 6.
+/// client becomes a new instance and takes over its own session, whose last sequence is 5. The last message goes out
+/// again as its number 6.
 void Session::refuse_entry(std::size_t index, const Refused& refusal, Actions& actions) {
     ANEL_ASSERT(outbox_[index].batch.count() == 1);
     ANEL_ASSERT(!outbox_[index].sent_before);
@@ -184,7 +184,7 @@ void Session::refuse_entry(std::size_t index, const Refused& refusal, Actions& a
     outbox_.erase(outbox_.begin() + static_cast<std::ptrdiff_t>(index));
 }
 
-/// What became of the messages that have numbers cannot be found out any more.
+/// Settles all numbered messages as unknown, because their outcome can no longer be found out.
 void Session::settle_unknown(const std::string& why, Actions& actions) {
     if (!has_numbered()) return;
     if (options_.outbox_file) {
@@ -232,7 +232,7 @@ void Session::give_up(Actions& actions) {
     else abandon("gave up: " + (why.empty() ? "no ack came in time" : why), actions);
 }
 
-/// The words of a node tell more than that other nodes could not be reached. They count until it is that node's turn
+/// A node's refusal says more than a failure to reach the other nodes, so it is reported until it is that node's turn
 /// again.
 std::string Session::trouble() const { return last_refusal_ ? text_of(*last_refusal_) : trouble_; }
 

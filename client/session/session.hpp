@@ -1,5 +1,5 @@
-// What a client says to nodes, and when: outbox, window, sending again, and going to another node. Pure: no socket,
-// file, clock, thread or randomness. A shell (shell.cpp, or a simulator) does what the actions say.
+// What a client says to nodes, and when: outbox, window, resending and fail-over. Pure: no socket, file, clock, thread
+// or randomness. A shell (shell.cpp, or a simulator) does what the actions say.
 #pragma once
 
 #include <algorithm>
@@ -30,7 +30,7 @@ struct KeptOutbox {
     /// the others.
     std::size_t sent = 0;
     Instance instance{};  ///< the one under which they were pushed
-    Round birth{};        ///< of that session; 0: not known
+    Round birth{};        ///< of that session; 0 if unknown
     ClientSequence acked{};
 };
 
@@ -61,7 +61,7 @@ struct SendFrame {
 };
 /// Tells the outbox: its messages have no client sequences any more. They go out as if they had never been pushed.
 struct KeepUnsent {};
-/// Tells the outbox: its messages, and those that come, get the client sequences that follow `acked` in this session.
+/// Tells the outbox: its messages, including later ones, get the client sequences that follow `acked` in this session.
 struct KeepSession {
     Instance instance;
     Round birth;
@@ -81,7 +81,7 @@ struct ReplaceKept {};
 struct SetAside {
     std::vector<std::string> payloads;
 };
-/// The `bye` is durable, or the session cannot go on. Nothing follows.
+/// The `bye` is durable, or the session cannot continue. Nothing follows.
 struct Ended {
     std::string why;
 };
@@ -89,7 +89,7 @@ using Action = std::variant<OpenLink, CloseLink, SendFrame, KeepUnsent, KeepSess
                             SetAside, Settled, Ended>;
 using Actions = std::vector<Action>;
 
-/// What the session does with its node.
+/// The state of the link to the current node.
 enum class LinkState {
     waiting,     ///< there is no link; the next one is opened after a pause
     connecting,  ///< a link was asked for
@@ -103,9 +103,9 @@ enum class LinkState {
 /// Whether a message that has no client sequence may get one.
 enum class Numbering {
     open,  ///< each message gets the next one
-    /// No more under this instance: a message was refused, and in copies of the outbox its number has another message.
+    /// Not under this instance: a message was refused, and copies of the outbox may still have it under its number.
     closed,
-    inherited,  ///< not yet: the instance is that of an earlier process, whose messages have to be settled first
+    inherited,  ///< not yet: the instance is an earlier process's, whose messages must be settled first
 };
 
 /// One outbox of one client id. Its invariants:
@@ -114,11 +114,11 @@ enum class Numbering {
 /// 2. Once the outbox was told of a client sequence, that number names the same message for ever, in every copy of the
 ///    outbox.
 /// 3. A process gives no client sequences under an instance that an earlier process used.
-/// 4. The outcome of each message is told exactly once.
+/// 4. The outcome of each message is reported exactly once.
 ///
 /// For example, a program that pushed up to 9 as instance A crashes when 7 is acked, and is started again with its
 /// outbox. The session says hello as A, sends 8 and 9 once more, and waits for their acks. They are written once,
-/// however often they were sent. Only then it becomes instance B and sends new messages. If somebody had copied the
+/// however often they were sent. Only then does it become instance B and send new messages. If somebody had copied the
 /// outbox file, both copies would settle the same 8 and 9, and neither would give number 10 to a message of its own.
 class Session {
 public:
@@ -126,11 +126,11 @@ public:
     /// @param fresh_instance  returns a random instance that was never used; not 0
     Session(Options options, std::function<Instance()> fresh_instance, const KeptOutbox& kept);
 
-    /// Why this message cannot be taken now; none: it can. `too_large`, `would_block` (the window is full), or why the
-    /// session ended.
+    /// Why this message cannot be accepted now: `too_large`, `would_block` (the window is full), or why the session
+    /// ended. None if it can be accepted.
     [[nodiscard]] std::optional<Refused> refusal(std::string_view payload) const;
-    /// Whether the message is small enough. When refusal() accepted the first message of a run, only this is asked of
-    /// the others, so a run may go beyond the window.
+    /// Whether the message is small enough. When refusal() accepted the first message of a run, the others get only
+    /// this check, so a run may exceed the window.
     [[nodiscard]] bool fits(std::string_view payload) const { return payload.size() <= message_bytes(); }
     /// Adds a message to the outbox. If wants_step() is true after it, step with Ticked.
     /// @return its ordinal
@@ -139,38 +139,38 @@ public:
     /// Takes one input at the time `now`. Appends what the shell must do, in this order.
     void step(const Input& input, Instant now, Actions& actions);
 
-    /// Something can go out now, so a step is due.
+    /// Whether something can be sent now, so that a step is due.
     [[nodiscard]] bool wants_step() const;
-    /// The next step only sends the batch that was just filled. Nothing else is under way or due.
+    /// Whether the next step only sends the batch that was just filled, with nothing else in flight or due.
     [[nodiscard]] bool sends_alone() const;
-    /// When a Ticked is due at the latest; none: only another input can change anything.
+    /// When a Ticked is due at the latest; none if only another input can change anything.
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
-    /// Ends the session and tells the outcome of all messages that are left. Those that were sent are unknown, the
+    /// Ends the session and reports the outcome of all messages that are left. Those that were sent are unknown, the
     /// others are refused. If there is an outbox, it keeps all of them. The reason is what a node said last, or why
     /// there was no progress.
     void give_up(Actions& actions);
-    /// The same for another reason, with the code `closed`.
+    /// Like give_up(), but with this reason and the code `closed`.
     void abandon(const std::string& why, Actions& actions);
 
     [[nodiscard]] LinkState state() const { return state_; }
     [[nodiscard]] Instance instance() const { return instance_; }
-    /// The address of the node that it speaks to, or tries to.
+    /// The address of the node that it is connected to, or is trying to reach.
     [[nodiscard]] const std::string& node() const { return nodes_[node_]; }
     [[nodiscard]] std::size_t unsettled_messages() const { return unsettled_messages_; }
     [[nodiscard]] std::size_t unsettled_bytes() const { return unsettled_bytes_; }
     [[nodiscard]] bool has_room() const;
     /// The last ordinal that was given to a message. Messages that the outbox kept have the first ones.
     [[nodiscard]] Ordinal last_ordinal() const { return last_ordinal_; }
-    /// Why there is no progress, for people; empty: there is.
+    /// Why there is no progress, for people; empty if all is well.
     [[nodiscard]] std::string trouble() const;
-    /// What a restart needs: all messages whose outcome is not known. A session that has ended cannot tell.
+    /// What a restart needs: all messages whose outcome is not known. Do not call it after the session has ended.
     [[nodiscard]] KeptOutbox outbox() const;
 
 private:
     struct Entry {
         Ordinal ordinal;       ///< of the first message
-        ClientSequence first;  ///< 0: the batch was never sent
+        ClientSequence first;  ///< 0 if the batch was never sent
         Batch batch;
         bool sent_before = false;  ///< it was sent over an earlier link, so another node may have it
         [[nodiscard]] bool numbered() const { return first.value != 0; }
@@ -211,7 +211,7 @@ private:
     [[nodiscard]] bool has_more_time() const { return link_timing_.answer_timeout > options_.timing.answer_timeout; }
     [[nodiscard]] bool proves_fast(Instant now);
     void greet(Instant now, Actions& actions);
-    /// The birth that a hello has to name, because something was pushed in that session; 0: none.
+    /// The birth that a hello has to name, because something was pushed in that session; otherwise 0.
     [[nodiscard]] Round birth_to_name() const { return sent_.value == 0 ? Round{} : birth_; }
     [[nodiscard]] bool may_send(const Entry& entry) const;
     void send_pending(Instant now, Actions& actions);
@@ -243,16 +243,16 @@ private:
     Instance instance_;
     Numbering numbering_ = Numbering::open;
     LinkState state_ = LinkState::waiting;
-    std::vector<std::string> nodes_;  ///< in the order of the tries: those of the options, and others that live
+    std::vector<std::string> nodes_;  ///< configured and learned nodes, in the order in which they are tried
     std::size_t node_ = 0;            ///< index in `nodes_`
-    LedgerId ledger_{};               ///< the one that the last node wrote; 0: none has told
-    /// Links in a row that brought no ack, and no welcome after which nothing was left to do.
+    LedgerId ledger_{};               ///< the ledger of the last node; 0 until a node has reported it
+    /// How many links in a row have failed. An ack resets it, and so does a welcome while no message is waiting.
     std::size_t failures_in_row_ = 0;
     std::size_t hellos_in_row_ = 0;   ///< hellos on this link since the last ack
     std::size_t final_refusals_ = 0;  ///< of messages that another node may have, since the last ack
     std::size_t stalls_ = 0;          ///< links since the last ack that may have been too slow for their first frame
     Timing link_timing_;              ///< how long the node may be silent on this link
-    ClientSequence timed_{0};         ///< its ack tells how fast this link is
+    ClientSequence timed_{0};         ///< its ack measures how fast this link is
     Instant timed_since_{};
     Instant slow_until_{};
     bool leave_requested_ = false;
@@ -261,9 +261,9 @@ private:
     Instant pause_until_{};
     Instant answer_deadline_{};
     Instant progress_deadline_{};
-    std::string resolving_;  ///< the name that is being looked up; empty: none
+    std::string resolving_;  ///< the name that is being looked up, if any
     std::string trouble_;
-    /// The last refusal because of which a node was left; none: a node has acked since.
+    /// The last `busy` or other refusal that was not final. An ack resets it.
     std::optional<Refused> last_refusal_;
     std::size_t last_refusal_at_ = 0;  ///< what failures_in_row_ was then
     Refused ended_because_;
@@ -274,7 +274,7 @@ private:
     Batch open_;               ///< the batch that new messages go to. It comes after all of outbox_
     Ordinal last_ordinal_{0};
     ClientSequence sent_{0};  ///< the highest one that may have been pushed; the outbox knows it
-    Round birth_{0};          ///< of the session in which they were pushed; 0: no welcome has told it
+    Round birth_{0};          ///< of the session in which they were pushed; 0 until the first welcome
     ClientSequence acked_{0};
     ClientSequence assigned_{0};       ///< the last one that was given to a message
     std::size_t in_flight_bytes_ = 0;  ///< size of the frames of the batches from skipped_ to next_

@@ -1,4 +1,4 @@
-// How the session uses its link: hello, sending, time-outs, and going to the next node.
+// How the session uses its link: hello, sending, time-outs, and fail-over.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,7 +12,7 @@ constexpr std::size_t pause_doublings_max = 2;
 /// Even a slow link carries this much within the usual time for an answer.
 constexpr std::size_t slow_link_bytes = 16 * 1024;
 
-/// Why the batch is too large for a node; none: it is not.
+/// Why the batch is too large for a node, or none if it fits.
 ///
 /// The node must not be left to find that out. It disconnects a client whose frame is too large. And if it refuses the
 /// messages 1 and 2, the later ones get new numbers after the first reject, so the second one may name another message.
@@ -85,11 +85,11 @@ void Session::close_link(Actions& actions) {
     send_next_from(0);
 }
 
-/// Goes to the next node. As long as not all nodes were tried, that happens at once. After that there is a pause before
-/// each try, which grows.
+/// Moves to the next node. Until every node has been tried, that happens at once. After that each attempt follows a
+/// pause, which grows.
 ///
 /// For example, with three nodes and the default times: nodes 0, 1 and 2 are tried one after the other. In the second
-/// lap there are 100 ms before each try, in the third 200 ms, and 400 ms from the fourth on.
+/// lap there are 100 ms before each attempt, in the third 200 ms, and 400 ms from the fourth on.
 void Session::fail_over(const std::string& why, Instant now, Actions& actions) {
     trouble_ = why;
     if (last_refusal_ && failures_in_row_ >= last_refusal_at_ + nodes_.size()) last_refusal_.reset();
@@ -103,7 +103,7 @@ void Session::fail_over(const std::string& why, Instant now, Actions& actions) {
     if (pause_until_ <= now) open_link(now, actions);
 }
 
-/// The node is silent or gone. Or the link is slow, and the frame is still on its way, with the heartbeats waiting for
+/// The node is silent or gone. Or the link is slow, and the frame is still on its way, with the heartbeats queued after
 /// it. So from the second time on, each new link gets twice the time, as far as the size of the frame can explain it.
 ///
 /// For example, 900 kB need 3.6 s at 2 Mbit/s. They get 2 s, 2 s again, then 4 s, and never more than 64 s.
@@ -112,8 +112,8 @@ void Session::lose_link(const std::string& why, Instant now, Actions& actions) {
     fail_over(why, now, actions);
 }
 
-/// Whether a link that got more time can do without: all that was under way at one moment was acked within the usual
-/// time for a heartbeat. Small messages are quick on a slow link too, so a late ack counts for a while.
+/// Whether a link that got more time no longer needs it: everything that was in flight at one moment was acked within
+/// the usual time for a heartbeat. Small messages are quick on a slow link too, so a late ack counts for a while.
 bool Session::proves_fast(Instant now) {
     if (!has_more_time() || state_ != LinkState::pushing || acked_ < timed_) return false;
     if (now - timed_since_ > options_.timing.heartbeat_timeout()) slow_until_ = now + link_timing_.progress_timeout();
@@ -141,12 +141,11 @@ void Session::send_next(Actions& actions) {
 
 void Session::send_pending(Instant now, Actions& actions) {
     if (state_ != LinkState::pushing) return;
-    // To send something again is no progress, so the time until an ack is due begins with messages that were never
-    // sent.
+    // Resending is not progress, so the progress time-out restarts here only if no message was sent before.
     if (!has_numbered()) expect_progress(now);
     if (next_ == 0) expect_answer(now);
     while (true) {
-        // If nothing is under way, the open batch goes at once. Otherwise it waits until it is full, or for the next
+        // If nothing is in flight, the open batch goes at once. Otherwise it waits until it is full, or for the next
         // ack. So a lone message is not delayed, and under load batches are large.
         if (outbox_.empty() && !open_.empty()) seal_open();
         if (next_ == outbox_.size() || !may_send(outbox_[next_])) break;
@@ -184,7 +183,7 @@ void Session::leave_if_asked(Instant now, Actions& actions) {
 
 void Session::on(const LookingUp& input, Instant, Actions&) { resolving_ = input.name; }
 
-/// The look-up may have taken most of the time, so the connection gets all of its own.
+/// The look-up may have taken most of the time, so the connect time-out starts again.
 void Session::on(const LookedUp&, Instant now, Actions&) {
     if (state_ != LinkState::connecting) return;
     resolving_.clear();
@@ -193,7 +192,7 @@ void Session::on(const LookedUp&, Instant now, Actions&) {
 
 void Session::on(const Connected&, Instant now, Actions& actions) {
     if (state_ != LinkState::connecting) return;
-    actions.emplace_back(SendFrame{Blob::of(encode(NodesRequest{}))});  // its answer comes before that to the hello
+    actions.emplace_back(SendFrame{Blob::of(encode(NodesRequest{}))});  // it is answered before the hello
     greet(now, actions);
 }
 

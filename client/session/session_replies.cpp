@@ -30,10 +30,10 @@ void Session::on(const Replied& input, Instant now, Actions& actions) {
     std::visit(handle, input.reply);
 }
 
-/// So a client that was told one address survives the loss of that node.
+/// Adds the nodes that a node reports, so that a client that was given one address survives the loss of that node.
 ///
-/// Nodes that nobody named are tried after the others, and may be out of reach for this client. So before each further
-/// one a named node has its turn again. With node a named, and b, c and d learned, the order is a, b, a, c, a, d.
+/// Learned nodes are tried after the named ones, and may be unreachable from this client. So a named node gets another
+/// turn between any two of them. With node a named, and b, c and d learned, the order is a, b, a, c, a, d.
 void Session::learn_nodes(const std::vector<std::string>& living) {
     const auto present = node();
     const auto& named = options_.nodes;
@@ -45,14 +45,14 @@ void Session::learn_nodes(const std::vector<std::string>& living) {
         nodes_.push_back(node);
         ++learned;
     }
-    if (node_ < nodes_.size() && nodes_[node_] == present) return;  // it goes on where it was, and not from the start
+    if (node_ < nodes_.size() && nodes_[node_] == present) return;  // keep the position in the list
     node_ = static_cast<std::size_t>(std::find(nodes_.begin(), nodes_.end(), present) - nodes_.begin());
     if (node_ == nodes_.size()) nodes_.push_back(present);
 }
 
-/// An address that nobody named may lead to the node of another ring. For example, the client reaches its node through
-/// a tunnel, and that node calls itself 127.0.0.1:5000. On the client's machine that is a ring of its own. What the
-/// client sends must not go there.
+/// A learned address may lead to the node of another ring. For example, the client reaches its node through a tunnel,
+/// and that node calls itself 127.0.0.1:5000. On the client's machine that is a ring of its own. What the client sends
+/// must not go there.
 void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
     const auto& named = options_.nodes;
     const bool is_named = std::find(named.begin(), named.end(), node()) != named.end();
@@ -69,9 +69,9 @@ void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
 void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     if (state_ != LinkState::greeting) return;
     node_limits_ = welcome.limits;
-    // What was pushed in one session must not go on in another, which does not know what the first one wrote. (No node
-    // welcomes a client to another session than the one that it names. But this process may have been restored from an
-    // earlier time.)
+    // What was pushed in one session must not continue in another, which does not know what the first one wrote. (No
+    // node welcomes a client to a session other than the one that it names. But this process may have been restored
+    // from an earlier time.)
     if (birth_to_name().value != 0 && welcome.birth != birth_) {
         leave_session({"session_retired", "what was sent belongs to a session that has ended"}, now, actions);
         return;
@@ -153,10 +153,10 @@ void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
 
 /// The session is over: the ledger has forgotten it, or another instance has the client id. If this answers a push, it
 /// comes after all acks, and from `sequence` on nothing was written and never will be. So those messages can go out
-/// again under another instance. Not so messages that an earlier process left: a copy of its outbox would send them
-/// again, too.
+/// again under another instance. That does not hold for messages that an earlier process left: a copy of its outbox
+/// would send them again, too.
 void Session::lose_session(const Reject& reject, Instant now, Actions& actions) {
-    // Another instance said its first hello in the same round, and was before this one. Its process may be dead by now.
+    // Another instance said its first hello in the same round, and won. Its process may be dead by now.
     if (sent_.value == 0 && reject.code == RejectCode::conflict) {
         leave_node(refusal_of(reject), now, actions);
         return;
@@ -168,7 +168,7 @@ void Session::lose_session(const Reject& reject, Instant now, Actions& actions) 
     leave_session(refusal_of(reject), now, actions);
 }
 
-/// Ends the session. The outcome of the messages that still have numbers stays unknown. The client goes on as a new
+/// Ends the session. The outcome of the messages that still have numbers stays unknown. The client continues as a new
 /// instance if it only had to settle the messages of an earlier process, or if it lost nothing but a session that was
 /// idle for long.
 void Session::leave_session(const Refused& refusal, Instant now, Actions& actions) {
@@ -184,8 +184,8 @@ void Session::leave_session(const Refused& refusal, Instant now, Actions& action
     end(text, refusal, actions);
 }
 
-/// Goes on as a new instance, with the messages that have no numbers. It opens a new link, so that no late answer to
-/// the last instance can be taken for one to this.
+/// Continues as a new instance, with the messages that have no numbers. It opens a new link, so that no late answer to
+/// the old instance can be mistaken for an answer to the new one.
 void Session::renew_instance(Instant now, Actions& actions) {
     ANEL_ASSERT(!has_numbered());
     instance_ = fresh_instance_();
@@ -212,8 +212,8 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
         case RejectCode::wrong_name: end(text_of(refusal_of(reject)), refusal_of(reject), actions); return;
         case RejectCode::gap:
         case RejectCode::hello_first:
-            // In answer to a batch that was sent before the hello: the answer to the hello will come. Without a
-            // sequence it is that answer, because the session changed while the hello waited.
+            // With a sequence, this answers a batch sent before the hello, and the answer to the hello is still to
+            // come. Without one, it answers the hello: the session changed while the hello waited.
             if (state_ == LinkState::greeting && reject.sequence.value != 0) return;
             if (hellos_in_row_ >= hellos_in_row_max) leave_node(refusal_of(reject), now, actions);
             else greet(now, actions);
@@ -261,7 +261,8 @@ void Session::on_refused_batch(const Reject& reject, Instant now, Actions& actio
     send_pending(now, actions);
 }
 
-/// Another node may have taken the message, so its number cannot be given to another message.
+/// Another node may have taken the message, so its number cannot be reused. Tries the other nodes for two laps, and
+/// then gives up the session.
 void Session::retry_elsewhere(const Refused& refusal, Instant now, Actions& actions) {
     if (++final_refusals_ > 2 * nodes_.size()) leave_session(refusal, now, actions);
     else leave_node(refusal, now, actions);

@@ -23,7 +23,7 @@ class FieldReader {
 public:
     explicit FieldReader(BytesView bytes) : reader_{bytes} {}
 
-    /// All bytes were read.
+    /// Whether all bytes were read.
     [[nodiscard]] bool done() const { return reader_.done(); }
     [[nodiscard]] BytesView rest() const { return reader_.rest(); }
     /// The error for a read that has failed. It names the field, what was found there, and what is allowed.

@@ -20,13 +20,13 @@ public:
     explicit MsgpackReader(BytesView bytes) : rest_{bytes} {}
 
     [[nodiscard]] bool ok() const { return ok_; }
-    /// All bytes were read.
+    /// Whether all bytes were read.
     [[nodiscard]] bool done() const { return ok_ && rest_.empty(); }
     [[nodiscard]] BytesView rest() const { return rest_; }
     /// Makes this reader fail, because the caller cannot use the value that was just read.
     std::nullopt_t refuse() { return fail(); }
 
-    /// The number of elements of an array. Each needs at least one byte, so a larger number than there are bytes left
+    /// The number of elements of an array. Each needs at least one byte, so a count above the number of remaining bytes
     /// is refused.
     std::optional<std::uint32_t> array() {
         const auto lead = byte();

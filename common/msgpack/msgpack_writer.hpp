@@ -1,4 +1,4 @@
-// What all three protocols write msgpack with. Only for their codecs, because it needs msgpack-c.
+// Writes msgpack for all three protocols. Only their codecs should include this, because it needs msgpack-c.
 #pragma once
 
 #include <msgpack.hpp>
