@@ -57,7 +57,7 @@ std::string Dealer::why_gone(int event) const {
         case ZMQ_EVENT_DISCONNECTED: return "the connection dropped";
         case ZMQ_EVENT_CLOSED:
         case ZMQ_EVENT_CONNECT_RETRIED:
-            return key_ ? "the connection was refused at the port for clients with keys, 1000 above"
+            return key_ ? "the connection was refused at the port for clients with keys, which is 1000 higher"
                         : "the connection was refused";
         case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH: return "the node does not let this key in";
         case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL:

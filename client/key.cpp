@@ -17,14 +17,13 @@ tl::unexpected<Error> unusable(std::string text) { return failure(ErrorCode::bad
 }  // namespace
 
 Result<Key> read_key(const std::filesystem::path& file) {
-    if (zmq_has("curve") == 0)
-        return unusable("keys need a libzmq with CURVE, which is one that was built with libsodium");
+    if (zmq_has("curve") == 0) return unusable("keys need a libzmq with CURVE, that is, one built with libsodium");
     auto certificate = read_certificate(file);
     if (!certificate) return unusable(certificate.error().text);
     const auto server = certificate->metadata["server"];
     if (certificate->secret_key.empty() || !is_key(server)) {
         return unusable(
-            fmt::format("{} is not whole: use the file that anel key new made for this client", file.string()));
+            fmt::format("{} is incomplete: use the file that anel key new made for this client", file.string()));
     }
     const auto rights = rights_of(*certificate, file.stem().string());
     if (!rights) return unusable(fmt::format("{}: {}", file.string(), rights.error().text));

@@ -45,17 +45,17 @@ Result<std::vector<std::string>> parse_nodes(const std::string& text) {
         const auto host = address.host.find(':') == std::string::npos ? address.host : "[" + address.host + "]";
         for (unsigned port = address.port; port <= *last; ++port) nodes.push_back(fmt::format("{}:{}", host, port));
     }
-    if (nodes.empty()) return bad(fmt::format("'{}' names no node; host:port, with commas between", text));
+    if (nodes.empty()) return bad(fmt::format("'{}' names no node; give host:port, separated by commas", text));
     return nodes;
 }
 
 Result<void> check(const Options& options) {
-    if (options.nodes.empty()) return bad("no node is named; one host:port at least");
+    if (options.nodes.empty()) return bad("no node is named; give at least one host:port");
     for (const auto& node : options.nodes) {
         ANEL_TRY(parse_address(node));
     }
     if (options.client_id.size() > limits::client_id_bytes_max) {
-        return bad(fmt::format("a client id of {} bytes, 1 to {} are allowed", options.client_id.size(),
+        return bad(fmt::format("the client id has {} bytes; it must have 1 to {}", options.client_id.size(),
                                limits::client_id_bytes_max));
     }
     if (options.client_id.starts_with(anonymous_prefix)) {
@@ -63,12 +63,12 @@ Result<void> check(const Options& options) {
                                anonymous_prefix));
     }
     if (options.batch_messages == 0 || options.batch_messages > limits::batch_messages_max) {
-        return bad(fmt::format("{} messages in a batch, 1 to {} are allowed", options.batch_messages,
+        return bad(fmt::format("the batch size is {} messages; it must be 1 to {}", options.batch_messages,
                                limits::batch_messages_max));
     }
-    if (options.message_bytes == 0) return bad("a message of 0 bytes at most lets nothing pass");
-    if (options.window_messages == 0 || options.window_bytes == 0) return bad("a window of 0 lets nothing pass");
-    if (options.timing.answer_timeout.count() <= 0) return bad("an answer timeout of 0 or less lets no node answer");
+    if (options.message_bytes == 0) return bad("the limit on the size of a message must be above 0");
+    if (options.window_messages == 0 || options.window_bytes == 0) return bad("the window must be above 0");
+    if (options.timing.answer_timeout.count() <= 0) return bad("the answer timeout must be above 0");
     return {};
 }
 

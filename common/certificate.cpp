@@ -57,14 +57,14 @@ std::string read_entry(std::string_view section, std::string_view line, Certific
     if (name.empty() || !value) return "only NAME = \"VALUE\" is allowed here";
     if (section == "metadata") {
         const bool added = certificate.metadata.emplace(name, *value).second;
-        return added ? "" : fmt::format("{} is there twice", name);
+        return added ? "" : fmt::format("{} appears twice", name);
     }
     if (section != "curve" || (name != "public-key" && name != "secret-key")) {
-        return "only public-key and secret-key in curve are known, and metadata";
+        return "only metadata, and public-key and secret-key under curve, are allowed";
     }
     auto& key = name == "public-key" ? certificate.public_key : certificate.secret_key;
-    if (!key.empty()) return fmt::format("{} is there twice", name);
-    if (!is_key(*value)) return fmt::format("{} has to be a key of {} characters in Z85", name, key_characters);
+    if (!key.empty()) return fmt::format("{} appears twice", name);
+    if (!is_key(*value)) return fmt::format("{} must be a key of {} characters in Z85", name, key_characters);
     key = *value;
     return {};
 }
@@ -88,7 +88,7 @@ Result<Certificate> parse_certificate(std::string_view text) {
             return malformed(fmt::format("line {}: {}", number, wrong));
         }
     }
-    if (certificate.public_key.empty()) return malformed("there is no public-key in it");
+    if (certificate.public_key.empty()) return malformed("it has no public-key");
     return certificate;
 }
 
@@ -108,9 +108,8 @@ Result<Certificate> read_certificate(const std::filesystem::path& file) {
 }
 
 std::string text_of(const Certificate& certificate) {
-    std::string text = certificate.secret_key.empty()
-                           ? "# A public key of Anel: whoever has it can do nothing with it.\n"
-                           : "# A secret key of Anel: keep this file to yourself.\n";
+    std::string text = certificate.secret_key.empty() ? "# A public key of Anel: it is safe to share.\n"
+                                                      : "# A secret key of Anel: keep this file to yourself.\n";
     text += "metadata\n";
     for (const auto& [name, value] : certificate.metadata) {
         ANEL_ASSERT(value.find_first_of("\"\r\n") == std::string::npos);
@@ -139,10 +138,10 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
         rights.ids = split(ids->second);
         for (const auto& id : rights.ids) {
             if (!id.empty() && id.size() <= limits::client_id_bytes_max && id.find('*') >= id.size() - 1) continue;
-            return malformed(
-                fmt::format("ids '{}': client ids of 1 to {} bytes are allowed, with commas between; a * may stand at "
-                            "the end of one",
-                            ids->second, limits::client_id_bytes_max));
+            return malformed(fmt::format(
+                "ids '{}': it must be client ids of 1 to {} bytes, separated by commas; a * is allowed only at "
+                "the end of one",
+                ids->second, limits::client_id_bytes_max));
         }
     }
     if (const auto wanted = metadata.find("rights"); wanted != metadata.end()) {
@@ -150,7 +149,7 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
         for (const auto& right : split(wanted->second)) {
             if (right != "push" && right != "read") {
                 return malformed(
-                    fmt::format("rights '{}': push, read, or both with a comma between are allowed", wanted->second));
+                    fmt::format("rights '{}': it must be push, read, or both, separated by a comma", wanted->second));
             }
             (right == "push" ? rights.push : rights.read) = true;
         }
@@ -160,7 +159,7 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
         rights.rate = parse_number(text).value_or(0);
         if (rights.rate < rate_min) {
             return malformed(
-                fmt::format("rate '{}': a whole number of bytes a second is allowed, at least {}", text, rate_min));
+                fmt::format("rate '{}': it must be a whole number of bytes per second, at least {}", text, rate_min));
         }
     }
     return rights;

@@ -58,7 +58,7 @@ public:
         if (kind == "hello") return read_hello(fields);
         if (kind == "bye") return read_bye(fields);
         if (kind != "status" && kind != "nodes") {
-            return bad("unknown kind; hello, push, bye, status and nodes are known", ErrorCode::unsupported);
+            return bad("unknown kind; it must be hello, push, bye, status or nodes", ErrorCode::unsupported);
         }
         if (fields != 0 || !reader_.done()) return bad(fmt::format("{} has no fields", kind));
         return kind == "status" ? ClientRequest{StatusRequest{}} : ClientRequest{NodesRequest{}};
@@ -84,7 +84,8 @@ private:
 
     Result<ClientRequest> read_hello(std::uint32_t fields) {
         if (fields != 3 && fields != 4) {
-            return bad(fmt::format("hello has 3 or 4 fields: client id, instance, sent, birth; here are {}", fields));
+            return bad(
+                fmt::format("hello has 3 or 4 fields: client id, instance, sent, birth; this one has {}", fields));
         }
         ANEL_TRY(read_sender());
         const auto sent = reader_.number();
@@ -96,7 +97,7 @@ private:
     }
 
     Result<ClientRequest> read_bye(std::uint32_t fields) {
-        if (fields != 2) return bad(fmt::format("bye has 2 fields: client id, instance; here are {}", fields));
+        if (fields != 2) return bad(fmt::format("bye has 2 fields: client id, instance; this one has {}", fields));
         ANEL_TRY(read_sender());
         if (!reader_.done()) return trailing();
         return ByeRequest{std::string{client_id_}, instance_};
@@ -105,7 +106,7 @@ private:
     Result<ClientRequest> read_push(std::uint32_t fields) {
         if (fields != 4) {
             return bad(fmt::format(
-                "push has 4 fields: client id, instance, first client sequence, messages; here are {}", fields));
+                "push has 4 fields: client id, instance, first client sequence, messages; this one has {}", fields));
         }
         ANEL_TRY(read_sender());
         const auto first = reader_.number(1);
@@ -114,10 +115,10 @@ private:
         const auto count = reader_.array(1);
         if (!count) return reader_.wrong("the list of messages", "an array of [timestamp, payload], 1 or more");
         if (*count > limits::batch_messages_max) {
-            return bad(fmt::format("{} messages in a batch, {} are allowed", *count, limits::batch_messages_max),
+            return bad(fmt::format("the batch has {} messages; the limit is {}", *count, limits::batch_messages_max),
                        ErrorCode::too_large);
         }
-        if (*first > UINT64_MAX - *count) return bad("the client sequence does not fit 64 bits");
+        if (*first > UINT64_MAX - *count) return bad("the client sequence does not fit into 64 bits");
         PushRequest push{client_id_, instance_, sequence_, *count, reader_.rest()};
         if (limits_ != nullptr) ANEL_TRY(check_messages(push));
         return push;
@@ -139,7 +140,7 @@ private:
     }
     tl::unexpected<Error> too_large(std::string_view payload, std::uint32_t index) {
         sequence_ = ClientSequence{sequence_.value + index};
-        return bad(fmt::format("a message of {} bytes, {} are allowed", payload.size(), limits_->message_bytes),
+        return bad(fmt::format("the message has {} bytes; the limit is {}", payload.size(), limits_->message_bytes),
                    ErrorCode::too_large);
     }
 
@@ -208,7 +209,7 @@ private:
     }
     template <class Reply>
     Result<std::optional<ClientReply>> finish(Reply reply) {
-        if (!reader_.done()) return failure(ErrorCode::malformed, "a reply of the node cannot be read");
+        if (!reader_.done()) return failure(ErrorCode::malformed, "a reply from the node cannot be read");
         return std::optional<ClientReply>{std::move(reply)};
     }
     MsgpackReader reader_;
@@ -241,7 +242,7 @@ tl::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const li
     if (frame.size() > limits.batch_bytes) {
         // The frame was read anyway, so that the refusal reaches the right batch.
         return reader.refusal(ErrorCode::too_large,
-                              fmt::format("a frame of {} bytes, {} are allowed", frame.size(), limits.batch_bytes));
+                              fmt::format("the frame has {} bytes; the limit is {}", frame.size(), limits.batch_bytes));
     }
     if (!read) return reader.refusal(read.error().code, std::move(read.error().text));
     return std::move(*read);
@@ -322,7 +323,7 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     const auto elements = reader.array();
     const auto version = reader.unsigned_integer();
     const auto kind = reader.text();
-    if (!elements || !version || !kind) return failure(ErrorCode::malformed, "a reply of the node cannot be read");
+    if (!elements || !version || !kind) return failure(ErrorCode::malformed, "a reply from the node cannot be read");
     if (*version != client_protocol_version) {
         return failure(ErrorCode::unsupported, fmt::format("the node speaks version {}, not 1", *version));
     }
@@ -337,7 +338,7 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     if (is("status", 1)) return fields.read(&StatusReply::json);
     constexpr std::array known{"ack", "welcome", "busy", "reject", "bye", "nodes", "status"};
     if (std::find(known.begin(), known.end(), *kind) == known.end()) return std::nullopt;
-    return failure(ErrorCode::malformed, fmt::format("the node sent a '{}' of another shape", *kind));
+    return failure(ErrorCode::malformed, fmt::format("the node sent a '{}' with the wrong number of fields", *kind));
 }
 
 }  // namespace anel

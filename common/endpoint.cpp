@@ -56,7 +56,7 @@ Result<Endpoint> encrypted(const Endpoint& plain) {
         return Endpoint{plain.host, static_cast<std::uint16_t>(plain.port + encrypted_port_distance)};
     }
     return failure(ErrorCode::bad_configuration,
-                   fmt::format("port {}: clients with keys are served {} above it, so at most {} is allowed",
+                   fmt::format("port {}: the port for clients with keys is {} higher, so it must be at most {}",
                                plain.port, encrypted_port_distance, highest));
 }
 

@@ -44,7 +44,7 @@ Result<FeedAnswer> read_output(FieldReader& reader) {
     if (!ledger || !offset || !end || !round || !bytes || !reader.done()) {
         return bad_frame("output has 5 fields: ledger, offset, end, round, bytes");
     }
-    if (*offset > *end || bytes->size() > *end - *offset) return bad_frame("output that goes beyond its end");
+    if (*offset > *end || bytes->size() > *end - *offset) return bad_frame("the output goes beyond its end");
     return FeedOutput{std::string{*ledger}, *offset, *end, Round{*round}, *bytes};
 }
 
@@ -83,13 +83,13 @@ Bytes encode(const FeedAnswer& answer) {
 Result<FeedRead> decode_feed_request(BytesView frame) {
     if (frame.size() > limits::feed_request_bytes_max) {
         return bad_frame(
-            fmt::format("a request of {} bytes, {} are allowed", frame.size(), limits::feed_request_bytes_max));
+            fmt::format("the request has {} bytes; the limit is {}", frame.size(), limits::feed_request_bytes_max));
     }
     FieldReader reader{frame};
     const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
-    if (kind != "read") return bad_frame("unknown kind; read is the one request of the feed");
+    if (kind != "read") return bad_frame("unknown kind; the only request of the feed is read");
     if (fields != 3)
-        return bad_frame(fmt::format("read has 3 fields: ledger, offset, bytes at most; here are {}", fields));
+        return bad_frame(fmt::format("read has 3 fields: ledger, offset, bytes_max; this one has {}", fields));
     const auto ledger = reader.text(0, limits::feed_ledger_bytes_max);
     if (!ledger) {
         return reader.wrong("the ledger",
@@ -98,8 +98,8 @@ Result<FeedRead> decode_feed_request(BytesView frame) {
     const auto offset = reader.number();
     if (!offset) return reader.wrong("the offset", "a whole number, 0 or more");
     const auto bytes_max = reader.number();
-    if (!bytes_max) return reader.wrong("the number of bytes at most", "a whole number, 0 or more");
-    if (!reader.done()) return bad_frame("bytes after the request");
+    if (!bytes_max) return reader.wrong("bytes_max", "a whole number, 0 or more");
+    if (!reader.done()) return bad_frame("there are bytes after the request");
     return FeedRead{std::string{*ledger}, *offset, *bytes_max};
 }
 
@@ -108,7 +108,7 @@ Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
     if (kind == "output" && fields == 5) return read_output(reader);
     if (kind == "reject" && fields == 2) return read_reject(reader);
-    return bad_frame("an answer that is neither output nor reject");
+    return bad_frame("the answer is neither output nor reject");
 }
 
 }  // namespace anel

@@ -153,7 +153,7 @@ Result<void> OutboxFile::truncate_tail() {
 tl::unexpected<Error> OutboxFile::damaged() const {
     return failure(ErrorCode::bad_configuration,
                    fmt::format("outbox file {}: the record at byte {} is damaged, and whole records follow it: move "
-                               "the file away to begin a new outbox; the outcome of what it had under way is unknown",
+                               "the file away to begin a new outbox; the outcome of the messages in it is unknown",
                                path_.string(), file_bytes_));
 }
 
@@ -263,9 +263,10 @@ Result<void> OutboxFile::set_aside(const std::vector<std::string>& payloads) con
         lines += '\n';
     }
     const auto file = open_file(aside_path_, O_WRONLY | O_CREAT | O_APPEND);
-    if (!file.valid() || !write_all(file.get(), lines)) return failed("what is of unknown outcome cannot be written");
+    if (!file.valid() || !write_all(file.get(), lines))
+        return failed("the messages of unknown outcome cannot be written");
     if (sync_ && ::fdatasync(file.get()) != 0)
-        return failed("what is of unknown outcome cannot be synced", ErrorCode::sync_failed);
+        return failed("the messages of unknown outcome cannot be synced", ErrorCode::sync_failed);
     return {};
 }
 

@@ -52,7 +52,7 @@ std::optional<Refused> Session::refusal(std::string_view payload) const {
     // The size is checked before the message gets a number. So a message that is refused leaves no gap.
     if (!fits(payload)) {
         return Refused{"too_large",
-                       fmt::format("a message of {} bytes, {} are allowed", payload.size(), message_bytes())};
+                       fmt::format("the message has {} bytes; the limit is {}", payload.size(), message_bytes())};
     }
     if (state_ == LinkState::ended) return ended_because_;
     if (leave_requested_) return Refused{"closed", "the client was closed"};

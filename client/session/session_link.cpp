@@ -17,10 +17,11 @@ constexpr std::size_t slow_link_bytes = 16 * 1024;
 /// The node must not be left to find that out. It disconnects a client whose frame is too large. And if it refuses the
 /// messages 1 and 2, the later ones get new numbers after the first reject, so the second one may name another message.
 std::optional<std::string> why_too_large(const Batch& batch, const limits::ClientLimits& node) {
-    if (batch.frame_bytes() > node.batch_bytes) return fmt::format("the node takes {} bytes at once", node.batch_bytes);
+    if (batch.frame_bytes() > node.batch_bytes)
+        return fmt::format("the node takes frames of at most {} bytes", node.batch_bytes);
     if (batch.messages_bytes() <= node.message_bytes || batch.largest_payload() <= node.message_bytes)
         return std::nullopt;
-    return fmt::format("a message of {} bytes, {} are allowed", batch.largest_payload(), node.message_bytes);
+    return fmt::format("the message has {} bytes; the limit is {}", batch.largest_payload(), node.message_bytes);
 }
 
 }  // namespace
@@ -213,7 +214,7 @@ void Session::on(const Ticked&, Instant now, Actions& actions) {
         case LinkState::connecting:
             if (now < answer_deadline_) return;
             if (resolving_.empty()) fail_over("no connection in time", now, actions);
-            else fail_over(fmt::format("the name '{}' is not resolved in time", resolving_), now, actions);
+            else fail_over(fmt::format("the name '{}' was not resolved in time", resolving_), now, actions);
             return;
         case LinkState::greeting:
         case LinkState::leaving:

@@ -15,7 +15,7 @@ constexpr double two_to_64 = 0x1p64;
 bool is_whole(double value) { return std::trunc(value) == value && std::isfinite(value); }
 
 std::string name_of_float(double value) {
-    if (!std::isfinite(value)) return "a float that is not a number";
+    if (!std::isfinite(value)) return "a float that is not finite";
     return is_whole(value) ? fmt::format("{}", value) : "a float with a fraction";
 }
 
@@ -23,7 +23,7 @@ std::string name_of_float(double value) {
 std::string_view name_of_type(unsigned lead) {
     if ((lead & 0xf0U) == 0x80 || lead == 0xde || lead == 0xdf) return "a map";
     if (lead == 0xc0) return "nil";
-    if (lead == 0xc1) return "no msgpack value";
+    if (lead == 0xc1) return "not a msgpack value";
     if (lead == 0xc2 || lead == 0xc3) return "a boolean";
     if ((lead >= 0xc7 && lead <= 0xc9) || (lead >= 0xd4 && lead <= 0xd8)) return "an extension";
     return "cut off by the end of the frame";
@@ -66,7 +66,8 @@ Result<FieldReader::Head> FieldReader::head(std::uint64_t version, std::string_v
     const auto sent = number();
     if (!sent) return wrong("the version", std::to_string(version));
     if (*sent != version) {
-        return failure(ErrorCode::unsupported, fmt::format("version {} is not known here, only {}", *sent, version));
+        return failure(ErrorCode::unsupported,
+                       fmt::format("version {} is not supported, only version {}", *sent, version));
     }
     const auto kind = text();
     if (!kind) return wrong("the kind", "a string");
@@ -74,7 +75,7 @@ Result<FieldReader::Head> FieldReader::head(std::uint64_t version, std::string_v
 }
 
 tl::unexpected<Error> FieldReader::wrong(std::string_view field, std::string_view allowed) const {
-    return failure(ErrorCode::malformed, fmt::format("{} is {}; allowed is {}", field, found(), allowed));
+    return failure(ErrorCode::malformed, fmt::format("{} is {}; it must be {}", field, found(), allowed));
 }
 
 std::string FieldReader::found() const {

@@ -216,7 +216,7 @@ class Keys(unittest.TestCase):
                                (["key", "new", "bob", "--data", "nowhere"], "nowhere is missing"),
                                (["send", "--key", "nowhere", "hello"], "cannot read nowhere"),
                                (["send", "--key", "empty", "hello"], "empty is not a key file"),
-                               (["send", "--key", "data/.anel/clients/alice.key", "hello"], "is not whole"),
+                               (["send", "--key", "data/.anel/clients/alice.key", "hello"], "is incomplete"),
                                (["watch", "--key", "empty", "tcp://127.0.0.1:1"], "empty is not a key file")]:
             with self.subTest(arguments):
                 told = self.anel(*arguments, code=2)

@@ -285,7 +285,7 @@ finally:
 """, self.nodes)
         self.assertNotEqual(code, 0)
         self.assertLess(float(out), 10)  # as long as `close` waits elsewhere
-        self.assertIn("Besides, a message was not acked: closed: gave up: the connection was refused", err)
+        self.assertIn("In addition, a message was not acked: closed: gave up: the connection was refused", err)
 
     def test_a_name_that_has_no_address_is_told_with_the_reason(self):
         client = anel.Client("no-such-host.invalid:5000")

@@ -152,10 +152,10 @@ class Hostile(unittest.TestCase):
                 client.push(1, [[1, b"x" * size] for _ in range(6)])
                 reply = client.receive()
                 self.assertEqual(reply[1:4], ["large", 1, "too_large"])
-                self.assertRegex(reply[4], "a frame of [0-9]+ bytes, 65536 are allowed")
+                self.assertRegex(reply[4], "the frame has [0-9]+ bytes; the limit is 65536")
             client.socket.send(b"x" * 1_000_000)  # as text
             self.assertTrue(client.socket.recv().startswith(b"ERR too_large"))
-            self.assertIn("refused, too_large: a message of 16385 bytes", self.ring.log_tail(1, 1000))
+            self.assertIn("refused, too_large: the message has 16385 bytes", self.ring.log_tail(1, 1000))
             client.push(1, [[1, b"x" * 1_500_000]])  # more than two thirds of memory_bytes: the connection is cut
             self.assertFalse(client.socket.poll(500))
         with Dealer(self.ring, 1, "large", 5) as client:

@@ -128,7 +128,7 @@ class Client(Shell):
         except Error as lost:
             if error is None:
                 raise
-            error.add_note(f"Besides, a message was not acked: {lost}")
+            error.add_note(f"In addition, a message was not acked: {lost}")
 
     async def _wait_for_earlier_pushes(self) -> None:
         if self._line:

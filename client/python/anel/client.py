@@ -158,7 +158,7 @@ class Client(Shell):
         except Error as lost:
             if error is None:
                 raise
-            error.add_note(f"Besides, a message was not acked: {lost}")
+            error.add_note(f"In addition, a message was not acked: {lost}")
 
     def _has_room(self, size: int) -> bool:
         """For a message of `size` bytes. The fresh ones are added up only if as many of this size would not fit."""

@@ -79,7 +79,7 @@ class Place:
         try:
             answer = msgpack.unpackb(frame)
         except (ValueError, TypeError, msgpack.UnpackException) as error:
-            raise _Leave("an answer that cannot be read") from error
+            raise _Leave("its answer cannot be read") from error
         match answer:
             case [1, "reject", str() as code, str() as text]:
                 if code in FINAL:
@@ -89,7 +89,7 @@ class Place:
                 self._add(ledger, offset, end, data)
                 self.ledger, self.end, self.round = ledger, end, number
             case _:
-                raise _Leave("an answer of another protocol")
+                raise _Leave("it answers in another protocol")
 
     def _add(self, ledger: str, offset: int, end: int, data: bytes) -> None:
         if self.ledger not in ("", ledger):

@@ -44,7 +44,7 @@ def read_key(file: KeyFile) -> Key:
     """Reads the file that `anel key new` makes.   @raise ValueError: it cannot be used, and why."""
     path = Path(file)
     if not zmq.has("curve"):
-        raise ValueError("keys need a libzmq with CURVE, which is one that was built with libsodium")
+        raise ValueError("keys need a libzmq with CURVE, that is, one built with libsodium")
     try:
         metadata = dict(_METADATA.findall(path.read_text()))
         public, own_secret = zmq.auth.load_certificate(path)
@@ -52,7 +52,7 @@ def read_key(file: KeyFile) -> Key:
         raise ValueError(f"{path} cannot be read as a key file: {error}") from None
     secret, server = own_secret or b"", metadata.get("server", "").encode()
     if not all(map(_IS_KEY, (public, secret, server))):
-        raise ValueError(f"{path} is not whole: use the file that anel key new made for this client")
+        raise ValueError(f"{path} is incomplete: use the file that anel key new made for this client")
     ids = [one.strip() for one in metadata.get("ids", f"{path.stem}, {path.stem}/*").split(",")]
     return Key(public, secret, server, next((one for one in ids if one.endswith("*")), ids[0]))
 
@@ -60,5 +60,5 @@ def read_key(file: KeyFile) -> Key:
 def encrypted(address: Address) -> Address:
     """Where a node listens for clients with keys, if it listens at `address` for those without.   @raise LookupError"""
     if address.port + _PORT_DISTANCE > 65535:
-        raise LookupError(f"{address} has no port for clients with keys, which would be {_PORT_DISTANCE} above")
+        raise LookupError(f"{address} has no port for clients with keys, which would be {_PORT_DISTANCE} higher")
     return address._replace(port=address.port + _PORT_DISTANCE)

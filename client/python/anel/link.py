@@ -113,7 +113,7 @@ def why_gone(head: bytes, key: Key | None) -> str:
             return "the connection dropped"
         case zmq.EVENT_CLOSED | zmq.EVENT_CONNECT_RETRIED:
             if key is not None:
-                return "the connection was refused at the port for clients with keys, 1000 above"
+                return "the connection was refused at the port for clients with keys, which is 1000 higher"
             return "the connection was refused"
         case zmq.EVENT_HANDSHAKE_FAILED_AUTH:
             return "the node does not let this key in"

@@ -59,11 +59,11 @@ class Options:
             value = getattr(self, field.name)
             if field.name == "answer_timeout":
                 if not value > 0:
-                    raise ValueError(f"answer_timeout is {value} s, must be above 0")
+                    raise ValueError(f"answer_timeout is {value} s; it must be above 0")
             elif not isinstance(value, int) or value < least:
-                raise ValueError(f"{field.name} is {value!r}, an integer of {least} or more is allowed")
+                raise ValueError(f"{field.name} is {value!r}; it must be an integer of {least} or more")
         if self.batch_messages > BATCH_MESSAGES_MAX:
-            raise ValueError(f"{self.batch_messages} messages in a batch, 1 to {BATCH_MESSAGES_MAX} are allowed")
+            raise ValueError(f"batch_messages is {self.batch_messages}; it must be 1 to {BATCH_MESSAGES_MAX}")
 
     @property
     def timing(self) -> Timing:
@@ -109,19 +109,19 @@ def parse_nodes(nodes: str | Iterable[str]) -> list[Address]:
             raise ValueError(f"'{one}' is not a range of ports such as 127.0.0.1:5000..5004")
         addresses += [Address(first.host, port) for port in range(first.port, last + 1)]
     if not addresses:
-        raise ValueError("no node is named; one host:port at least, with commas between several")
+        raise ValueError("no node is named; give at least one host:port, separated by commas")
     return addresses
 
 
 def check_process(process: int) -> None:
     """@raise RuntimeError: this process was forked from the one that made the object, and has none of its threads."""
     if os.getpid() != process:
-        raise RuntimeError(f"this was made in process {process}, before a fork; make a new one in this process")
+        raise RuntimeError(f"this object was made in process {process}, before a fork; make a new one in this process")
 
 
 def check_client_id(client_id: str) -> None:
     size = len(client_id.encode())
     if not 1 <= size <= CLIENT_ID_BYTES_MAX:
-        raise ValueError(f"a client id of {size} bytes, 1 to {CLIENT_ID_BYTES_MAX} are allowed")
+        raise ValueError(f"the client id has {size} bytes; it must have 1 to {CLIENT_ID_BYTES_MAX}")
     if client_id.startswith("anon:"):
         raise ValueError(f"client id '{client_id}': ids that begin with 'anon:' belong to the nodes")

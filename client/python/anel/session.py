@@ -22,9 +22,9 @@ SLOW_LINK_BYTES = 16 * 1024  # even a slow link carries this much in the usual t
 BUSY = "the node takes no more messages for now"
 ADVICE = {  # what people can do about refusals that are not final
     "disk_full": "make room on the disk of the data folder",
-    "key_needed": "name your key, as in Client(..., key='alice.key_secret'); anel key new makes one",
-    "ledger_away": "look at the servers that ANEL_LEDGER of the nodes names",
-    "no_ring": "anel status and anel doctor say what keeps the node from the others",
+    "key_needed": "give your key, as in Client(..., key='alice.key_secret'); anel key new makes one",
+    "ledger_away": "check the servers that ANEL_LEDGER names on the nodes",
+    "no_ring": "anel status and anel doctor say why the node cannot reach the others",
     "too_many_sessions": "wait, or raise ANEL_SESSIONS on all nodes",
 }
 
@@ -107,7 +107,7 @@ class Session:
         """Called on any thread. @raise Refused: a message of `size` bytes is `too_large`, or why the session ended."""
         # The size is checked before the message gets a number, so a message that is refused leaves no gap.
         if size > self._message_bytes:
-            raise Refused("too_large", f"a message of {size} bytes, {self._message_bytes} are allowed")
+            raise Refused("too_large", f"the message has {size} bytes; the limit is {self._message_bytes}")
         if self.state is State.ENDED or self._leave_requested:
             raise self.refusal.again()
 
@@ -278,9 +278,9 @@ class Session:
         messages get new numbers, and the second reject would be taken for that of the message which is 2 by then.
         """
         if batch.frame_bytes > self.limits.max_batch_bytes:
-            return f"the node takes {self.limits.max_batch_bytes} bytes at once"
+            return f"the node takes frames of at most {self.limits.max_batch_bytes} bytes"
         size, allowed = max(map(len, batch.messages)) - wire.MESSAGE_OVERHEAD, self.limits.max_message_bytes
-        return f"a message of {size} bytes, {allowed} are allowed" if size > allowed else ""
+        return f"the message has {size} bytes; the limit is {allowed}" if size > allowed else ""
 
     def _send_pending(self, now: float) -> None:
         outbox = self.outbox

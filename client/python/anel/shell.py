@@ -143,7 +143,7 @@ class Shell:
                 self._step(event)
             self._step(Tick())
         except BaseException as error:
-            self._step(Abandon("closed", f"an error of the client itself: {error!r}"))  # so that nobody waits for ever
+            self._step(Abandon("closed", f"internal error in the client: {error!r}"))  # so that nobody waits for ever
             raise
 
     def _abandon(self) -> None:
@@ -181,7 +181,7 @@ class Shell:
                 self._wanted = node
                 self._connect()
                 if self._wanted is not None:
-                    self._step(Opening(f"the name '{node.host}' is not resolved in time"))
+                    self._step(Opening(f"the name '{node.host}' was not resolved in time"))
             case CloseLink():
                 self._wanted = None
                 for descriptor in self._watched:

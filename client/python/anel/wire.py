@@ -109,9 +109,9 @@ def decode(frame: bytes) -> Reply:
     try:
         fields = msgpack.unpackb(frame, unicode_errors="surrogateescape")
     except (ValueError, TypeError, msgpack.UnpackException) as error:
-        raise Unreadable("a reply of the node cannot be read") from error
+        raise Unreadable("a reply from the node cannot be read") from error
     if not isinstance(fields, list) or len(fields) < 2 or not _is_integer(fields[0]) or not isinstance(fields[1], str):
-        raise Unreadable("a reply of the node cannot be read")
+        raise Unreadable("a reply from the node cannot be read")
     version, kind, *rest = fields
     if version != VERSION:
         raise Unreadable(f"the node speaks version {version}, not {VERSION}")

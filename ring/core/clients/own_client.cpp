@@ -22,7 +22,7 @@ std::vector<Blob> OwnClient::text_arrived(const Connection& connection, const Bl
     const auto& limits = context_.config.client_limits;
     if (text.size() > limits.message_bytes) {
         return refuse(RejectCode::too_large,
-                      fmt::format("a message of {} bytes, {} are allowed", text.size(), limits.message_bytes));
+                      fmt::format("the message has {} bytes; the limit is {}", text.size(), limits.message_bytes));
     }
     if (!is_utf8(text.text())) return refuse(RejectCode::malformed, "plain text must be UTF-8");
     if (!waiting_.empty() && waiting_bytes_ + text.size() > limits.window_bytes)

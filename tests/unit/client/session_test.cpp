@@ -142,7 +142,7 @@ BOOST_AUTO_TEST_CASE(a_message_is_refused_by_the_smaller_limit_of_the_users_and_
     world.welcome(0, {.message_bytes = 1000, .batch_bytes = 4 * mib});
     const auto refused = push(world.session, 1, std::string(1001, 'x'));
     BOOST_REQUIRE(!refused);
-    BOOST_TEST(refused.error().text == "a message of 1001 bytes, 1000 are allowed");
+    BOOST_TEST(refused.error().text == "the message has 1001 bytes; the limit is 1000");
 }
 
 BOOST_AUTO_TEST_CASE(bye_waits_until_all_is_settled_and_ends) {

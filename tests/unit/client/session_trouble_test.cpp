@@ -237,7 +237,7 @@ BOOST_AUTO_TEST_CASE(a_name_that_is_still_looked_up_is_left_for_the_next_node_an
     world.step(LookingUp{"slow.example"});
     world.tick(500ms);
     BOOST_TEST((world.opened == std::vector<std::size_t>{0, 1}));
-    BOOST_TEST(world.session.trouble() == "the name 'slow.example' is not resolved in time");
+    BOOST_TEST(world.session.trouble() == "the name 'slow.example' was not resolved in time");
     world.step(LookingUp{"quick.example"});
     world.tick(400ms);
     world.step(LookedUp{});  // the connection has a time of its own

@@ -63,16 +63,16 @@ BOOST_AUTO_TEST_CASE(what_was_written_is_read) {
 }
 
 BOOST_AUTO_TEST_CASE(what_is_wrong_is_named_with_its_line) {
-    BOOST_TEST(error_of("") == "there is no public-key in it");
+    BOOST_TEST(error_of("") == "it has no public-key");
     BOOST_TEST(error_of("curve\n  public-key = \"short\"\n") ==
-               "line 2: public-key has to be a key of 40 characters in Z85");
+               "line 2: public-key must be a key of 40 characters in Z85");
     BOOST_TEST(error_of("curve\n  public-key = \"" + public_key + "\n") ==
                "line 2: only NAME = \"VALUE\" is allowed here");
     BOOST_TEST(error_of(with("    server")) == "line 2: only NAME = \"VALUE\" is allowed here");
-    BOOST_TEST(error_of(with("    a = 1\n    a = 2")) == "line 3: a is there twice");
-    BOOST_TEST(error_of("-----BEGIN PRIVATE KEY-----\nMC4CAQAw\n") == "there is no public-key in it");
+    BOOST_TEST(error_of(with("    a = 1\n    a = 2")) == "line 3: a appears twice");
+    BOOST_TEST(error_of("-----BEGIN PRIVATE KEY-----\nMC4CAQAw\n") == "it has no public-key");
     BOOST_TEST(error_of("curve\n  private-key = \"" + secret_key + "\"\n") ==
-               "line 2: only public-key and secret-key in curve are known, and metadata");
+               "line 2: only metadata, and public-key and secret-key under curve, are allowed");
 }
 
 BOOST_AUTO_TEST_CASE(a_client_has_its_name_as_client_id_unless_its_file_says_more) {

@@ -67,21 +67,21 @@ struct Refused {
 };
 
 const auto infinity = std::numeric_limits<double>::infinity();
-const std::string not_0 = "; allowed is an integer that is not 0";
-const std::string whole = "; allowed is a whole number, 0 or more";
-const std::string pair = "; allowed is an array [timestamp, payload]";
-const std::string number = "; allowed is a number of 64 bits";
+const std::string not_0 = "; it must be an integer that is not 0";
+const std::string whole = "; it must be a whole number, 0 or more";
+const std::string pair = "; it must be an array [timestamp, payload]";
+const std::string number = "; it must be a number of 64 bits";
 
 const std::vector<Refused> refused{
-    {"\x82\x01\x02\x03\x04", "the request is a map; allowed is an array [1, kind, ...]"},
-    {str("hello"), "the request is a string of length 5; allowed is an array [1, kind, ...]"},
-    {"\x92" + float64(1.5) + str("status"), "the version is a float with a fraction; allowed is 1"},
-    {"\x92\x01\x05", "the kind is 5; allowed is a string"},
+    {"\x82\x01\x02\x03\x04", "the request is a map; it must be an array [1, kind, ...]"},
+    {str("hello"), "the request is a string of length 5; it must be an array [1, kind, ...]"},
+    {"\x92" + float64(1.5) + str("status"), "the version is a float with a fraction; it must be 1"},
+    {"\x92\x01\x05", "the kind is 5; it must be a string"},
     {"\x94\x01" + str("hello") + str("tea") + "\x07",
-     "hello has 3 or 4 fields: client id, instance, sent, birth; here are 2"},
-    {"\x95\x01" + str("hello") + "\xc0\x07\x01", "the client id is nil; allowed is a string of 1 to 64 bytes"},
+     "hello has 3 or 4 fields: client id, instance, sent, birth; this one has 2"},
+    {"\x95\x01" + str("hello") + "\xc0\x07\x01", "the client id is nil; it must be a string of 1 to 64 bytes"},
     {"\x95\x01" + str("hello") + str("") + "\x07\x01",
-     "the client id is a string of length 0; allowed is a string of 1 to 64 bytes"},
+     "the client id is a string of length 0; it must be a string of 1 to 64 bytes"},
     {hello(float64(0.0), "\x01", "\x01"), "the instance is 0" + not_0},
     {hello(float64(-0.5), "\x01", "\x01"), "the instance is a float with a fraction" + not_0},
     {hello(float64(0x1p64), "\x01", "\x01"), "the instance is 1.8446744073709552e+19" + not_0},
@@ -90,22 +90,22 @@ const std::vector<Refused> refused{
     {hello(str("7"), "\x01", "\x01"), "the instance is a string of length 1" + not_0},
     {hello("\x07", "\xff", "\x01"), "sent is -1" + whole},
     {hello("\x07", float64(-1), "\x01"), "sent is -1" + whole},
-    {hello("\x07", float64(infinity), "\x01"), "sent is a float that is not a number" + whole},
+    {hello("\x07", float64(infinity), "\x01"), "sent is a float that is not finite" + whole},
     {hello("\x07", "\x01", int64(INT64_MIN)), "the birth is -9223372036854775808" + whole},
-    {push(std::string{'\0'}, "\x92\x01\xa0"), "the first client sequence is 0; allowed is a whole number, 1 or more"},
+    {push(std::string{'\0'}, "\x92\x01\xa0"), "the first client sequence is 0; it must be a whole number, 1 or more"},
     {"\x96\x01" + str("push") + str("tea") + "\x07\x01\x81\x01\x02",
-     "the list of messages is a map; allowed is an array of [timestamp, payload], 1 or more"},
+     "the list of messages is a map; it must be an array of [timestamp, payload], 1 or more"},
     {push("\x01", "\x81\x01\x02"), "message 0 is a map" + pair},
     {push("\x01", "\x93\x01\x02\x03"), "message 0 is an array of length 3" + pair},
     {at("\xc3"), "timestamp of message 0 is a boolean" + number},
-    {at(float64(std::nan(""))), "timestamp of message 0 is a float that is not a number" + number},
+    {at(float64(std::nan(""))), "timestamp of message 0 is a float that is not finite" + number},
     {at(float64(0x1p63)), "timestamp of message 0 is 9.223372036854776e+18" + number},
     {at(uint64(std::uint64_t{1} << 63U)), "timestamp of message 0 is 9223372036854775808" + number},
-    {push("\x01", "\x92\x01\x93\x01\x02\x03"), "payload of message 0 is an array of length 3; allowed is str or bin"},
-    {push("\x01", "\x92\x01\x80"), "payload of message 0 is a map; allowed is str or bin"},
-    {push("\x01", "\x92\x01\xd5\x01zz"), "payload of message 0 is an extension; allowed is str or bin"},
+    {push("\x01", "\x92\x01\x93\x01\x02\x03"), "payload of message 0 is an array of length 3; it must be str or bin"},
+    {push("\x01", "\x92\x01\x80"), "payload of message 0 is a map; it must be str or bin"},
+    {push("\x01", "\x92\x01\xd5\x01zz"), "payload of message 0 is an extension; it must be str or bin"},
     {at("\xce\x01"), "timestamp of message 0 is cut off by the end of the frame" + number},
-    {push("\x01", "\x92\x01\xa5zz"), "payload of message 0 is cut off by the end of the frame; allowed is str or bin"},
+    {push("\x01", "\x92\x01\xa5zz"), "payload of message 0 is cut off by the end of the frame; it must be str or bin"},
 };
 
 }  // namespace

@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(whatever_is_cut_or_behind_is_refused) {
     }
     auto longer = request;
     longer.push_back(std::byte{0});
-    BOOST_TEST(decode_feed_request(longer).error().text == "bytes after the request");
+    BOOST_TEST(decode_feed_request(longer).error().text == "there are bytes after the request");
     const auto answer = encode(FeedAnswer{FeedOutput{"l", 7, 10, Round{3}, "abc"}});
     for (std::size_t length = 0; length < answer.size(); ++length) {
         BOOST_TEST(!decode_feed_answer(BytesView{answer}.first(length)).has_value());
@@ -67,12 +67,12 @@ BOOST_AUTO_TEST_CASE(whatever_is_cut_or_behind_is_refused) {
 BOOST_AUTO_TEST_CASE(what_is_wrong_is_said) {
     const auto text_of = [](const Bytes& frame) { return decode_feed_request(frame).error().text; };
     const auto request = encode(FeedRead{"", 1, 2});
-    BOOST_TEST(text_of(with_byte(request, 1, 2)) == "version 2 is not known here, only 1");
-    BOOST_TEST(text_of(with_byte(request, 3, 'l')) == "unknown kind; read is the one request of the feed");
+    BOOST_TEST(text_of(with_byte(request, 1, 2)) == "version 2 is not supported, only version 1");
+    BOOST_TEST(text_of(with_byte(request, 3, 'l')) == "unknown kind; the only request of the feed is read");
     BOOST_TEST(text_of(encode(FeedRead{std::string(65, 'x'), 0, 0})) ==
-               "the ledger is a string of length 65; allowed is a string of at most 64 bytes, empty for any");
-    BOOST_TEST(text_of(Bytes(257)) == "a request of 257 bytes, 256 are allowed");
-    BOOST_TEST(text_of(Bytes{}) == "a message of the feed is missing; allowed is an array [1, kind, ...]");
+               "the ledger is a string of length 65; it must be a string of at most 64 bytes, empty for any");
+    BOOST_TEST(text_of(Bytes(257)) == "the request has 257 bytes; the limit is 256");
+    BOOST_TEST(text_of(Bytes{}) == "a message of the feed is missing; it must be an array [1, kind, ...]");
 }
 
 BOOST_AUTO_TEST_CASE(output_beyond_its_own_end_is_not_believed) {
