@@ -1,4 +1,4 @@
-"""Pushes messages to a ring of Anel nodes, and tells when each is durable. `anel.aio` does the same for asyncio."""
+"""Pushes messages to a ring of Anel nodes, and reports when each is durable. `anel.aio` does the same for asyncio."""
 
 from .client import Client
 from .options import Options

@@ -16,15 +16,15 @@ from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Shell, Text, payloa
 
 
 class Client(Shell):
-    """Pushes messages to a ring and tells what became of each. It belongs to the event loop that runs when it is made.
+    """Pushes messages to a ring and reports the outcome of each. It belongs to the event loop in which it is created.
 
         async with Client("127.0.0.1:5000..5004") as client:
             await client.send("hello")             # returns when the message is durable
             future = await client.push("hello")    # waits only while the window is full
             await future                           # a Durable, or raises Refused, Closed or Unknown
 
-    The ledger has the messages in the order of their pushes. The client tries for ever, at all nodes in turn; give up
-    with `asyncio.timeout`, or with the time-out of `close`. A message that was accepted goes out even if its future is
+    The ledger has the messages in the order of their pushes. The client tries all nodes in turn, for ever; to give up,
+    use `asyncio.timeout` or the time-out of `close`. A message that was accepted goes out even if its future is
     cancelled.
     """
 
@@ -51,7 +51,7 @@ class Client(Shell):
         """Adds a message. Waits while the window is full; if that wait is cancelled, the message was not added.
 
         time: orders the messages of a round; microseconds since 1970, unless you mean something else; None: now.
-        @return done when the message is durable, or when it is known that it is not.
+        @return a future that is done when the message is durable, or when it is known that it is not.
         @raise Refused: `too_large`, or why the session ended.
         """
         payload, timestamp = payload_of(text), timestamp_of(time)
@@ -80,7 +80,7 @@ class Client(Shell):
         return await (await self.push(text, time))
 
     async def flush(self) -> None:
-        """Waits until the outcome of all earlier pushes is known. Other tasks may go on pushing.
+        """Waits until the outcome of all earlier pushes is known. Other tasks may keep pushing.
 
         @raise Error: the first outcome since the last flush that was not Durable.
         """
@@ -137,7 +137,7 @@ class Client(Shell):
         await self._wait_for(lambda: outbox.messages == 0 or outbox.oldest_token()[0] > last)
 
     async def _wait_in_line(self, condition: Callable[[], bool]) -> None:
-        """Waits until all that came earlier have gone on or were cancelled, and the condition is true."""
+        """Waits until all earlier calls have finished or were cancelled, and the condition is true."""
         news = asyncio.Event()
         self._line[news] = None
         try:

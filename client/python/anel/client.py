@@ -23,8 +23,8 @@ from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Shell, Text, payloa
 class _Condition(threading.Condition):
     """A condition that enters and leaves its lock without running Python code.
 
-    In Python code an exception of a signal handler could come, Ctrl-C for example. It would leave a future locked, and
-    the client's thread would wait for it for ever.
+    A signal handler can raise an exception in any Python code, for example on Ctrl-C. That would leave a future locked,
+    and the client's thread would wait for it for ever.
     """
 
     __enter__ = property(attrgetter("_lock.__enter__"))  # type: ignore[assignment]
@@ -32,14 +32,14 @@ class _Condition(threading.Condition):
 
 
 class Client(Shell):
-    """Pushes messages to a ring and tells what became of each. All functions may be called on any thread.
+    """Pushes messages to a ring and reports the outcome of each. All functions may be called on any thread.
 
         with Client("127.0.0.1:5000..5004") as client:
             future = client.push("hello")       # goes out at once; under load, in a batch with others
             future.result()                     # a Durable, or raises Refused, Closed or Unknown
 
-    The ledger has the messages in the order of their pushes. The client tries for ever, at all nodes in turn; give up
-    with the time-outs of `flush` or `close`. After a fork, the new process needs a client of its own.
+    The ledger has the messages in the order of their pushes. The client tries all nodes in turn, for ever; to give up,
+    use the time-outs of `flush` or `close`. After a fork, the new process needs a client of its own.
     """
 
     # Standard modules are used by their full names, because gevent replaces what is in them.
@@ -54,9 +54,9 @@ class Client(Shell):
     ) -> None:
         """Starts at once.
 
-        nodes: a list of "host:port", or a text with commas; "host:5000..5004" stands for five ports of one host.
+        nodes: a list of "host:port", or a comma-separated string; "host:5000..5004" stands for five ports of one host.
         client_id: 1 to 64 bytes, which no other client uses at the same time; None: a random one.
-        key: the file that `anel key new` made for this client; None: it has none. The nodes stay the same.
+        key: the file that `anel key new` made for this client, if any. `nodes` still names the plain ports.
         @raise ValueError: an argument cannot be used.
         """
         super().__init__(nodes, client_id, key, options)
@@ -75,8 +75,8 @@ class Client(Shell):
         """Adds a message. Waits while the window is full, for `timeout` seconds at most.
 
         time: orders the messages of a round; microseconds since 1970, unless you mean something else; None: now.
-        @return done when the message is durable, or when it is known that it is not. Its callbacks run on the client's
-            own thread, where a push never waits. A message that was accepted cannot be cancelled.
+        @return a future that is done when the outcome is known. Its callbacks run on the client's own thread, where a
+            push never waits. An accepted message cannot be cancelled.
         @raise Refused: `too_large`, `would_block` (the window is still full), or why the session ended.
         """
         payload, timestamp = payload_of(text), timestamp_of(time)
@@ -102,7 +102,7 @@ class Client(Shell):
         """Pushes and waits until the message is durable.
 
         @raise Refused, Closed, Unknown: what became of it instead; `would_block`: it was not accepted in time.
-        @raise TimeoutError: the outcome is not known after `timeout` seconds. The client goes on trying.
+        @raise TimeoutError: the outcome is not known after `timeout` seconds. The client keeps trying.
         """
         self._refuse_own_thread()
         begin = monotonic()
@@ -118,7 +118,7 @@ class Client(Shell):
         """Waits until the outcome of all messages is known.
 
         @raise Error: the first outcome since the last flush that was not Durable.
-        @raise TimeoutError: some messages have no outcome after `timeout` seconds. The client goes on trying.
+        @raise TimeoutError: some messages have no outcome after `timeout` seconds. The client keeps trying.
         """
         check_process(self._process)
         self._refuse_own_thread()
@@ -161,7 +161,7 @@ class Client(Shell):
             error.add_note(f"In addition, a message was not acked: {lost}")
 
     def _has_room(self, size: int) -> bool:
-        """For a message of `size` bytes. The fresh ones are added up only if as many of this size would not fit."""
+        """Whether a message of `size` bytes fits. Sums the queue only if that many of this size would not fit."""
         options, outbox, fresh = self._session.options, self._session.outbox, len(self._fresh)
         if fresh + outbox.messages >= options.window_messages:
             return False
@@ -199,7 +199,7 @@ class Client(Shell):
     # --- the client's own thread ----------------------------------------------------------------------
     def _run(self) -> None:
         try:
-            self._selector = selectors.DefaultSelector()  # made here: under gevent it belongs to the thread that does
+            self._selector = selectors.DefaultSelector()  # under gevent it belongs to the thread that creates it
             self._watch(self._woken_by.fileno())
             while not (self._stopping or self._ended):
                 self._take_fresh()
@@ -228,7 +228,7 @@ class Client(Shell):
             timestamp, payload, future = fresh[0]
             try:
                 self._session.push(timestamp, payload, future)
-            except Refused as error:  # the present node allows less than the last one
+            except Refused as error:  # the current node allows less than the last one
                 self._perform(Settled([future], error))
             fresh.popleft()
         self._changed_now()

@@ -1,4 +1,4 @@
-"""Events, which a session is told, and actions, which it tells its shell to do."""
+"""The events that a session receives, and the actions that it asks its shell to perform."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from .outbox import Settled
 
 # --- events ---------------------------------------------------------------------------------------
 class Opening(NamedTuple):
-    """The link of the last OpenLink has come a step further. From now on it has all the time of a connection."""
+    """The link of the last OpenLink has made progress, so the connect time-out starts again."""
 
-    late: str  # what to say if nothing more comes in time
+    late: str  # the error text for when that time-out expires
 
 
 class Connected(NamedTuple):
@@ -61,14 +61,14 @@ class Send(NamedTuple):
 
 
 class Ended(NamedTuple):
-    """The `bye` is durable, or the session cannot go on. Nothing follows."""
+    """The `bye` is durable, or the session cannot continue. Nothing follows."""
 
 
 Action = Union[OpenLink, CloseLink, Send, Settled, Ended]
 
 
 class State(Enum):
-    """What the session does with its node."""
+    """The state of the link to the current node."""
 
     WAITING = "there is no link; the next one is opened after a pause"
     CONNECTING = "a link was asked for"

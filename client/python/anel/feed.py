@@ -4,8 +4,8 @@
         for line in feed.lines():
             print(line.decode())
 
-A place in the output is a ledger and an offset. It stays true whatever crashes. So keep `feed.ledger` and
-`feed.offset`, and go on from there with any node, even years later.
+A place in the output is a ledger and an offset. It stays valid after any crash. So keep `feed.ledger` and
+`feed.offset`, and continue from there with any node, even years later.
 """
 
 from __future__ import annotations
@@ -28,16 +28,16 @@ from .outcome import Told
 from .resolver import Resolver
 
 VERSION = 1
-HEARTBEAT = 1.0  # s; a node that lives answers within this time
+HEARTBEAT = 1.0  # s; a live node answers within this time
 PATIENCE = 3 * HEARTBEAT
-PAUSE = 0.5  # s, after all nodes were tried in vain
+PAUSE = 0.5  # s, after every node has failed
 LOOK_UP_PAUSE = 0.01  # s, between two checks whether a name has been looked up
 ANSWER_BYTES_MAX = 256 * 1024
 FINAL = ("malformed", "other_ledger", "removed")
 
 
 class Refused(Told):
-    """No node can go on from here. `code` is `other_ledger`, `removed` or `malformed`."""
+    """No node can continue from this place. `code` is `other_ledger`, `removed` or `malformed`."""
 
 
 class Chunk(NamedTuple):
@@ -54,7 +54,7 @@ class _Leave(Exception):
 
 
 class Place:
-    """How far a reader has come, what an answer means for it, and what it was not given yet. No socket, no clock."""
+    """A reader's position, and the bytes that were received but not yet given to it. No socket, no clock."""
 
     def __init__(self, offset: int | None, ledger: str) -> None:
         self._next = offset  # the next byte to ask for; None: the end, which the first answer names
@@ -66,7 +66,7 @@ class Place:
 
     @property
     def offset(self) -> int | None:
-        """Of the first byte that the reader was not given."""
+        """The offset of the first byte that the reader was not given."""
         return None if self._next is None else self._next - len(self._data) + self._given
 
     def request(self) -> bytes:
@@ -135,11 +135,11 @@ class _Base:
         self._asked: float | None = None  # when the request was sent; None: there is none
         self._at = 0
         self._left = 0
-        self.trouble = ""  # why the last node was left
+        self.trouble = ""  # why the reader left the last node
 
     @property
     def offset(self) -> int | None:
-        """Of the next byte, after the last chunk or line that you were given; None: at the end, wherever that is."""
+        """The offset after the last chunk or line that you were given; None until the end of the output is known."""
         return self._place.offset
 
     @property
@@ -160,7 +160,7 @@ class _Base:
         return [one for one in (self._socket, self._monitor) if one is not None]
 
     def _descriptors(self) -> list[int]:
-        """To wait for. They show what comes after a receive that found nothing."""
+        """The descriptors to wait on. They signal what arrives after a receive that found nothing."""
         return [int(one.getsockopt(zmq.FD)) for one in self._sockets()]
 
     def _connect(self) -> bool:
@@ -188,7 +188,7 @@ class _Base:
             self._asked = time.monotonic()
 
     def _receive(self) -> bool:
-        """@return whether an answer has come.   @raise _Leave, Refused"""
+        """@return whether an answer has arrived.   @raise _Leave, Refused"""
         assert self._socket is not None and self._monitor is not None and self._asked is not None
         try:
             frame = self._socket.recv_multipart(zmq.NOBLOCK)[-1]
@@ -208,7 +208,7 @@ class _Base:
         raise _Leave(why_gone(head, self._key))
 
     def _leave(self, why: str) -> bool:
-        """Goes to the next node. @return whether all were tried in vain, so that it is time for a pause."""
+        """Goes to the next node. @return whether every node has failed, so that it is time for a pause."""
         self.trouble = f"{self._addresses[self._at]}: {why}"
         self._disconnect()
         self._at = (self._at + 1) % len(self._addresses)
@@ -223,7 +223,7 @@ class _Base:
         self._socket = self._monitor = self._asked = None
 
     def close(self) -> None:
-        """Ends the connection. The place is kept, and the next read goes on from it."""
+        """Ends the connection. The place is kept, and the next read continues from it."""
         self._disconnect()
         if self._context is not None:
             self._context.term()
@@ -237,7 +237,7 @@ def _at_most(seconds: float, until: float | None) -> float:
 class Feed(_Base):
     """Reads the output of a ring, and waits at its end for more. For one thread at a time.
 
-    Iterating gives `Chunk`s for ever. It tries all nodes in turn, also for ever, and goes on at the same byte.
+    Iterating gives `Chunk`s for ever. It tries all nodes in turn, also for ever, and continues at the same byte.
     """
 
     def __init__(
@@ -249,9 +249,9 @@ class Feed(_Base):
         key: KeyFile | None = None,
     ) -> None:
         """
-        nodes: the feed ports, as a list of "host:port" or a text with commas.
+        nodes: the feed ports, as a list of "host:port" or a comma-separated string.
         offset: of the first byte to read; None: read from the end on.   ledger: the one of the offset; empty: any.
-        key: the file that `anel key new` made for this client; None: it has none. The nodes stay the same.
+        key: the file that `anel key new` made for this client, if any. `nodes` still names the plain ports.
         """
         super().__init__(nodes, offset, ledger, key)
 
@@ -307,7 +307,7 @@ class Feed(_Base):
 
 
 class AsyncFeed(_Base):
-    """Does the same for asyncio: `async for chunk in feed`. Give up with `asyncio.timeout`; no byte is lost by that."""
+    """A Feed for asyncio: `async for chunk in feed`. To give up, use `asyncio.timeout`, which loses no byte."""
 
     def __init__(
         self,
@@ -340,7 +340,7 @@ class AsyncFeed(_Base):
                 await asyncio.sleep(PAUSE)
 
     async def _wait(self) -> None:
-        """Waits until something may have come."""
+        """Waits until something may have arrived."""
         loop = asyncio.get_running_loop()
         something: asyncio.Future[None] = loop.create_future()
 

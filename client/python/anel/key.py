@@ -1,4 +1,4 @@
-"""The key of a client. With one it speaks to the encrypted ports of the nodes (docs/PROTOCOL.md, section 1.3)."""
+"""The key of a client. With a key it connects to the nodes' encrypted ports (docs/PROTOCOL.md, section 1.3)."""
 
 from __future__ import annotations
 
@@ -28,13 +28,13 @@ class Key(NamedTuple):
     id_template: str  # a client id that the key may use; "alice/*": any that begins with "alice/"
 
     def encrypt(self, socket: zmq.Socket[Any]) -> None:
-        """Before the socket connects."""
+        """Sets the keys of a socket. Call this before it connects."""
         socket.setsockopt(zmq.CURVE_SERVERKEY, self.server)
         socket.setsockopt(zmq.CURVE_PUBLICKEY, self.public)
         socket.setsockopt(zmq.CURVE_SECRETKEY, self.secret)
 
     def fresh_client_id(self) -> str:
-        """One that the key may use. If it may use many, nobody else has this one."""
+        """A client id that the key may use. If the key allows a prefix, the id gets a random suffix."""
         if not self.id_template.endswith("*"):
             return self.id_template
         return (self.id_template[:-1] + secrets.token_hex(8))[:CLIENT_ID_BYTES_MAX]

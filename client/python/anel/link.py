@@ -69,7 +69,7 @@ class Link:
         return [one for one in (self._socket, self._monitor) if one is not None]
 
     def descriptors(self) -> list[int]:
-        """To wait for while `is_ready` is false; empty while the link is closed."""
+        """The descriptors to wait on while `is_ready` is false; empty while the link is closed."""
         return [int(one.getsockopt(zmq.FD)) for one in self._sockets()]
 
     def send(self, frame: bytes) -> None:
@@ -81,7 +81,7 @@ class Link:
                 return
 
     def receive(self) -> Iterator[LinkEvent]:
-        """All that has come. Answers come first, because there may be an ack from before the connection dropped."""
+        """Everything that has arrived. Answers come first: one may be an ack from before the connection dropped."""
         while self._socket is not None:
             try:
                 frame = self._socket.recv_multipart(zmq.NOBLOCK)[0]
@@ -104,7 +104,7 @@ class Link:
 
 
 def why_gone(head: bytes, key: Key | None) -> str:
-    """What an event of a monitor says of its connection; empty: it stands."""
+    """Why a connection is gone, according to an event of its monitor; empty if the connection is up."""
     number, _value = _EVENT_HEAD.unpack(head)
     match number:
         case zmq.EVENT_HANDSHAKE_SUCCEEDED:

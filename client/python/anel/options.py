@@ -13,7 +13,7 @@ NODES_MAX = 64
 
 @dataclass(frozen=True)
 class Timing:
-    """All times, in seconds. They follow from one: how long a node may be silent while it owes an answer."""
+    """All times, in seconds. They are derived from one: how long a node may be silent while it owes an answer."""
 
     answer_timeout: float = 2.0
 
@@ -23,17 +23,17 @@ class Timing:
 
     @property
     def retry_pause(self) -> float:
-        """The pause before a try, once all nodes were tried in vain. It grows to four times this."""
+        """The pause before each attempt, once every node has failed. It grows to four times this."""
         return self.answer_timeout / 20
 
     @property
     def progress_timeout(self) -> float:
-        """A node that answers, with `busy` for example, but acks nothing for this long is left."""
+        """The client leaves a node that answers, with `busy` for example, but acks nothing for this long."""
         return self.answer_timeout * 4
 
     @property
     def heartbeat_interval(self) -> float:
-        """The time between ZMTP heartbeats. They find a frozen node whose kernel still keeps the connection open."""
+        """The time between ZMTP heartbeats. They detect a frozen node whose kernel still keeps the connection open."""
         return self.answer_timeout / 16
 
     @property
@@ -45,7 +45,7 @@ class Timing:
 class Options:
     """Sizes and times. The defaults are right for most programs."""
 
-    first_node: int = 0  # the place in the list of nodes of the one to try first
+    first_node: int = 0  # the index of the node to try first
     batch_messages: int = 4096  # a call into ZeroMQ costs as much as packing hundreds of messages
     batch_bytes: int = 256 * 1024  # a larger message goes in a batch of its own
     message_bytes: int = Limits().max_message_bytes
@@ -97,7 +97,7 @@ def parse_address(text: str) -> Address:
 
 
 def parse_nodes(nodes: str | Iterable[str]) -> list[Address]:
-    """Reads a list, or a text with commas. "host:5000..5004" stands for five ports of one host."""
+    """Reads a list, or a comma-separated string. "host:5000..5004" stands for five ports of one host."""
     addresses: list[Address] = []
     for one in nodes.split(",") if isinstance(nodes, str) else nodes:
         if not one:

@@ -17,7 +17,7 @@ class Batch:
     def __init__(self) -> None:
         self.first = 0
         self.messages: list[bytes] = []  # packed
-        self.tokens: list[Any] = []  # what the caller gave with each message, by which it knows the message
+        self.tokens: list[Any] = []  # the caller's handle for each message
         self.size = 0  # size of all messages, packed
         self.sent_before = False  # it was sent over an earlier link, so another node may have it
 
@@ -47,7 +47,7 @@ class Batch:
 
 
 class Settled:
-    """The outcome of the messages with these tokens. It is told once for each message."""
+    """The outcome of the messages with these tokens. It is reported once for each message."""
 
     __slots__ = ("tokens", "outcome")
 
@@ -63,7 +63,7 @@ class Outbox:
        gaps.
     2. Once a client sequence was sent, it names the same message for ever, unless the only node that saw it refused it
        for good.
-    3. The outcome of each message is told exactly once.
+    3. The outcome of each message is reported exactly once.
     """
 
     def __init__(self) -> None:
@@ -106,7 +106,7 @@ class Outbox:
 
     # --- places ---------------------------------------------------------------------------------------
     def oldest_token(self) -> Any:
-        """That of the first message without an outcome. There has to be one."""
+        """The token of the first message without an outcome. There must be one."""
         return (self.batches[0] if self.batches else self.open).tokens[0]
 
     def find(self, sequence: int) -> int | None:
@@ -147,7 +147,7 @@ class Outbox:
         self.in_flight_bytes = 0
 
     def take_back(self, sequence: int) -> None:
-        """Makes the messages from this client sequence on as if they had never been sent."""
+        """Marks the messages from this client sequence on as never sent."""
         if self.find(sequence) is not None:
             self.resend_from(sequence)
             self.assigned = sequence - 1
@@ -156,12 +156,12 @@ class Outbox:
             self.numbered = self.next
 
     def renew(self) -> None:
-        """Begins to count anew, for another instance. No message here has a client sequence."""
+        """Restarts the count for another instance. No message here may have a client sequence."""
         assert self.numbered == 0
         self.sent = self.acked = self.assigned = 0
 
     def leave_link(self) -> None:
-        """The node that is left may have what was sent. All of it goes to the next node, too."""
+        """Prepares to send everything again to the next node. The old node may still have what was sent."""
         for batch in self.batches[: self.numbered]:
             batch.sent_before = True
         self.next = self.skipped = self.in_flight_bytes = 0
@@ -188,7 +188,7 @@ class Outbox:
         return self._remove(place, 1, outcome)
 
     def refuse_one(self, sequence: int, outcome: Outcome) -> list[Settled]:
-        """Does the same for the message with this client sequence, which has to be here."""
+        """Like refuse(), for the message with this client sequence, which must be here."""
         self.cut_before(sequence)
         self.cut_before(sequence + 1)
         place = self.find(sequence)

@@ -8,7 +8,7 @@ from typing import NamedTuple, Union
 class Durable(NamedTuple):
     """The message is in the ledger and survives a power cut.
 
-    Acks are cumulative: one ack covers many messages, and names the place of the last one only.
+    Acks are cumulative: one ack covers many messages, and names the ledger sequence of the last one only.
     """
 
     acked_sequence: int  # ledger sequence of the last message that the ack covers, not of each
@@ -31,15 +31,15 @@ class Error(Told):
     """A message that is not known to be durable."""
 
     def again(self) -> Error:
-        """A new exception that says the same. One that is raised in several places would gather all their traces."""
+        """A copy of this exception. One that is raised in several places would gather all their tracebacks."""
         return type(self)(self.code, self.text)
 
 
 class Refused(Error):
-    """The message is not in the ledger and will not come there by itself.
+    """The message is not in the ledger and will not be unless it is pushed again.
 
-    `code` is a reject code of docs/PROTOCOL.md; for a client that gave up, what a node said last. Or it is
-    `would_block`, because the window is full, or `closed`.
+    `code` is a reject code of docs/PROTOCOL.md, `would_block` (the window is full) or `closed`. If the client gave up,
+    it is the last code that a node sent.
     """
 
 

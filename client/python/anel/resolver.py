@@ -1,4 +1,4 @@
-"""Looks names of hosts up on threads of their own, because an answer may take seconds."""
+"""Looks up host names on threads of their own, because an answer may take seconds."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def look_up(host: str) -> str:
     except (OSError, UnicodeError) as error:
         why = getattr(error, "strerror", None) or error
         raise LookupError(f"the name '{host}' cannot be resolved: {why}") from None
-    # Takes IPv4 if there is any: containers and the name of this machine have it, and IPv6 often works only in part.
+    # Prefer IPv4: containers and the name of this machine have it, and IPv6 often works only in part.
     return str(min(found, key=lambda one: one[0] != socket.AF_INET)[4][0])
 
 
@@ -44,9 +44,9 @@ class _Lookup(threading.Thread):
 
 
 class Resolver:
-    """Looks the name up for each connection. A container that was made anew has its old name and another address.
+    """Looks the name up for each connection, because a recreated container keeps its name but gets a new address.
 
-    It belongs to one thread. `answered` is called on another thread when an answer has come.
+    It belongs to one thread. `answered` is called on another thread when an answer has arrived.
     """
 
     def __init__(self, answered: Callable[[], None], answer_lasts: float = ANSWER_LASTS) -> None:

@@ -1,4 +1,4 @@
-"""What a client says to nodes, and when: hello, window, sending again, and going to another node.
+"""What a client says to nodes, and when: hello, window, resending and fail-over.
 
 Pure: no socket, clock, thread or randomness. A shell (shell.py) gives it events, and does what the actions say.
 """
@@ -52,19 +52,19 @@ class Session:
         self.options = options
         self.timing = options.timing
         self.link_timing = self.timing  # for answers and heartbeats on the present link
-        self._stalls = 0  # links since the last ack that may have been too slow for what was under way
+        self._stalls = 0  # links since the last ack that may have been too slow for what was in flight
         self._timed = 0  # the client sequence whose ack tells how fast this link is
         self._timed_since = 0.0
         self._slow_until = 0.0
         self._named = list(nodes)
-        self._nodes = list(nodes)  # in the order in which they are tried: those, and others that live
+        self._nodes = list(nodes)  # named and learned nodes, in the order in which they are tried
         self._place = options.first_node % len(nodes)  # in that list
-        self._ledger = 0  # the one that the last node wrote; 0: none has told
+        self._ledger = 0  # the ledger of the last node; 0 until a node has reported it
         self.state = State.WAITING
         self.outbox = Outbox()
         self.limits = wire.Limits()  # those of the present node
-        self._birth = 0  # of the session, as its welcome told it; 0: there was no welcome yet
-        self._late = ""  # what to say if the link does not come in time
+        self._birth = 0  # of the session, as its welcome reported it; 0 until the first welcome
+        self._late = ""  # the error text for when the link does not come up in time
         self.reason = ""  # why there is no progress, for people
         self.reason_code = "closed"  # the code that a node gave with it
         self._reason_at = 0  # what _failures_in_row was then
@@ -83,7 +83,7 @@ class Session:
 
     # --- for the shell --------------------------------------------------------------------------------
     def push(self, timestamp: int, payload: bytes, token: Any) -> None:
-        """Adds a message, for which there has to be room. Its outcome comes in a Settled with `token`.
+        """Adds a message, for which there must be room. Its outcome comes in a Settled with `token`.
 
         If `wants_step()` is true after it, step with Tick.
 
@@ -100,7 +100,7 @@ class Session:
 
     @property
     def trouble(self) -> str:
-        """Why there is no progress; empty: there is."""
+        """Why there is no progress; empty if all is well."""
         return self.reason if self.reason_code == "closed" else f"{self.reason_code}: {self.reason}"
 
     def check(self, size: int) -> None:
@@ -113,7 +113,7 @@ class Session:
 
     @property
     def node(self) -> Address:
-        """That it speaks to, or tries to."""
+        """The node that the session is connected to, or is trying to reach."""
         return self._nodes[self._place]
 
     def has_room(self) -> bool:
@@ -126,7 +126,7 @@ class Session:
         return self.is_idle() and bool(self.outbox.open.messages)
 
     def is_idle(self) -> bool:
-        """Whether no message is under way, so that a new one would go out at once."""
+        """Whether no message is in flight, so that a new one would go out at once."""
         return self.state is State.PUSHING and self.outbox.next == 0
 
     def next_wakeup(self) -> float | None:
@@ -155,7 +155,7 @@ class Session:
                     self._answer_deadline = now + self.timing.connect_timeout
             case Connected():
                 if self.state is State.CONNECTING:
-                    self._actions.append(Send(wire.ask_nodes()))  # its answer comes before that to the hello
+                    self._actions.append(Send(wire.ask_nodes()))  # it is answered before the hello
                     self._greet(now)
             case Disconnected(why):
                 if self.state is not State.WAITING:
@@ -205,7 +205,7 @@ class Session:
         self._actions.append(OpenLink(self.node))
 
     def _lose_link(self, why: str, now: float) -> None:
-        """The node is silent or gone. Or the link is slow, and the heartbeats wait for a frame that is on its way.
+        """The node is silent or gone. Or the link is slow, and the heartbeats are queued after a large frame.
 
         So from the second time on, each new link gets twice the time. For example, 1 MB needs 0.8 s at 10 Mbit/s. Its
         heartbeats get 0.25 s, 0.25 s again, 0.5 s, and then 1 s. The time grows only as far as the size can explain it.
@@ -215,10 +215,10 @@ class Session:
         self._fail_over(why, now)
 
     def _proves_fast(self, now: float) -> bool:
-        """Whether a link that got more time can do without it.
+        """Whether a link that got more time no longer needs it.
 
-        It can if all that was under way at one moment was acked within the usual time for a heartbeat. Small messages
-        are quick on a slow link too, so a late ack counts for a while.
+        That is so if everything that was in flight at one moment was acked within the usual time for a heartbeat. Small
+        messages are quick on a slow link too, so a late ack counts for a while.
         """
         if self.link_timing == self.timing or self.state is not State.PUSHING or self.outbox.acked < self._timed:
             return False
@@ -227,15 +227,16 @@ class Session:
         return now >= self._slow_until
 
     def _note_trouble(self, reason: str, code: str) -> None:
-        """The words of a node tell more than that other nodes cannot be reached. They count until its next turn."""
-        if code != "closed" or self.reason_code == "closed" or self._failures_in_row >= self._reason_at + len(self._nodes):
+        """A node's refusal says more than a failure to reach the others, so it is kept until that node's next turn."""
+        outdated = self._failures_in_row >= self._reason_at + len(self._nodes)
+        if code != "closed" or self.reason_code == "closed" or outdated:
             self.reason, self.reason_code, self._reason_at = reason, code, self._failures_in_row
 
     def _no_trouble(self) -> None:
         self.reason, self.reason_code = "", "closed"
 
     def _fail_over(self, why: str, now: float, code: str = "closed") -> None:
-        """Goes to the next node, at once as long as not all were tried, and then after a pause that grows."""
+        """Moves to the next node: at once until every node has been tried, and after a growing pause from then on."""
         self._note_trouble(why, code)
         self._actions.append(CloseLink(why))
         self.outbox.leave_link()
@@ -272,10 +273,10 @@ class Session:
         return outbox.in_flight_bytes == 0 or size <= self.limits.window_bytes
 
     def _why_too_large(self, batch: Batch) -> str:
-        """Why the batch is too large for this node; empty: it is not.
+        """Why the batch is too large for this node; empty if it fits.
 
         The node must not be left to find that out. For example, it refuses 1 and 2. After the first reject the later
-        messages get new numbers, and the second reject would be taken for that of the message which is 2 by then.
+        messages get new numbers, and the second reject would be applied to the message that has number 2 by then.
         """
         if batch.frame_bytes > self.limits.max_batch_bytes:
             return f"the node takes frames of at most {self.limits.max_batch_bytes} bytes"
@@ -286,13 +287,13 @@ class Session:
         outbox = self.outbox
         if self.state is not State.PUSHING:
             return
-        # To send again is no progress: the time until an ack is due begins with messages that were never sent.
+        # Resending is not progress, so the progress time-out restarts here only if no message was sent before.
         if outbox.numbered == 0:
             self._expect_progress(now)
         if outbox.next == 0:
             self._expect_answer(now)
         while True:
-            # If nothing is under way, the open batch goes at once. Otherwise it waits until it is full, or for an ack.
+            # If nothing is in flight, the open batch goes at once. Otherwise it waits until it is full, or for an ack.
             if outbox.next == 0 and not outbox.batches and outbox.open.messages:
                 outbox.seal()
             if outbox.next == len(outbox.batches) or not self._window_open():
@@ -345,10 +346,10 @@ class Session:
         self._batch_bytes = min(self.options.batch_bytes, limits.max_batch_bytes)
 
     def _learn_nodes(self, living: Sequence[str]) -> None:
-        """So a client that was told one address survives the loss of that node.
+        """Adds the nodes that a node reports, so that a client with one address survives the loss of that node.
 
-        Nodes that nobody named may be out of reach, so before each further one a named node has its turn again. With node
-        a named, and b, c and d learned, the order is a, b, a, c, a, d.
+        Learned nodes may be unreachable, so a named node gets another turn between any two of them. With node a named,
+        and b, c and d learned, the order is a, b, a, c, a, d.
         """
         present = self.node
         self._nodes = list(self._named)
@@ -361,7 +362,7 @@ class Session:
             self._place = self._nodes.index(present)
 
     def _on_nodes(self, ring: wire.Nodes, now: float) -> None:
-        """An address that nobody named may lead to the node of another ring, where nothing of this client must go.
+        """A learned address may lead to a node of another ring, where this client's messages must not go.
 
         For example, the client reaches its node through a tunnel, and that node calls itself 127.0.0.1:5000. On the
         client's machine that is a ring of its own.
@@ -448,8 +449,8 @@ class Session:
         elif code == "wrong_name":
             self._end(Unknown(code, text), Refused(code, text))
         elif code in ("gap", "hello_first"):
-            # With a sequence it answers a batch from before the hello, whose own answer will come. Without, it is that
-            # answer.
+            # With a sequence it answers a batch from before the hello, whose own answer is still to come. Without one,
+            # it answers the hello.
             if self.state is State.GREETING and reject.sequence != 0:
                 return
             if self._hellos_in_row >= HELLOS_IN_ROW_MAX:
@@ -463,20 +464,20 @@ class Session:
         """After a retired session a new one begins, unless a message of the old one may have been written."""
         self.outbox.take_back(reject.sequence)  # from there on nothing was written, and never will be
         if reject.code == "conflict" and self.outbox.sent == 0:
-            # Another instance said its first hello in the same round, and was before this one. Its process may be dead.
+            # Another instance said its first hello in the same round, and won. Its process may be dead.
             self._fail_over(reject.text, now, reject.code)
         elif reject.code == "session_retired" and self.outbox.numbered == 0:
             self.instance = self._new_instance()
             self.outbox.renew()
             self._birth = 0
-            # It gets a new link, so that no late answer to the old session can be taken for one to the new one.
+            # It gets a new link, so that a late answer to the old session cannot reach the new one.
             self._actions.append(CloseLink("a new session begins"))
             self._open_link(now)
         else:
             self._end(Unknown(reject.code, reject.text), Refused(reject.code, reject.text))
 
     def _on_refused_batch(self, reject: wire.Reject, now: float) -> None:
-        """Final for one message. Its batch is halved until that one is found, because the others must not be lost."""
+        """The refusal is final for one message. Halves its batch until it is found, so that the others survive."""
         error = Refused(reject.code, reject.text)
         if self.state is State.GREETING and reject.sequence == 0:
             self._end(Unknown(reject.code, reject.text), error)  # the hello itself is refused, as any node would do

@@ -51,7 +51,7 @@ def timestamp_of(time: int | None) -> int:
 
 
 def _new_instance() -> int:
-    """Never one that was used: messages that an earlier process sent under its own may still be written."""
+    """A random instance. An old one must not be reused: messages that were sent under it may still be written."""
     return 1 + secrets.randbelow(wire.INTEGER_MAX)
 
 
@@ -94,7 +94,7 @@ class Shell:
 
     @property
     def instance(self) -> int:
-        """The present instance. It changes when the session was retired."""
+        """The current instance. It changes when the session was retired."""
         return self._session.instance
 
     @property
@@ -105,7 +105,7 @@ class Shell:
 
     @property
     def trouble(self) -> str:
-        """Why there is no progress now, with the node's name; empty: there is."""
+        """Why there is no progress now, with the node's name; empty if all is well."""
         return self._with_node(self._session.trouble)
 
     # --- for derived classes -------------------------------------------------------------------------
@@ -117,7 +117,7 @@ class Shell:
         raise NotImplementedError
 
     def _changed_now(self) -> None:
-        """There is room, an outcome, or the end of the client, and somebody may wait for that."""
+        """Wakes the callers that wait for room, for an outcome, or for the end of the client."""
         raise NotImplementedError
 
     def _watch(self, descriptor: int) -> None:
@@ -157,7 +157,7 @@ class Shell:
         return f"{reason} (now at {self._session.node})" if reason else ""
 
     def _raise_first_error(self, errors: list[Error]) -> None:
-        """errors: `_errors` when the caller began to wait. All that wait together have that list, and all are told."""
+        """errors: `_errors` when the caller began to wait. Callers that wait together share it, and all raise."""
         if errors:
             if self._errors is errors:
                 self._errors = []

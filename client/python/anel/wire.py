@@ -62,8 +62,8 @@ class Byed(NamedTuple):
 
 
 class Nodes(NamedTuple):
-    ledger: int  # the one that the node writes
-    nodes: list[str]  # where clients reach the nodes that live
+    ledger: int  # the ledger that the node writes
+    nodes: list[str]  # where clients reach the live nodes
 
 
 class Other(NamedTuple):
@@ -80,7 +80,7 @@ class Unreadable(ValueError):
 
 
 def hello(client_id: str, instance: int, sent: int, birth: int = 0) -> bytes:
-    """birth: of the session that it goes on with; 0: the client has pushed nothing, and may begin in any session."""
+    """birth: of the session to continue; 0 if the client has pushed nothing, and may begin in any session."""
     return _pack([VERSION, "hello", client_id, instance, sent, *([birth] if birth else [])])
 
 
@@ -94,7 +94,7 @@ def ask_nodes() -> bytes:
 
 
 def message(timestamp: int, payload: bytes) -> bytes:
-    """One message, in the form that a push has it."""
+    """One message, packed as it appears in a push."""
     return _MESSAGE_HEAD.pack(0x92, 0xD3, timestamp, 0xC6, len(payload)) + payload
 
 
@@ -105,7 +105,7 @@ def push(client_id: str, instance: int, first: int, messages: list[bytes]) -> by
 
 
 def decode(frame: bytes) -> Reply:
-    """Reads an answer. @raise Unreadable: this is no answer of a node that speaks version 1."""
+    """Reads an answer. @raise Unreadable: the frame is not an answer from a node that speaks version 1."""
     try:
         fields = msgpack.unpackb(frame, unicode_errors="surrogateescape")
     except (ValueError, TypeError, msgpack.UnpackException) as error:
