@@ -70,9 +70,7 @@ void Daemon::take_turn() {
     // Only now, because one of the inputs above may be what the time-out waited for.
     if (const auto wakeup = parts_.node.next_wakeup(); wakeup && *wakeup <= steady_now()) step(Ticked{});
     sync(true);
-    observer_.saw(parts_.transport.guard_counters(), steady_now());
-    observer_.saw(parts_.transport.client_counters(), steady_now());
-    observer_.saw(parts_.transport.nodes_not_let_in(), steady_now());
+    observer_.saw(parts_.transport.counters(), steady_now());
     if (parts_.transport.figures_asked()) parts_.transport.tell_figures(texts_.figures(report()));
     if (ready_.questions) {
         const auto now = report();
@@ -169,16 +167,8 @@ bool Daemon::answer_question(const ClientArrived& arrived) {
 }
 
 Report Daemon::report() const {
-    return {parts_.node.status(),
-            observer_.counters(),
-            observer_.histograms(),
-            observer_.token(),
-            observer_.views(),
-            parts_.transport.link_counters(),
-            parts_.transport.control_counters(),
-            parts_.transport.client_counters(),
-            parts_.transport.guard_counters(),
-            parts_.transport.keys_needed()};
+    return {parts_.node.status(), observer_.counters(),        observer_.histograms(),        observer_.token(),
+            observer_.views(),    parts_.transport.counters(), parts_.transport.keys_needed()};
 }
 
 void Daemon::step(Input input) {

@@ -26,10 +26,7 @@ struct Report {
     RingHistograms histograms;
     TokenSeen token;
     std::deque<ViewSeen> views;
-    LinkCounters links;
-    ControlCounters control;
-    ClientCounters clients;
-    GuardCounters guard;
+    TransportCounters transport;
     bool keys_needed = false;  ///< clients without a key are refused
 };
 /// Another thread's question about the report. The loop's thread calls it.

@@ -150,37 +150,33 @@ void Observer::look_at(const Token& token) {
     for (const auto& bid : token.open->bids) token_.bids.push_back({bid.node, bid.entries.size()});
 }
 
-void Observer::saw(const GuardCounters& guard, Instant now) {
-    if ((guard.refused == guard_.refused && guard.cut == guard_.cut) || !says_guard_.may_say(now)) return;
-    if (guard.refused > guard_.refused) {
-        spdlog::warn("too many clients: {} are connected, {} were turned away", guard.connections,
-                     guard.refused - guard_.refused);
+void Observer::saw(const TransportCounters& counters, Instant now) {
+    const auto& [links, control, clients, guard] = counters;
+    const auto refused = guard.refused - logged_.guard.refused;
+    const auto cut = guard.cut - logged_.guard.cut;
+    if (refused + cut > 0 && says_guard_.may_say(now)) {
+        if (refused > 0)
+            spdlog::warn("too many clients: {} are connected, {} were turned away", guard.connections, refused);
+        if (cut > 0)
+            spdlog::warn("too much memory: {} clients were cut that sent more than can be taken, or do not read", cut);
+        logged_.guard = guard;
     }
-    if (guard.cut > guard_.cut) {
-        spdlog::warn("too much memory: {} clients were cut that sent more than can be taken, or do not read",
-                     guard.cut - guard_.cut);
-    }
-    guard_ = guard;
-}
-
-void Observer::saw(const ClientCounters& clients, Instant now) {
-    const auto without_right = clients.without_key + clients.unknown_key + clients.wrong_name;
-    if (without_right != without_right_ && says_keys_.may_say(clients.last_refused.address, now)) {
+    const auto for_keys = clients.without_key + clients.unknown_key + clients.wrong_name;
+    if (for_keys != logged_for_keys_ && says_keys_.may_say(clients.last_refused, now)) {
         spdlog::warn(
             "refused {} times, the last time from {}: clients need a key. In all, {} requests came without one, {} "
             "connections with one that is not known, {} requests for client ids that the key is not for",
-            without_right - std::exchange(without_right_, without_right), clients.last_refused.address,
-            clients.without_key, clients.unknown_key, clients.wrong_name);
+            for_keys - std::exchange(logged_for_keys_, for_keys), clients.last_refused, clients.without_key,
+            clients.unknown_key, clients.wrong_name);
     }
-    if (clients.malformed == dropped_ || !says_dropped_.may_say(now)) return;
-    spdlog::warn("{} messages of clients were dropped: a request is one frame, or one after an empty frame",
-                 clients.malformed - std::exchange(dropped_, clients.malformed));
-}
-
-void Observer::saw(const ZapHandler::NotLetIn& no_nodes, Instant now) {
-    if (no_nodes.count == no_nodes_ || !says_no_nodes_.may_say(no_nodes.last.address, now)) return;
-    spdlog::warn("refused {} times, the last time from {}: only nodes of this ring may connect to a cluster port",
-                 no_nodes.count - std::exchange(no_nodes_, no_nodes.count), no_nodes.last.address);
+    if (clients.malformed != logged_.clients.malformed && says_dropped_.may_say(now)) {
+        spdlog::warn("{} messages of clients were dropped: a request is one frame, or one after an empty frame",
+                     clients.malformed - std::exchange(logged_.clients.malformed, clients.malformed));
+    }
+    if (control.refused != logged_.control.refused && says_no_nodes_.may_say(control.last_refused, now)) {
+        spdlog::warn("refused {} times, the last time from {}: only nodes of this ring may connect to a cluster port",
+                     control.refused - std::exchange(logged_.control.refused, control.refused), control.last_refused);
+    }
 }
 
 bool SeldomForEach::may_say(const std::string& address, Instant now) {

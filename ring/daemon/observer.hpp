@@ -12,9 +12,7 @@
 #include "ring/core/io.hpp"
 #include "ring/core/node.hpp"
 #include "ring/daemon/ack_timer.hpp"
-#include "ring/transport/client_port.hpp"
-#include "ring/transport/guard/client_guard.hpp"
-#include "ring/transport/guard/zap_handler.hpp"
+#include "ring/transport/counters.hpp"
 
 namespace anel {
 
@@ -93,13 +91,8 @@ public:
     explicit Observer(NodeId self) : self_{self} {}
     void saw(const Input& input, Moment now);
     void saw(const Action& action, Moment now);
-    /// Logs connections of clients that were refused or closed, at most every few seconds.
-    void saw(const GuardCounters& guard, Instant now);
-    /// Logs messages of clients that were dropped without an answer, at most every few seconds, and the addresses of
-    /// clients that were refused for their keys.
-    void saw(const ClientCounters& clients, Instant now);
-    /// Logs the addresses of those who wanted to speak as a node and are none.
-    void saw(const ZapHandler::NotLetIn& no_nodes, Instant now);
+    /// Logs the connections and requests that were refused, cut or dropped since the last such line.
+    void saw(const TransportCounters& counters, Instant now);
     /// Call this after a step for whose input may_change_view() was true.
     void after(const NodeStatus& status, Moment now);
     /// Whether this input can change the view. Most inputs cannot, and for them the status need not be looked at.
@@ -130,13 +123,11 @@ private:
     TokenSeen token_;
     std::optional<Instant> lap_began_;
     std::deque<ViewSeen> views_;
-    GuardCounters guard_;  ///< at the last log line about them
+    TransportCounters logged_;           ///< each counter as it was at the last log line about it
+    std::uint64_t logged_for_keys_ = 0;  ///< the same for the sum of all refusals because of keys
     Seldom says_guard_;
-    std::uint64_t dropped_ = 0;  ///< messages of clients, at the last log line about them
     Seldom says_dropped_;
-    std::uint64_t without_right_ = 0;  ///< clients that were refused for their keys, at the last log line about them
     SeldomForEach says_keys_;
-    std::uint64_t no_nodes_ = 0;  ///< that wanted to speak as nodes, at the last log line about them
     SeldomForEach says_no_nodes_;
     Seldom says_refused_;
     std::string reason_ = "start";  ///< the latest event that can end a view

@@ -93,7 +93,7 @@ void put_state(Families& out, const Report& report, const Life& life) {
               node.pending_bytes);
     out.gauge("sessions", "Sessions of the ledger.", node.sessions);
     out.gauge("clients", "Client ids that this node remembers.", node.clients);
-    out.gauge("connections", "Open connections of clients.", report.guard.connections);
+    out.gauge("connections", "Open connections of clients.", report.transport.guard.connections);
     out.gauge("memory_bytes", "Resident memory of this process.", resident_bytes());
     out.gauge("memory_bytes_max", "Most memory that this process uses with its settings.",
               memory_bytes_max(life.settings));
@@ -131,29 +131,29 @@ void put_ring_counters(Families& out, const RingCounters& ring) {
     out.counter("busys_total", "Busy answers sent to clients.", ring.busys);
 }
 
-void put_transport_counters(Families& out, const Report& report) {
+void put_transport_counters(Families& out, const TransportCounters& counters) {
+    const auto& [links, control, clients, guard] = counters;
     out.counter("connections_refused_total", "Connections that were closed because there were too many.",
-                report.guard.refused);
+                guard.refused);
     out.counter("connections_cut_total", "Connections that were closed because too much of their data was unread.",
-                report.guard.cut);
-    out.counter("client_answers_dropped_total", "Answers to clients that were gone or did not read.",
-                report.clients.dropped);
-    out.counter("client_malformed_total", "Messages of clients that could not be requests.", report.clients.malformed);
+                guard.cut);
+    out.counter("client_answers_dropped_total", "Answers to clients that were gone or did not read.", clients.dropped);
+    out.counter("client_malformed_total", "Messages of clients that could not be requests.", clients.malformed);
     out.counter("client_without_key_total", "Requests that were refused because clients need a key.",
-                report.clients.without_key);
+                clients.without_key);
     out.counter("client_unknown_key_total", "Connections that were refused because nobody has their key.",
-                report.clients.unknown_key);
+                clients.unknown_key);
     out.counter("client_wrong_name_total", "Requests that were refused because the key is for other client ids.",
-                report.clients.wrong_name);
-    out.counter("control_received_total", "Control messages of other nodes.", report.control.received);
-    out.counter("control_malformed_total", "Control messages that could not be read.", report.control.malformed);
+                clients.wrong_name);
+    out.counter("control_received_total", "Control messages of other nodes.", control.received);
+    out.counter("control_malformed_total", "Control messages that could not be read.", control.malformed);
     out.counter("control_refused_total", "Connections that were refused because no living node has their key.",
-                report.control.refused);
-    out.counter("link_received_total", "Messages that came over links.", report.links.received);
-    out.counter("link_sent_total", "Messages sent over links.", report.links.sent);
-    out.counter("link_refused_total", "Messages that a link had no room for.", report.links.refused);
-    out.counter("link_malformed_total", "Messages over links that could not be read.", report.links.malformed);
-    out.counter("link_dropped_total", "Links whose connection was lost.", report.links.dropped);
+                control.refused);
+    out.counter("link_received_total", "Messages that came over links.", links.received);
+    out.counter("link_sent_total", "Messages sent over links.", links.sent);
+    out.counter("link_refused_total", "Messages that a link had no room for.", links.refused);
+    out.counter("link_malformed_total", "Messages over links that could not be read.", links.malformed);
+    out.counter("link_dropped_total", "Links whose connection was lost.", links.dropped);
 }
 
 void put_output_feed(Families& out, const FeedFigures& feed) {
@@ -175,7 +175,7 @@ std::string metrics_text(const Report& report, const Life& life) {
     put_state(out, report, life);
     put_histograms(out, report, life);
     put_ring_counters(out, report.ring);
-    put_transport_counters(out, report);
+    put_transport_counters(out, report.transport);
     put_output_feed(out, *life.output_feed);
     return out.text();
 }

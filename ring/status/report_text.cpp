@@ -77,7 +77,7 @@ nlohmann::ordered_json status_object(const Report& report, const Life& life, Ins
         {"pending_bytes", node.pending_bytes},
         {"sessions", node.sessions},
         {"clients", node.clients},
-        {"connections", report.guard.connections},
+        {"connections", report.transport.guard.connections},
         {"keys_needed", report.keys_needed},
         {"connections_max", life.settings.connections},
         {"memory_bytes", resident_bytes()},

@@ -11,19 +11,19 @@ constexpr int malformed_per_turn = 64;
 }  // namespace
 
 ClientPort::ClientPort(zmq::context_t& context, const Endpoint& at, std::size_t frame_bytes_max, ClientBounds bounds,
-                       const std::optional<KeyPair>& own)
+                       ClientCounters& counters, const std::optional<KeyPair>& own)
     : has_keys_{own.has_value()},
       frame_bytes_max_{frame_bytes_max},
       socket_{open_socket(context, SocketKind::client_port, frame_bytes_max, {}, {own.value_or(KeyPair{}), {}})},
       port_{listen_at(socket_, at)},
-      known_{port_, &ClientRights::push} {
-    guard_ = std::make_unique<ClientGuard>(context, socket_.raw(), bounds);
-}
+      known_{port_, &ClientRights::push},
+      guard_{context, socket_.raw(), bounds},
+      counters_{counters} {}
 
 void ClientPort::clients_are(const ClientKeys& keys) {
     keys_needed_ = keys.needed;
     known_.keep(keys);
-    if (!has_keys_) guard_->limit_connections(keys.needed ? limits::strangers_part : 1);
+    if (!has_keys_) guard_.limit_connections(keys.needed ? limits::strangers_part : 1);
 }
 
 bool ClientPort::admits(const ClientArrived& arrived, const KnownClient* client, int descriptor) {
@@ -32,7 +32,7 @@ bool ClientPort::admits(const ClientArrived& arrived, const KnownClient* client,
         has_keys_ ? refusal_of_name(*client, arrived.frame.bytes()) : refusal_without_key(arrived.frame.bytes());
     if (!refusal) return true;
     ++(has_keys_ ? counters_.wrong_name : counters_.without_key);
-    counters_.last_refused = {peer_address(descriptor), std::chrono::steady_clock::now()};
+    counters_.last_refused = peer_address(descriptor);
     static_cast<void>(reply(arrived.connection, *refusal));
     return false;
 }
@@ -41,7 +41,7 @@ std::optional<ClientArrived> ClientPort::next() {
     for (int tries = 0; tries < malformed_per_turn; ++tries) {
         auto received = receive_from_peer(socket_, frame_bytes_max_, has_keys_);
         if (!received) break;
-        guard_->count_read(received->descriptor, received->wire_bytes, received->key);
+        guard_.count_read(received->descriptor, received->wire_bytes, received->key);
         if (is_probe(*received)) continue;
         const int descriptor = received->descriptor;
         const auto* client = has_keys_ ? known_.speaker(descriptor, received->key) : nullptr;

@@ -10,22 +10,21 @@ constexpr int messages_per_turn = 256;
 }  // namespace
 
 ControlPort::ControlPort(zmq::context_t& context, const Endpoint& at, NodeId self, Incarnation incarnation,
-                         const KeyPair& key)
+                         const KeyPair& key, ControlCounters& counters)
     : self_{self},
       incarnation_{incarnation},
       socket_{open_socket(context, SocketKind::control_port, limits::control_bytes_max, {}, {key, {}})},
-      port_{listen_at(socket_, at)} {}
+      port_{listen_at(socket_, at)},
+      counters_{counters} {}
 
 void ControlPort::receive(std::vector<Input>& inputs) {
     if (!readable_) return;
     for (int count = 0; count < messages_per_turn; ++count) {
         const auto received = receive_frames(socket_, 2, 2 * limits::control_bytes_max);
         if (!received) return;
-        if (received->overlong || received->frames.size() != 2) {
-            ++counters_.malformed;
-            continue;
-        }
-        auto frame = decode_control(received->frames[1].bytes());
+        const bool one_frame = !received->overlong && received->frames.size() == 2;
+        auto frame =
+            one_frame ? decode_control(received->frames[1].bytes()) : failure(ErrorCode::malformed, "not one frame");
         if (!frame) {
             ++counters_.malformed;
             continue;

@@ -5,21 +5,17 @@
 #include <vector>
 
 #include "ring/core/io.hpp"
+#include "ring/transport/counters.hpp"
 #include "ring/transport/sockets.hpp"
 #include "ring/transport/wire/codec.hpp"
 
 namespace anel {
 
-struct ControlCounters {
-    std::uint64_t received = 0;
-    std::uint64_t malformed = 0;
-    std::uint64_t refused = 0;  ///< connections of somebody who is no living node
-};
-
 class ControlPort {
 public:
     /// Throws zmq::error_t where the address cannot be bound.
-    ControlPort(zmq::context_t& context, const Endpoint& at, NodeId self, Incarnation incarnation, const KeyPair& key);
+    ControlPort(zmq::context_t& context, const Endpoint& at, NodeId self, Incarnation incarnation, const KeyPair& key,
+                ControlCounters& counters);
 
     void watch(PollSet& set) { set.add(socket_, readable_); }
     /// Reads what other nodes have said since the last call, and no more than one turn may take.
@@ -29,7 +25,6 @@ public:
     void tell_figures(const std::string& json);
     /// The system may have chosen it.
     [[nodiscard]] std::uint16_t port() const { return port_; }
-    [[nodiscard]] const ControlCounters& counters() const { return counters_; }
 
 private:
     struct FiguresAsked {
@@ -43,7 +38,7 @@ private:
     std::uint16_t port_ = 0;
     bool readable_ = false;
     std::vector<FiguresAsked> figures_asked_;  ///< no more than one turn receives
-    ControlCounters counters_;
+    ControlCounters& counters_;
 };
 
 }  // namespace anel

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "ring/core/io.hpp"
+#include "ring/transport/counters.hpp"
 #include "ring/transport/frames.hpp"
 #include "ring/transport/sockets.hpp"
 
@@ -29,14 +30,6 @@ struct LinkOptions {
     std::size_t frame_bytes_max = 0;
     KeyPair key;
     Heartbeat heartbeat{};
-};
-
-struct LinkCounters {
-    std::uint64_t received = 0;
-    std::uint64_t sent = 0;
-    std::uint64_t refused = 0;    ///< messages that found no room or no connection
-    std::uint64_t malformed = 0;  ///< messages that could not be read
-    std::uint64_t dropped = 0;    ///< links whose connection is gone
 };
 
 class Links {

@@ -119,13 +119,6 @@ void cut_connection(int descriptor, std::uint16_t port);
 /// The numeric host at the other end of a TCP connection; "-" if it has just ended.
 [[nodiscard]] std::string peer_address(int descriptor);
 
-/// Somebody who was refused, for the log.
-struct Refused {
-    std::string address;
-    std::chrono::steady_clock::time_point at{};
-    friend bool operator<(const Refused& left, const Refused& right) { return left.at < right.at; }
-};
-
 /// What has happened to a connection of a socket.
 enum class ConnectionEvent {
     opened,   ///< there is a TCP connection

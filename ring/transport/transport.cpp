@@ -18,17 +18,18 @@ constexpr PortRange client_ports{5000, 5000 + limits::nodes_max - 1};
 Transport::Transport(zmq::context_t& context, const TransportOptions& options, Endpoint& binding)
     : context_{context},
       options_{options},
-      control_{context, binding = {options.bind_host, options.control_port}, options.self, options.incarnation,
-               options.key},
+      control_{context,      binding = {options.bind_host, options.control_port},
+               options.self, options.incarnation,
+               options.key,  counters_.control},
       clients_{context, binding = {options.bind_host, options.client_port}, options.client_frame_bytes_max,
-               options.client_bounds},
+               options.client_bounds, counters_.clients},
       peers_{context, options.self, options.incarnation, options.key, options.heartbeat},
       links_{context, LinkOptions{.bind_host = options.bind_host,
                                   .ports = options.link_ports,
                                   .frame_bytes_max = options.link_frame_bytes_max,
                                   .key = options.key,
                                   .heartbeat = options.heartbeat}},
-      admission_{context},
+      admission_{context, counters_},
       own_host_{options.own_name, options.own_host} {}
 
 Result<std::unique_ptr<Transport>> Transport::open(zmq::context_t& context, const TransportOptions& options) {
@@ -61,7 +62,7 @@ Result<void> Transport::clients_are(const ClientKeys& keys) {
     const auto at = ANEL_TRY(encrypted({options_.bind_host, clients_.port()}));
     try {
         clients_with_keys_ = std::make_unique<ClientPort>(context_, at, options_.client_frame_bytes_max,
-                                                          options_.client_bounds, keys.own);
+                                                          options_.client_bounds, counters_.clients, keys.own);
     } catch (const zmq::error_t& error) {
         return cannot_listen("tcp://" + to_text(at), error);
     } catch (const std::system_error& error) {  // the guard got no thread
@@ -83,33 +84,12 @@ std::optional<ClientArrived> Transport::next_from_client() {
     return std::nullopt;
 }
 
-ClientCounters Transport::client_counters() const {
-    auto sum = clients_.counters();
-    if (!clients_with_keys_) return sum;
-    const auto& unknown = admission_.clients_not_let_in();
-    sum.unknown_key = unknown.count;
-    const auto& more = clients_with_keys_->counters();
-    sum.dropped += more.dropped;
-    sum.malformed += more.malformed;
-    sum.wrong_name += more.wrong_name;
-    sum.last_refused = std::max(sum.last_refused, std::max(unknown.last, more.last_refused));
-    return sum;
-}
-
-ControlCounters Transport::control_counters() const {
-    auto counters = control_.counters();
-    counters.refused = admission_.nodes_not_let_in().count;
-    return counters;
-}
-
-GuardCounters Transport::guard_counters() const {
-    auto sum = clients_.guard_counters();
-    if (!clients_with_keys_) return sum;
-    const auto more = clients_with_keys_->guard_counters();
-    sum.connections += more.connections;
-    sum.refused += more.refused;
-    sum.cut += more.cut;
-    return sum;
+const TransportCounters& Transport::counters() {
+    counters_.links = links_.counters();
+    const auto plain = clients_.guard_counters();
+    const auto keyed = clients_with_keys_ ? clients_with_keys_->guard_counters() : GuardCounters{};
+    counters_.guard = {plain.connections + keyed.connections, plain.refused + keyed.refused, plain.cut + keyed.cut};
+    return counters_;
 }
 
 void Transport::wait(std::optional<std::chrono::milliseconds> at_most,

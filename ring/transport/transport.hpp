@@ -91,13 +91,7 @@ public:
         peers_.finish(linger);
     }
 
-    [[nodiscard]] const LinkCounters& link_counters() const { return links_.counters(); }
-    /// Of both ports.
-    [[nodiscard]] ClientCounters client_counters() const;
-    [[nodiscard]] GuardCounters guard_counters() const;
-    [[nodiscard]] ControlCounters control_counters() const;
-    /// Those who wanted to speak as a node and are none.
-    [[nodiscard]] const ZapHandler::NotLetIn& nodes_not_let_in() const { return admission_.nodes_not_let_in(); }
+    [[nodiscard]] const TransportCounters& counters();
 
     /// Throws zmq::error_t; callers use open(). @param binding  set to the address that is being bound, so that open()
     /// can say which one failed
@@ -106,6 +100,7 @@ public:
 private:
     zmq::context_t& context_;
     TransportOptions options_;
+    TransportCounters counters_;
     ControlPort control_;
     ClientPort clients_;
     std::unique_ptr<ClientPort> clients_with_keys_;  ///< none: no client has a key

@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "common/descriptor.hpp"
+#include "ring/transport/counters.hpp"
 #include "ring/transport/guard/heartbeat_bytes.hpp"
 #include "ring/transport/sockets.hpp"
 
@@ -32,11 +33,6 @@ namespace anel {
 struct ClientBounds {
     std::size_t connections = 16'384;                      ///< at one time
     std::uint64_t memory_bytes = std::uint64_t{1} << 30U;  ///< limit for this whole process
-};
-struct GuardCounters {
-    std::uint64_t connections = 0;  ///< now
-    std::uint64_t refused = 0;      ///< cut because too many were connected
-    std::uint64_t cut = 0;          ///< cut because too much of their data waited
 };
 
 class ClientGuard {

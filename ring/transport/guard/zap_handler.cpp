@@ -15,8 +15,8 @@ constexpr std::chrono::milliseconds look_every{20};
 
 }  // namespace
 
-ZapHandler::ZapHandler(zmq::context_t& context)
-    : socket_{open_socket(context, SocketKind::zap_handler, question_bytes_max)} {
+ZapHandler::ZapHandler(zmq::context_t& context, TransportCounters& counters)
+    : socket_{open_socket(context, SocketKind::zap_handler, question_bytes_max)}, counters_{counters} {
     socket_.raw().bind("inproc://zeromq.zap.01");
 }
 
@@ -43,7 +43,8 @@ void ZapHandler::answer_about_client(const Question& question) {
     const bool may =
         known && (question.domain == zap_clients ? client->second.rights.push : client->second.rights.read);
     if (may) return send(question, "200", "OK", question.key);
-    no_clients_ = {no_clients_.count + 1, {question.address, std::chrono::steady_clock::now()}};
+    ++counters_.clients.unknown_key;
+    counters_.clients.last_refused = question.address;
     send(question, "400", known ? "the key has no right to that" : "nobody has this key");
 }
 
@@ -51,8 +52,10 @@ void ZapHandler::answer(const Question& question) {
     // After 300 ("temporary error") a node tries again. After 400 it would give up for good, although it may only have
     // been silent for long, so that its registration had run out.
     const bool known = !question.key.empty() && keys_.contains(question.key);
-    if (!known) no_nodes_ = {no_nodes_.count + 1, {question.address, std::chrono::steady_clock::now()}};
-    send(question, known ? "200" : "300", known ? "OK" : "no living node has this key");
+    if (known) return send(question, "200", "OK");
+    ++counters_.control.refused;
+    counters_.control.last_refused = question.address;
+    send(question, "300", "no living node has this key");
 }
 
 void ZapHandler::receive() {

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "ring/core/node_register.hpp"
+#include "ring/transport/counters.hpp"
 #include "ring/transport/frames.hpp"
 #include "ring/transport/guard/client_keys.hpp"
 #include "ring/transport/sockets.hpp"
@@ -20,7 +21,7 @@ namespace anel {
 class ZapHandler {
 public:
     /// A context has one handler. Throws zmq::error_t.
-    explicit ZapHandler(zmq::context_t& context);
+    ZapHandler(zmq::context_t& context, TransportCounters& counters);
 
     /// These nodes live. Their keys are let in from now on, and no others.
     void nodes_are(const Registrations& nodes);
@@ -33,13 +34,6 @@ public:
     void receive();
     /// Somebody with an unknown key waits for nodes_are(). It may be a node that has started since the last one.
     [[nodiscard]] bool waits_for_register() const { return unknown_.has_value(); }
-
-    struct NotLetIn {
-        std::uint64_t count = 0;
-        Refused last;
-    };
-    [[nodiscard]] const NotLetIn& clients_not_let_in() const { return no_clients_; }  ///< readers, too
-    [[nodiscard]] const NotLetIn& nodes_not_let_in() const { return no_nodes_; }
 
 private:
     /// A question of libzmq.
@@ -58,8 +52,7 @@ private:
     bool readable_ = false;
     std::set<std::string> keys_;  ///< of nodes
     ClientKeys clients_;
-    NotLetIn no_clients_;
-    NotLetIn no_nodes_;
+    TransportCounters& counters_;
     std::optional<Question> unknown_;
     std::chrono::steady_clock::time_point next_look_{};
 };

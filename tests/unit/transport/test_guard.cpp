@@ -38,7 +38,8 @@ BOOST_AUTO_TEST_CASE(an_encrypted_message_counts_as_many_bytes_as_the_kernel_rec
 
 BOOST_AUTO_TEST_CASE(a_client_of_which_nothing_waits_is_not_cut) {
     zmq::context_t context;
-    ClientPort port{context, {"127.0.0.1", 0}, 100'000, {.memory_bytes = 1}};
+    ClientCounters counters;
+    ClientPort port{context, {"127.0.0.1", 0}, 100'000, {.memory_bytes = 1}, counters};
     const auto sender_of = [&](std::size_t bytes) {
         zmq::socket_t socket{context, zmq::socket_type::dealer};
         socket.set(zmq::sockopt::linger, 0);

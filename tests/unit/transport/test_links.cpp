@@ -29,7 +29,8 @@ LinkOptions options(const KeyPair& key, PortRange ports = {}) {
 /// Two nodes' links, and what came in at each.
 struct LinkWorld {
     zmq::context_t context;
-    ZapHandler admission{context};
+    TransportCounters counters;
+    ZapHandler admission{context, counters};
     KeyPair key_here = *new_key_pair();
     KeyPair key_there = *new_key_pair();
     Links here{context, options(key_here)};

@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(a_node_at_the_address_of_another_one_is_not_taken_for_it) {
     zero.transport->perform(SendControl{NodeId{2}, Join{Epoch{2}}});
     BOOST_REQUIRE(until({&zero, &two}, [&] { return !two.inputs.empty(); }));
     BOOST_TEST((std::get<ControlArrived>(two.inputs[0]).message == Control{Join{Epoch{2}}}));
-    BOOST_TEST(two.transport->control_counters().received == 1);
+    BOOST_TEST(two.transport->counters().control.received == 1);
 }
 
 BOOST_AUTO_TEST_CASE(a_node_that_the_register_does_not_have_is_not_heard_until_it_is_there) {
@@ -289,7 +289,7 @@ BOOST_AUTO_TEST_CASE(messages_of_too_many_frames_are_dropped_and_counted) {
     dealer.send(zmq::str_buffer("good"), zmq::send_flags::none);
     BOOST_REQUIRE(until({&zero}, [&] { return !zero.clients.empty(); }));
     BOOST_TEST(zero.clients[0].frame.text() == "good");
-    BOOST_TEST(zero.transport->client_counters().malformed == 4);
+    BOOST_TEST(zero.transport->counters().clients.malformed == 4);
 }
 
 BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_cuts_the_sender_off_and_nobody_else) {
@@ -316,14 +316,14 @@ BOOST_AUTO_TEST_CASE(a_client_that_does_not_read_or_is_gone_costs_dropped_answer
         for (int count = 0; count < 2000; ++count) {
             zero.transport->perform(ReplyClient{zero.clients[0].connection, large});
         }
-        BOOST_TEST(zero.transport->client_counters().dropped > 0);  // and not one of them was waited for
+        BOOST_TEST(zero.transport->counters().clients.dropped > 0);  // and not one of them was waited for
     }
-    const auto dropped = zero.transport->client_counters().dropped;
+    const auto dropped = zero.transport->counters().clients.dropped;
     until(
         {&zero}, [] { return false; }, 200ms);
     zero.transport->perform(ReplyClient{zero.clients[0].connection, TextOk{Sequence{1}}});
     zero.transport->perform(ReplyClient{Connection{"nobody", {}}, TextOk{Sequence{1}}});
-    BOOST_TEST(zero.transport->client_counters().dropped == dropped + 2);
+    BOOST_TEST(zero.transport->counters().clients.dropped == dropped + 2);
 }
 
 BOOST_AUTO_TEST_CASE(both_client_ports_are_heard_in_turn) {
