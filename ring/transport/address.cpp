@@ -7,22 +7,19 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <array>
 
 #include "common/descriptor.hpp"
 #include "common/lines.hpp"
 
 namespace anel {
-namespace {
 
-std::string numeric(const sockaddr* address, socklen_t length) {
-    std::array<char, NI_MAXHOST> text{};
+std::string numeric_host_of(const sockaddr* address) {
+    std::array<char, NI_MAXHOST> text{"-"};
+    const socklen_t length = address->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
     getnameinfo(address, length, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
     return text.data();
 }
-
-}  // namespace
 
 std::optional<Endpoint> parse_endpoint(std::string_view text) {
     const auto colon = text.rfind(':');
@@ -35,11 +32,8 @@ std::optional<Endpoint> parse_endpoint(std::string_view text) {
         if (!is_ipv6(std::string{host}) || !is_numeric_host(std::string{host})) return std::nullopt;
         return Endpoint{std::string{host}, port};
     }
-    const auto belongs = [](char letter) {
-        return (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z') ||
-               (letter >= '0' && letter <= '9') || letter == '.' || letter == '-' || letter == '_';
-    };
-    if (host.size() > 253 || !std::all_of(host.begin(), host.end(), belongs)) return std::nullopt;
+    constexpr std::string_view of_names = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
+    if (host.size() > 253 || host.find_first_not_of(of_names) != std::string_view::npos) return std::nullopt;
     return Endpoint{std::string{host}, port};
 }
 
@@ -51,9 +45,9 @@ std::string address_in_network() {
         if (entry->ifa_addr == nullptr || (entry->ifa_flags & IFF_UP) == 0 || (entry->ifa_flags & IFF_LOOPBACK) != 0)
             continue;
         if (entry->ifa_addr->sa_family == AF_INET && ipv4.empty()) {
-            ipv4 = numeric(entry->ifa_addr, sizeof(sockaddr_in));
+            ipv4 = numeric_host_of(entry->ifa_addr);
         } else if (entry->ifa_addr->sa_family == AF_INET6 && ipv6.empty()) {
-            const auto address = numeric(entry->ifa_addr, sizeof(sockaddr_in6));
+            const auto address = numeric_host_of(entry->ifa_addr);
             if (address.find('%') == std::string::npos) ipv6 = address;  // a link-local one needs the interface's name
         }
     }

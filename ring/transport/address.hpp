@@ -1,6 +1,8 @@
 // The addresses of a node: where it listens, and which ones it accepts from settings and peers.
 #pragma once
 
+#include <sys/socket.h>
+
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +15,8 @@ namespace anel {
 /// `host:port`, or `[numeric IPv6]:port`. The port is from 1 to 65535.
 [[nodiscard]] std::optional<Endpoint> parse_endpoint(std::string_view text);
 
+/// An IPv4 or IPv6 address as text, without its port.
+[[nodiscard]] std::string numeric_host_of(const sockaddr* address);
 /// The numeric address of this machine or container in its first network, IPv4 if it has one; 127.0.0.1 where there is
 /// no network.
 [[nodiscard]] std::string address_in_network();

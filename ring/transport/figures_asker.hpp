@@ -4,37 +4,36 @@
 
 #include <chrono>
 #include <map>
-#include <memory>
+#include <optional>
 #include <string>
 
 #include "ring/core/node_register.hpp"
 #include "ring/transport/sockets.hpp"
-#include "ring/transport/wire/codec.hpp"
 
 namespace anel {
 
 class FiguresAsker {
 public:
     /// @param key  of this node: the others answer nodes only
-    FiguresAsker(zmq::context_t& context, KeyPair key);
-    FiguresAsker(const FiguresAsker&) = delete;
-    FiguresAsker& operator=(const FiguresAsker&) = delete;
-    ~FiguresAsker();
+    FiguresAsker(zmq::context_t& context, KeyPair key) : context_{context}, key_{std::move(key)} {}
 
     /// @return the document of each of these nodes; empty for one that did not answer within `patience`. Such a node is
     /// asked over a new connection next time.
     [[nodiscard]] std::map<NodeId, std::string> ask(const Registrations& nodes, std::chrono::milliseconds patience);
 
 private:
-    struct Peer;
-    void put_question(Peer& peer, const Registration& at);
-    /// Reads what a peer has sent. @return whether the answer to the last question was there.
-    bool read_answer(Peer& peer, std::string& document);
+    struct Peer {
+        Registration at;
+        std::optional<Socket> socket;
+        bool owes = false;  ///< it has not answered the last question
+        bool readable = false;
+    };
+    void read_answer(Peer& peer, std::string& document) const;
 
     zmq::context_t& context_;
     KeyPair key_;
-    std::map<NodeId, std::unique_ptr<Peer>> peers_;
-    std::uint64_t nonce_ = 0;
+    std::map<NodeId, Peer> peers_;
+    std::uint64_t nonce_ = 0;  ///< of the last question
 };
 
 }  // namespace anel

@@ -7,6 +7,10 @@
 namespace anel {
 namespace {
 
+/// libzmq's receive buffers have this size, and small messages are parts of them. Keeping a small message would keep
+/// its whole buffer.
+constexpr std::size_t receive_buffer_bytes = 8192;
+
 void drop_owner(void*, void* hint) { delete static_cast<Blob*>(hint); }
 
 int descriptor_of(const zmq::message_t& message) {
@@ -21,8 +25,7 @@ std::string key_of(const zmq::message_t& message) {
     return text == nullptr ? "" : text;
 }
 
-}  // namespace
-
+/// The blob keeps the message alive, or has a copy of its bytes.
 Blob to_blob(zmq::message_t&& message) {
     const BytesView view{static_cast<const std::byte*>(message.data()), message.size()};
     if (message.size() < receive_buffer_bytes) return Blob::copy(view);
@@ -31,9 +34,8 @@ Blob to_blob(zmq::message_t&& message) {
     return {std::move(owner), view};
 }
 
-zmq::message_t to_message(BytesView bytes) { return zmq::message_t{bytes.data(), bytes.size()}; }
-
-zmq::message_t to_message(const Blob& blob) {
+/// libzmq releases its share of the bytes on its own thread, once they are sent.
+zmq::message_t sharing_message(const Blob& blob) {
     if (blob.size() < receive_buffer_bytes) return to_message(blob.bytes());
     // libzmq takes a pointer to bytes that are not const, but does not change them.
     void* data = const_cast<std::byte*>(blob.bytes().data());
@@ -42,6 +44,10 @@ zmq::message_t to_message(const Blob& blob) {
     static_cast<void>(owner.release());  // libzmq owns it from here on
     return message;
 }
+
+}  // namespace
+
+zmq::message_t to_message(BytesView bytes) { return zmq::message_t{bytes.data(), bytes.size()}; }
 
 std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, std::size_t bytes_max, bool with_key) {
     Received received;
@@ -87,7 +93,7 @@ std::optional<ClientArrived> request_of(Received&& received) {
 
 bool send_frames(Socket& socket, const Frames& frames) {
     for (std::size_t index = 0; index < frames.size(); ++index) {
-        auto message = to_message(frames[index]);
+        auto message = sharing_message(frames[index]);
         const auto more = index + 1 < frames.size() ? zmq::send_flags::sndmore : zmq::send_flags::none;
         try {
             if (!socket.send(message, more)) return false;

@@ -7,18 +7,10 @@
 #include "common/blob.hpp"
 #include "ring/core/io.hpp"
 #include "ring/transport/sockets.hpp"
-#include "ring/transport/wire/codec.hpp"
 
 namespace anel {
 
-/// libzmq's receive buffers have this size, and small messages are parts of them. To keep a small message would keep
-/// its whole buffer.
-inline constexpr std::size_t receive_buffer_bytes = 8192;
-
-/// The bytes of a received message. The blob keeps the message alive, or has a copy.
-[[nodiscard]] Blob to_blob(zmq::message_t&& message);
-/// A message with the blob's bytes. libzmq gives up its share of them when they are sent, on its own thread.
-[[nodiscard]] zmq::message_t to_message(const Blob& blob);
+/// A message with a copy of these bytes.
 [[nodiscard]] zmq::message_t to_message(BytesView bytes);
 
 using Frames = std::vector<Blob>;

@@ -1,6 +1,7 @@
 #include "ring/transport/links.hpp"
 
-#include "ring/transport/address.hpp"
+#include "ring/transport/frames.hpp"
+#include "ring/transport/wire/codec.hpp"
 
 namespace anel {
 namespace {

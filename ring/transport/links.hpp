@@ -8,12 +8,10 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "ring/core/io.hpp"
 #include "ring/transport/counters.hpp"
-#include "ring/transport/frames.hpp"
 #include "ring/transport/sockets.hpp"
 
 namespace anel {

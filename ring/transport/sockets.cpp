@@ -1,12 +1,10 @@
 #include "ring/transport/sockets.hpp"
 
 #include <fmt/format.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <zmq.h>
 
-#include <array>
 #include <atomic>
 #include <cerrno>
 #include <cstdint>
@@ -70,11 +68,10 @@ void set_queues(zmq::socket_t& socket, int in, int out) {
 }
 /// Lets in those whose keys the ZAP handler knows. Without both of the last two options, libzmq would let everybody in
 /// whenever there is no handler.
-void admit(zmq::socket_t& socket, const KeyPair& own, const char* whom, milliseconds timeout = handshake_timeout) {
+void admit(zmq::socket_t& socket, const KeyPair& own, const char* whom) {
     socket.set(zmq::sockopt::curve_server, true);
     socket.set(zmq::sockopt::curve_secretkey, own.secret);
     socket.set(zmq::sockopt::zap_domain, whom);
-    socket.set(zmq::sockopt::handshake_ivl, as_int(timeout));
     const int enforced = 1;
     if (zmq_setsockopt(socket.handle(), zap_enforce_domain, &enforced, sizeof enforced) != 0) throw zmq::error_t{};
 }
@@ -102,8 +99,9 @@ void make_port(zmq::socket_t& socket) {
 void make_public_port(zmq::socket_t& socket, const KeyPair& own, const char* whom) {
     make_port(socket);
     socket.set(zmq::sockopt::backlog, client_backlog);
-    if (own.secret.empty()) socket.set(zmq::sockopt::handshake_ivl, as_int(client_handshake_timeout));
-    else admit(socket, own, whom, encrypted_handshake_timeout);
+    const bool has_key = !own.secret.empty();
+    socket.set(zmq::sockopt::handshake_ivl, as_int(has_key ? encrypted_handshake_timeout : client_handshake_timeout));
+    if (has_key) admit(socket, own, whom);
 }
 
 }  // namespace
@@ -189,11 +187,8 @@ void cut_connection(int descriptor, std::uint16_t port) {
 std::string peer_address(int descriptor) {
     sockaddr_storage at{};
     socklen_t length = sizeof at;
-    std::array<char, NI_MAXHOST> text{"-"};
-    if (getpeername(descriptor, reinterpret_cast<sockaddr*>(&at), &length) == 0) {
-        getnameinfo(reinterpret_cast<sockaddr*>(&at), length, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
-    }
-    return text.data();
+    auto* address = reinterpret_cast<sockaddr*>(&at);
+    return getpeername(descriptor, address, &length) == 0 ? numeric_host_of(address) : "-";
 }
 
 std::uint16_t bound_port(const zmq::socket_t& socket) {

@@ -1,6 +1,5 @@
 #include "ring/transport/guard/client_guard.hpp"
 
-#include <fcntl.h>
 #include <linux/sockios.h>
 #include <linux/tcp.h>
 #include <malloc.h>
@@ -11,12 +10,8 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <charconv>
-#include <cstring>
+#include <fstream>
 #include <tuple>
-
-#include "common/result.hpp"
 
 namespace anel {
 namespace {
@@ -38,15 +33,9 @@ constexpr std::uint64_t handshake_bytes_max = 1024;
 }  // namespace
 
 std::uint64_t resident_bytes() {
-    std::array<char, 128> text{};
-    const Descriptor file{open("/proc/self/statm", O_RDONLY | O_CLOEXEC)};
-    if (!file.valid()) return 0;
-    const auto got = read(file.get(), text.data(), text.size());
-    // "size resident shared ...", in pages.
-    const char* end = text.data() + std::max<ssize_t>(got, 0);
-    const char* resident = std::find(static_cast<const char*>(text.data()), end, ' ');
+    std::uint64_t size = 0;
     std::uint64_t pages = 0;
-    if (resident != end) std::from_chars(resident + 1, end, pages);
+    std::ifstream{"/proc/self/statm"} >> size >> pages;
     return pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
 }
 

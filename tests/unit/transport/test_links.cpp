@@ -13,6 +13,7 @@
 #include "ring/transport/address.hpp"
 #include "ring/transport/guard/zap_handler.hpp"
 #include "ring/transport/links.hpp"
+#include "ring/transport/wire/codec.hpp"
 #include "tests/unit/transport/random_messages.hpp"
 
 using namespace anel;
