@@ -11,33 +11,26 @@ using wire::Writer;
 
 tl::unexpected<Error> malformed(const char* text) { return failure(ErrorCode::malformed, text); }
 
-/// Writes sender and receiver, and then the fields of a core message.
+/// Writes [version, kind, address..., fields...]. Only messages of the core on a control port have an address.
 template <class Message>
-void put_envelope(Writer& writer, const ControlEnvelope& envelope, const Message& message) {
-    writer.array(5 + wire::field_count<Message>);
+Bytes encode_message(const Message& message, const auto&... address) {
+    Writer writer;
+    writer.array(2 + sizeof...(address) + wire::field_count<Message>);
     writer.put(ring_protocol_version);
     writer.put(wire::shape_of<Message>.kind);
-    writer(envelope.from);
-    writer(envelope.incarnation);
-    writer(envelope.to);
+    (writer.put(address), ...);
     wire::fields(writer, message);
+    return writer.take();
 }
 
-/// Reads the message of a variant that has this kind. The number of elements and the kind are read already.
-template <class Variant, class Message, class... Rest>
-bool get_named(Reader& reader, std::string_view kind, std::uint32_t field_count, Variant& out) {
-    if (kind == wire::shape_of<Message>.kind) {
-        Message message;
-        reader.get_fields(message, field_count);
-        out = std::move(message);
-        return true;
-    }
-    if constexpr (sizeof...(Rest) > 0) return get_named<Variant, Rest...>(reader, kind, field_count, out);
-    return false;
-}
+/// Reads the fields of the message that has this kind. @return false: the variant has no such message.
 template <class... Message>
 bool get_any(Reader& reader, std::string_view kind, std::uint32_t field_count, std::variant<Message...>& out) {
-    return get_named<std::variant<Message...>, Message...>(reader, kind, field_count, out);
+    const auto get = [&](auto& message) {
+        reader.get_fields(message, field_count);
+        return true;
+    };
+    return ((kind == wire::shape_of<Message>.kind && get(out.template emplace<Message>())) || ...);
 }
 
 struct Head {
@@ -59,14 +52,12 @@ Result<Head> read_head(Reader& reader) {
 }  // namespace
 
 Bytes encode_control(const ControlFrame& frame) {
-    Writer writer;
-    std::visit(Overloaded{[&](const ControlEnvelope& envelope) {
-                              std::visit([&](const auto& message) { put_envelope(writer, envelope, message); },
-                                         envelope.message);
-                          },
-                          [&](const auto& message) { wire::put_message(writer, message); }},
-               frame);
-    return writer.take();
+    const auto addressed = [](const ControlEnvelope& envelope) {
+        return std::visit(
+            [&](const auto& one) { return encode_message(one, envelope.from, envelope.incarnation, envelope.to); },
+            envelope.message);
+    };
+    return std::visit(Overloaded{addressed, [](const auto& one) { return encode_message(one); }}, frame);
 }
 
 Result<ControlFrame> decode_control(BytesView frame) {
@@ -92,9 +83,7 @@ Result<ControlFrame> decode_control(BytesView frame) {
 }
 
 Bytes encode_link(const LinkMessage& message) {
-    Writer writer;
-    std::visit([&](const auto& kind) { wire::put_message(writer, kind); }, message);
-    return writer.take();
+    return std::visit([](const auto& one) { return encode_message(one); }, message);
 }
 
 Result<LinkMessage> decode_link(const Blob& frame) {

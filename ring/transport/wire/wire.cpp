@@ -25,10 +25,7 @@ void Writer::put(const Bid& bid) {
         packer_.pack_bin_body(chunk.text().data(), static_cast<std::uint32_t>(chunk.size()));
     }
     array(bid.entries.size() * 2);
-    for (const auto& entry : bid.entries) {
-        put(entry.birth);
-        put(std::uint64_t{entry.bytes});
-    }
+    for (const auto& entry : bid.entries) fields(*this, entry);
 }
 
 void Reader::get(Bid& bid) {
@@ -44,14 +41,7 @@ void Reader::get(Bid& bid) {
         bid.chunks.push_back(frame_.slice(static_cast<std::size_t>(offset), frames.size()));
     }
     bid.entries.reserve(numbers / 2);
-    for (std::uint32_t index = 0; index < numbers / 2 && ok(); ++index) {
-        std::uint64_t bytes = 0;
-        auto& entry = bid.entries.emplace_back();
-        get(entry.birth);
-        get(bytes);
-        require(bytes <= std::numeric_limits<std::uint32_t>::max());
-        entry.bytes = static_cast<std::uint32_t>(bytes);
-    }
+    while (bid.entries.size() < numbers / 2 && ok()) fields(*this, bid.entries.emplace_back());
     // The bytes are either in the message or on the volume, never both.
     if (bid.placed) require(bid.is_away() && bid.bytes() > 0);
     require(entries_fill(bid.entries, bid.bytes()));

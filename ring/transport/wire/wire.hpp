@@ -1,11 +1,9 @@
 // Writes the fields of ring messages as msgpack, and reads them again. The reader trusts nothing.
 #pragma once
 
-#include <concepts>
 #include <limits>
 #include <optional>
 #include <string>
-#include <type_traits>
 #include <vector>
 
 #include "common/msgpack/msgpack_reader.hpp"
@@ -116,10 +114,7 @@ public:
         require(count <= 1);
         if (ok() && count == 1) get(item.emplace());
     }
-    template <HasShape Message>
-    void get(Message& message) {
-        get_fields(message, array());
-    }
+    void get(HasShape auto& message) { get_fields(message, array()); }
     /// @param count  how many fields the sender says that there are
     template <HasShape Message>
     void get_fields(Message& message, std::uint32_t count) {
@@ -132,10 +127,7 @@ public:
     void require(bool truth) { ok_ = ok_ && truth; }
 
 private:
-    template <class Message>
-    bool sound(const Message&) {
-        return true;
-    }
+    bool sound(const auto&) { return true; }
     bool sound(const View& view);
     bool sound(const OpenRound& round);
     bool sound(const Wake& wake);
@@ -150,14 +142,5 @@ private:
     MsgpackReader reader_;
     bool ok_ = true;
 };
-
-/// Writes one message: [version, kind, fields...].
-template <class Message>
-void put_message(Writer& writer, const Message& message) {
-    writer.array(2 + field_count<Message>);
-    writer.put(ring_protocol_version);
-    writer.put(shape_of<Message>.kind);
-    fields(writer, message);
-}
 
 }  // namespace anel::wire
