@@ -4,8 +4,6 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
-#include <algorithm>
-#include <future>
 #include <random>
 #include <thread>
 
@@ -23,18 +21,13 @@
 #include "ring/ledger/register_files.hpp"
 #include "ring/replicated/engine.hpp"
 #include "ring/replicated/log_ledger.hpp"
-#include "ring/status/http_server.hpp"
 #include "ring/status/memory.hpp"
-#include "ring/status/report_text.hpp"
-#include "ring/status/ring_watch.hpp"
+#include "ring/status/status_page.hpp"
 
 namespace anel {
 namespace {
 
 constexpr std::chrono::seconds own_name_patience{10};
-constexpr std::chrono::seconds report_patience{2};
-/// Browsers that may show the status page at the same time. Each of them occupies a thread of the HTTP server.
-constexpr std::size_t status_viewers_max = 8;
 /// For so many clients that may be connected, one reader of the feed may be.
 constexpr std::size_t readers_part = 4;
 
@@ -87,24 +80,6 @@ TransportOptions transport_options(const Settings& settings, Incarnation incarna
         .key = key,
         .heartbeat = {.every = std::chrono::duration_cast<std::chrono::milliseconds>(node.timing.heartbeat),
                       .timeout = std::chrono::duration_cast<std::chrono::milliseconds>(node.timing.heartbeat_timeout)}};
-}
-
-/// Has the loop's thread make an answer from its report. @return none if the loop does not come round in time.
-template <class Answer>
-std::optional<Answer> ask_loop(Mailbox<Question>& questions, std::function<Answer(const Report&)> say) {
-    auto answer = std::make_shared<std::promise<Answer>>();
-    auto coming = answer->get_future();
-    questions.put([answer, say = std::move(say)](const Report& report) { answer->set_value(say(report)); });
-    if (coming.wait_for(report_patience) != std::future_status::ready) return std::nullopt;
-    return coming.get();
-}
-
-/// Answers an HTTP request. All but the page comes from the loop itself, so a health check notices a loop that hangs.
-HttpAnswer answer_http(const std::string& path, Mailbox<Question>& questions, const Life& life) {
-    if (auto page = page_answer(path)) return std::move(*page);
-    auto answer = ask_loop<HttpAnswer>(
-        questions, [path, &life](const Report& report) { return http_answer(path, report, life, steady_now()); });
-    return answer ? std::move(*answer) : HttpAnswer{503, "text/plain; charset=utf-8", "the node does not answer\n"};
 }
 
 /// Lowers the number of connections to what the limit of open files allows.
@@ -187,30 +162,6 @@ LedgerOptions ledger_options_of(const Settings& settings, SharedHistogram& sync_
     return options;
 }
 
-/// Both parts are empty for a node without an HTTP port.
-struct StatusPage {
-    std::unique_ptr<RingWatch> watch;
-    std::unique_ptr<HttpServer> http;
-};
-
-Result<StatusPage> start_status_page(const Settings& settings, const Life& life, zmq::context_t& context,
-                                     const KeyPair& key, PictureStream& pictures, Mailbox<Question>& questions) {
-    StatusPage page;
-    if (settings.http_port == 0) return page;
-    FileSystem files;
-    const auto token = ANEL_TRY(page_token(files, settings.data));
-    const auto answer = [&](std::string_view path) { return answer_http(std::string{path}, questions, life); };
-    page.http =
-        ANEL_TRY(HttpServer::start(listening_hosts(settings.http_bind), settings.http_port, token, pictures, answer));
-    const auto own_figures = [&] {
-        const auto figures = [&life](const Report& report) { return figures_json(report, life, steady_now()); };
-        return ask_loop<std::string>(questions, figures).value_or("");
-    };
-    page.watch = std::make_unique<RingWatch>(RingWatch::Parts{
-        .context = context, .key = key, .settings = settings, .pictures = pictures, .own_figures = own_figures});
-    return page;
-}
-
 /// Opens and reads the ledger, builds the node, and runs its loop. A start after a crash or a power cut takes the same
 /// way (docs/RECOVERY.md). An error: the node could not start.
 Result<Ending> run(Settings settings) {
@@ -241,17 +192,17 @@ Result<Ending> run(Settings settings) {
                                   "this node by",
                                   self.value, to_text(settings.peers.at(self)), own_host.error().text)};
     }
-    PictureStream pictures{status_viewers_max};
     FeedFigures feed_figures;
-    const Life life{settings, Incarnation{random_number()}, moment_now(), &sync_us, &pictures, &feed_figures};
+    const Life life{settings, Incarnation{random_number()}, moment_now(), sync_us, feed_figures};
 
     const auto key = ANEL_TRY(new_key_pair());
     zmq::context_t context{socket_threads};
     const auto options = transport_options(settings, life.incarnation, key, *own_host);
     const auto transport = ANEL_TRY(Transport::open(context, options));
 
-    Mailbox<Question> questions;
-    const auto page = ANEL_TRY(start_status_page(settings, life, context, key, pictures, questions));
+    Mailbox<ReportRequest> report_requests;
+    StatusPage page{life, report_requests};
+    if (settings.http_port != 0) ANEL_TRY(page.start(context, key));
     const auto history = ANEL_TRY(ledger->read(Round{}));
     until_loop.reset();
     ClientFolder clients{settings.data};
@@ -287,11 +238,11 @@ Result<Ending> run(Settings settings) {
                    .bids = bids,
                    .signals = signals,
                    .answers = answers,
-                   .questions = questions},
+                   .report_requests = report_requests},
                   self,
                   settings.node.client_limits,
-                  {.status = [&](const Report& report) { return status_json(report, life, steady_now()); },
-                   .figures = [&](const Report& report) { return figures_json(report, life, steady_now()); }}};
+                  {.status = [&](const Report& report) { return status_json(report, life); },
+                   .figures = [&](const Report& report) { return figures_json(report, life); }}};
     auto ending = daemon.run();
     if (ending.exit_code != 0) return ending;
     ANEL_TRY(ledger->finish(node.status().tip.round));

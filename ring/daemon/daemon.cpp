@@ -46,11 +46,12 @@ Ending Daemon::run() {
 void Daemon::take_turn() {
     auto until = parts_.node.next_wakeup();
     if (look_for_keys_) until = std::min(until.value_or(*look_for_keys_), *look_for_keys_);
-    parts_.transport.wait(time_until(until, steady_now()), {{parts_.signals.descriptor(), &ready_.signals},
-                                                            {parts_.answers.descriptor(), &ready_.answers},
-                                                            {parts_.questions.descriptor(), &ready_.questions},
-                                                            {parts_.nodes.descriptor(), &ready_.nodes},
-                                                            {parts_.keys_descriptor, &ready_.keys}});
+    parts_.transport.wait(time_until(until, steady_now()),
+                          {{parts_.signals.descriptor(), &ready_.signals},
+                           {parts_.answers.descriptor(), &ready_.answers},
+                           {parts_.report_requests.descriptor(), &ready_.report_requests},
+                           {parts_.nodes.descriptor(), &ready_.nodes},
+                           {parts_.keys_descriptor, &ready_.keys}});
     if (ready_.keys || (look_for_keys_ && *look_for_keys_ <= steady_now())) look_who_has_keys();
     if (ready_.signals && parts_.signals.take()) step(LeaveAsked{});
     if (ready_.answers) {
@@ -72,9 +73,8 @@ void Daemon::take_turn() {
     sync(true);
     observer_.saw(parts_.transport.counters(), steady_now());
     if (parts_.transport.figures_asked()) parts_.transport.tell_figures(texts_.figures(report()));
-    if (ready_.questions) {
-        const auto now = report();
-        for (const auto& question : parts_.questions.take()) question(now);
+    if (ready_.report_requests) {
+        for (auto& request : parts_.report_requests.take()) request.set_value(report());
     }
 }
 

@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <functional>
+#include <future>
 #include <optional>
 #include <set>
 
@@ -29,8 +30,8 @@ struct Report {
     TransportCounters transport;
     bool keys_needed = false;  ///< clients without a key are refused
 };
-/// Another thread's question about the report. The loop's thread calls it.
-using Question = std::function<void(const Report&)>;
+/// Another thread waits for a report.
+using ReportRequest = std::promise<Report>;
 
 class Daemon {
 public:
@@ -46,7 +47,7 @@ public:
         BidStore& bids;
         Signals& signals;
         Mailbox<Result<Input>>& answers;  ///< of the ledger, when they come later: that rounds are durable, and others
-        Mailbox<Question>& questions;
+        Mailbox<ReportRequest>& report_requests;
     };
     /// How a report is written, for each audience.
     struct Texts {
@@ -62,7 +63,7 @@ private:
     struct Ready {
         bool signals = false;
         bool answers = false;
-        bool questions = false;
+        bool report_requests = false;
         bool nodes = false;
         bool keys = false;
     };

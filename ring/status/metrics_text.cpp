@@ -97,7 +97,6 @@ void put_state(Families& out, const Report& report, const Life& life) {
     out.gauge("memory_bytes", "Resident memory of this process.", resident_bytes());
     out.gauge("memory_bytes_max", "Most memory that this process uses with its settings.",
               memory_bytes_max(life.settings));
-    out.gauge("status_viewers", "Browsers that show the status page of this node.", life.pictures->viewers());
 }
 
 void put_histograms(Families& out, const Report& report, const Life& life) {
@@ -105,7 +104,7 @@ void put_histograms(Families& out, const Report& report, const Life& life) {
     out.durations("ack_latency_seconds",
                   "From the arrival of a push to its ack; of each client one push at a time is timed.", seen.ack_us);
     out.durations("lap_seconds", "From sending the token on with an open round to its return.", seen.lap_us);
-    out.durations("fsync_seconds", "One fdatasync of the journal by this node.", life.sync_us->now());
+    out.durations("fsync_seconds", "One fdatasync of the journal by this node.", life.sync_us.now());
     out.sizes("round_messages", "Messages in a round that this node decided.", seen.round_messages);
     out.sizes("batch_messages", "Messages in a push that came to this node.", seen.batch_messages);
 }
@@ -170,13 +169,14 @@ void put_output_feed(Families& out, const FeedFigures& feed) {
 
 }  // namespace
 
-std::string metrics_text(const Report& report, const Life& life) {
+std::string metrics_text(const Report& report, const Life& life, std::size_t page_viewers) {
     Families out;
     put_state(out, report, life);
+    out.gauge("status_viewers", "Browsers that show the status page of this node.", page_viewers);
     put_histograms(out, report, life);
     put_ring_counters(out, report.ring);
     put_transport_counters(out, report.transport);
-    put_output_feed(out, *life.output_feed);
+    put_output_feed(out, life.output_feed);
     return out.text();
 }
 

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "ring/daemon/clock.hpp"
 #include "ring/status/memory.hpp"
-#include "ring/status/page.hpp"
 
 namespace anel {
 namespace {
@@ -45,7 +45,7 @@ std::optional<std::string_view> refuses_because(Readiness readiness) {
 
 std::string_view state_of(const NodeStatus& status) { return status.leaving ? "leaving" : name_of(status.phase); }
 
-nlohmann::ordered_json status_object(const Report& report, const Life& life, Instant now) {
+nlohmann::ordered_json status_object(const Report& report, const Life& life) {
     const auto& node = report.node;
     const auto& config = life.settings.node;
     auto members = nlohmann::ordered_json::array();
@@ -82,7 +82,7 @@ nlohmann::ordered_json status_object(const Report& report, const Life& life, Ins
         {"connections_max", life.settings.connections},
         {"memory_bytes", resident_bytes()},
         {"memory_bytes_max", memory_bytes_max(life.settings)},
-        {"uptime_ms", ms(now - life.started.steady)},
+        {"uptime_ms", ms(steady_now() - life.started.steady)},
         {"token_timeout_ms", ms(config.timing.token_timeout)},
         {"overdue_after_ms", ms(node.overdue_after)},
         {"timing", timing_json(config.timing)},
@@ -101,27 +101,6 @@ std::string as_text(const nlohmann::ordered_json& json) {
     return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
-std::string status_json(const Report& report, const Life& life, Instant now) {
-    return as_text(status_object(report, life, now));
-}
-
-HttpAnswer http_answer(std::string_view path, const Report& report, const Life& life, Instant now) {
-    if (path == "/status") return {200, "application/json", status_json(report, life, now) + "\n"};
-    if (path == "/metrics") return {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(report, life)};
-    if (path == "/healthz") return {200, "text/plain; charset=utf-8", fmt::format("{}\n", state_of(report.node))};
-    if (path == "/readyz") {
-        const auto why = refuses_because(report.node.readiness);
-        return {why ? 503 : 200, "text/plain; charset=utf-8",
-                fmt::format("{}{}{}\n", state_of(report.node), why ? ": " : "", why.value_or(""))};
-    }
-    return {404, "text/plain; charset=utf-8", "there are /, /status, /metrics, /healthz, /readyz and /events\n"};
-}
-
-std::optional<HttpAnswer> page_answer(std::string_view path) {
-    if (path == "/") return HttpAnswer{200, "text/html; charset=utf-8", std::string{page::html}};
-    if (path == "/page.js") return HttpAnswer{200, "text/javascript; charset=utf-8", std::string{page::script}};
-    if (path == "/page.css") return HttpAnswer{200, "text/css; charset=utf-8", std::string{page::style}};
-    return std::nullopt;
-}
+std::string status_json(const Report& report, const Life& life) { return as_text(status_object(report, life)); }
 
 }  // namespace anel
