@@ -1,5 +1,8 @@
 #include "ring/status/ring_picture.hpp"
 
+#include <numeric>
+#include <span>
+
 #include "ring/status/report_text.hpp"
 
 namespace anel {
@@ -11,14 +14,13 @@ constexpr std::size_t views_shown = 12;
 constexpr const char* histograms[] = {"ack_us", "lap_us", "fsync_us"};
 
 /// The time in milliseconds that this part of the values does not exceed; null if there are no values.
-Json quantile_ms(const std::map<std::size_t, std::uint64_t>& buckets, double part) {
-    std::uint64_t count = 0;
-    for (const auto& [bucket, in_it] : buckets) count += in_it;
+Json quantile_ms(std::span<const std::uint64_t> buckets, double part) {
+    const auto count = std::accumulate(buckets.begin(), buckets.end(), std::uint64_t{0});
     if (count == 0) return nullptr;
     const double wanted = part * static_cast<double>(count);
     double below = 0;
-    for (const auto& [bucket, in_it] : buckets) {
-        const auto here = static_cast<double>(in_it);
+    for (std::size_t bucket = 0; bucket < buckets.size(); ++bucket) {
+        const auto here = static_cast<double>(buckets[bucket]);
         if (below + here >= wanted) {
             const auto least = static_cast<double>(Histogram::least_of(bucket));
             const auto width = static_cast<double>(Histogram::least_of(bucket + 1)) - least;
@@ -38,13 +40,13 @@ Json rate(std::uint64_t now, std::uint64_t before, double seconds) {
 
 void RingPicture::draw_node(NodeId id, const Json& document, Basis& basis, Json& picture) {
     const auto& status = document.at("status");
-    auto& grown = basis.nodes[id];
-    grown.incarnation = status.at("incarnation").get<std::string>();
+    Grown grown{status.at("incarnation").get<std::string>(), {}};
     for (const auto* name : histograms) {
-        for (const auto& pair : document.at(name)) {
-            grown.histograms[name][pair.at(0).get<std::size_t>()] = pair.at(1).get<std::uint64_t>();
-        }
+        auto& buckets = grown.histograms[name];
+        for (const auto& pair : document.at(name))
+            buckets.at(pair.at(0).get<std::size_t>()) = pair.at(1).get<std::uint64_t>();
     }
+    basis.nodes[id] = std::move(grown);
     basis.sequence = std::max(basis.sequence, status.at("sequence").get<std::uint64_t>());
     const auto& token = document.at("token");
     const auto epoch = token.at("epoch").get<std::uint64_t>();
@@ -75,21 +77,14 @@ void RingPicture::keep_views(const Json& views) {
 }
 
 RingPicture::Buckets RingPicture::grown(const Basis& basis, const std::string& histogram) const {
-    Buckets sum;
+    Buckets sum{};
     for (const auto& [id, node] : basis.nodes) {
         const auto old = before_->nodes.find(id);
         if (old == before_->nodes.end() || old->second.incarnation != node.incarnation) continue;
-        const auto now_at = node.histograms.find(histogram);
-        if (now_at == node.histograms.end()) continue;
-        const auto old_at = old->second.histograms.find(histogram);
-        for (const auto& [bucket, count] : now_at->second) {
-            std::uint64_t had = 0;
-            if (old_at != old->second.histograms.end()) {
-                const auto same = old_at->second.find(bucket);
-                if (same != old_at->second.end()) had = same->second;
-            }
-            if (count > had && bucket < Histogram::bucket_count) sum[bucket] += count - had;
-        }
+        const auto& has = node.histograms.at(histogram);
+        const auto& had = old->second.histograms.at(histogram);
+        for (std::size_t bucket = 0; bucket < sum.size(); ++bucket)
+            sum[bucket] += has[bucket] - std::min(has[bucket], had[bucket]);
     }
     return sum;
 }
@@ -117,11 +112,10 @@ RingPicture::Drawn RingPicture::draw(const std::map<NodeId, std::string>& docume
     for (const auto& [id, said] : documents) {
         const auto document = Json::parse(said, nullptr, false);
         try {
-            if (!document.is_object()) throw std::invalid_argument{"no document"};
             draw_node(id, document, basis, picture);
             pending += document.at("status").at("pending_messages").get<std::uint64_t>();
         } catch (const std::exception&) {
-            // A node of another version may send other figures. It is shown as silent.
+            // The text is empty, or a node of another version has sent other figures. The node is shown as silent.
             picture["nodes"].push_back({{"id", id.value}, {"answers", false}});
         }
     }

@@ -2,6 +2,7 @@
 // computed from the difference to the picture before.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -10,6 +11,7 @@
 
 #include "common/ids.hpp"
 #include "common/instant.hpp"
+#include "ring/daemon/histogram.hpp"
 #include "ring/status/output_tail.hpp"
 
 namespace anel {
@@ -29,7 +31,7 @@ public:
 
 private:
     using Json = nlohmann::ordered_json;
-    using Buckets = std::map<std::size_t, std::uint64_t>;
+    using Buckets = std::array<std::uint64_t, Histogram::bucket_count>;
     /// Figures of one node that only grow.
     struct Grown {
         std::string incarnation;
