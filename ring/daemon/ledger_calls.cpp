@@ -7,96 +7,77 @@
 
 namespace anel {
 
-Result<std::optional<Input>> LedgerCalls::perform(LedgerAction action) {
-    return std::visit([this](auto& one) { return call(one); }, action);
+LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
+    return std::visit(Overloaded{
+                          [&](AskGrant& ask) { return grant(ask); },
+                          [&](DecideRound& round) { return decide(round); },
+                          [&](CatchUp& catch_up) -> Outcome {
+                              auto history = ANEL_TRY(ledger_.read(catch_up.applied));
+                              return CaughtUp{std::move(history)};
+                          },
+                          [&](RotateSegment& rotate) -> Outcome {
+                              const auto rotated = ledger_.rotate(rotate.current, rotate.last, rotate.new_output);
+                              if (!rotated) return refuse_round("no new segment can be made", rotated.error());
+                              return Rotated{*rotated};
+                          },
+                          [&](ReadSegmentState& read) -> Outcome {
+                              const auto state = ANEL_TRY(ledger_.segment_state(read.segment));
+                              return SegmentStateRead{read.segment, state};
+                          },
+                          [&](LookForRoom& look) -> Outcome {
+                              return ledger_.has_room(look.bytes) ? std::optional<Input>{RoomFound{}} : std::nullopt;
+                          },
+                          [&](SyncRounds& sync) -> Outcome {
+                              ledger_.sync(sync.segment, sync.round, sync.is_idle);
+                              return std::nullopt;
+                          },
+                          [&](Snapshot& snapshot) -> Outcome {
+                              ledger_.checkpoint(std::move(snapshot));
+                              return std::nullopt;
+                          },
+                      },
+                      action);
+}
+
+LedgerCalls::Outcome LedgerCalls::grant(const AskGrant& action) {
+    const auto granted = ledger_.grant(action.highest_named);
+    const bool disk_full = !granted && granted.error().code == ErrorCode::disk_full;
+    if (disk_full) {
+        log_no_room("no epoch can be granted", granted.error());
+    } else if (!granted && granted.error().code != ErrorCode::newer_epoch &&
+               granted.error().code != ErrorCode::fenced) {
+        return tl::unexpected{granted.error()};
+    }
+    auto history = ANEL_TRY(ledger_.read(action.applied));
+    if (!granted) return GrantRefused{history.tip.epoch, disk_full};
+    return Granted{*granted, std::move(history)};
+}
+
+LedgerCalls::Outcome LedgerCalls::decide(DecideRound& action) {
+    const auto done = ledger_.commit(action.segment, std::move(action.record));
+    if (done) return RoundWritten{};
+    // NOLINTNEXTLINE(bugprone-use-after-move): nothing was written, so the record is unchanged
+    if (done.error().code == ErrorCode::output_full) return OutputFull{std::move(action.record)};
+    return refuse_round("a round was refused", done.error());
+}
+
+LedgerCalls::Outcome LedgerCalls::refuse_round(std::string_view what, const Error& error) {
+    if (error.code == ErrorCode::fenced) return RoundRefused{DecideRefusal::fenced};
+    if (error.code != ErrorCode::disk_full) return tl::unexpected{error};
+    log_no_room(what, error);
+    return RoundRefused{DecideRefusal::disk_full};
 }
 
 void LedgerCalls::log_no_room(std::string_view what, const Error& error) {
     if (says_no_room_.may_say(steady_now())) spdlog::warn("{}: {}", what, error.text);
 }
 
-Result<std::optional<Input>> LedgerCalls::refuse_grant(Round applied, bool disk_full) {
-    const auto history = ANEL_TRY(ledger_.read(applied));
-    return GrantRefused{history.tip.epoch, disk_full};
-}
-
-Result<std::optional<Input>> LedgerCalls::call(const AskGrant& action) {
-    const auto grant = ledger_.grant(action.highest_named);
-    if (!grant) {
-        switch (grant.error().code) {
-            case ErrorCode::disk_full:
-                log_no_room("no epoch can be granted", grant.error());
-                return refuse_grant(action.applied, true);
-            case ErrorCode::newer_epoch:
-            case ErrorCode::fenced: return refuse_grant(action.applied, false);
-            default: return tl::unexpected{grant.error()};
-        }
-    }
-    auto history = ANEL_TRY(ledger_.read(action.applied));
-    return Granted{*grant, std::move(history)};
-}
-
-Result<std::optional<Input>> LedgerCalls::call(const CatchUp& action) {
-    auto history = ANEL_TRY(ledger_.read(action.applied));
-    return CaughtUp{std::move(history)};
-}
-
-Result<std::optional<Input>> LedgerCalls::call(DecideRound& action) {
-    const auto done = ledger_.commit(action.segment, std::move(action.record));
-    if (done) return RoundWritten{};
-    switch (done.error().code) {
-        case ErrorCode::fenced: return RoundRefused{DecideRefusal::fenced};
-        case ErrorCode::disk_full:
-            log_no_room("a round was refused", done.error());
-            return RoundRefused{DecideRefusal::disk_full};
-        // NOLINTNEXTLINE(bugprone-use-after-move): nothing was written, so it is as it was
-        case ErrorCode::output_full: return OutputFull{std::move(action.record)};
-        default: return tl::unexpected{done.error()};
-    }
-}
-
-Result<std::optional<Input>> LedgerCalls::call(const RotateSegment& action) {
-    const auto rotated = ledger_.rotate(action.current, action.last, action.new_output);
-    if (rotated) return Rotated{*rotated};
-    switch (rotated.error().code) {
-        case ErrorCode::fenced: return RoundRefused{DecideRefusal::fenced};
-        case ErrorCode::disk_full:
-            log_no_room("no new segment can be made", rotated.error());
-            return RoundRefused{DecideRefusal::disk_full};
-        default: return tl::unexpected{rotated.error()};
-    }
-}
-
-Result<std::optional<Input>> LedgerCalls::call(const ReadSegmentState& action) {
-    const auto state = ANEL_TRY(ledger_.segment_state(action.segment));
-    return SegmentStateRead{action.segment, state};
-}
-
-Result<std::optional<Input>> LedgerCalls::call(const LookForRoom& action) {
-    return ledger_.has_room(action.bytes) ? std::optional<Input>{RoomFound{}} : std::nullopt;
-}
-
-Result<std::optional<Input>> LedgerCalls::call(const SyncRounds& action) {
-    ledger_.sync(action.segment, action.round, action.is_idle);
-    return std::nullopt;
-}
-
-Result<std::optional<Input>> LedgerCalls::call(Snapshot& snapshot) {
-    ledger_.checkpoint(std::move(snapshot));
-    return std::nullopt;
-}
-
 LedgerThread::LedgerThread(Ledger& ledger, Mailbox<Result<Input>>& answers)
-    : ledger_{ledger}, calls_{ledger}, answers_{answers}, thread_{[this] { run(); }} {}
+    : ledger_{ledger}, calls_{ledger}, answers_{answers}, thread_{[this](const std::stop_token& stop) { run(stop); }} {}
 
 LedgerThread::~LedgerThread() {
-    {
-        const std::lock_guard lock{mutex_};
-        stop_ = true;
-    }
-    asked_.notify_one();
+    thread_.request_stop();
     ledger_.stop();
-    thread_.join();
 }
 
 void LedgerThread::ask(LedgerAction action) {
@@ -107,11 +88,9 @@ void LedgerThread::ask(LedgerAction action) {
     asked_.notify_one();
 }
 
-void LedgerThread::run() {
+void LedgerThread::run(const std::stop_token& stop) {
     std::unique_lock lock{mutex_};
-    while (true) {
-        asked_.wait(lock, [this] { return stop_ || !questions_.empty(); });
-        if (stop_) return;
+    while (asked_.wait(lock, stop, [this] { return !questions_.empty(); }) && !stop.stop_requested()) {
         auto question = std::move(questions_.front());
         questions_.pop_front();
         lock.unlock();

@@ -29,20 +29,15 @@ class LedgerCalls {
 public:
     explicit LedgerCalls(Ledger& ledger) : ledger_{ledger} {}
 
-    /// @return the outcome; none: this action has none. An error ends the node.
-    [[nodiscard]] Result<std::optional<Input>> perform(LedgerAction action);
+    /// None: this action has no outcome. An error ends the node.
+    using Outcome = Result<std::optional<Input>>;
+    [[nodiscard]] Outcome perform(LedgerAction action);
 
 private:
-    [[nodiscard]] Result<std::optional<Input>> call(const AskGrant& action);
-    [[nodiscard]] Result<std::optional<Input>> call(const CatchUp& action);
-    [[nodiscard]] Result<std::optional<Input>> call(DecideRound& action);
-    [[nodiscard]] Result<std::optional<Input>> call(const RotateSegment& action);
-    [[nodiscard]] Result<std::optional<Input>> call(const ReadSegmentState& action);
-    [[nodiscard]] Result<std::optional<Input>> call(const LookForRoom& action);
-    [[nodiscard]] Result<std::optional<Input>> call(const SyncRounds& action);
-    [[nodiscard]] Result<std::optional<Input>> call(Snapshot& snapshot);
-    /// Tells the core that an epoch was not granted, and which epoch the ledger has now.
-    [[nodiscard]] Result<std::optional<Input>> refuse_grant(Round applied, bool disk_full);
+    [[nodiscard]] Outcome grant(const AskGrant& action);
+    [[nodiscard]] Outcome decide(DecideRound& action);
+    /// Tells the core why a round or a new segment was refused, if it can continue after this error.
+    [[nodiscard]] Outcome refuse_round(std::string_view what, const Error& error);
     void log_no_room(std::string_view what, const Error& error);
 
     Ledger& ledger_;
@@ -54,23 +49,20 @@ private:
 class LedgerThread {
 public:
     LedgerThread(Ledger& ledger, Mailbox<Result<Input>>& answers);
-    LedgerThread(const LedgerThread&) = delete;
-    LedgerThread& operator=(const LedgerThread&) = delete;
     ~LedgerThread();  ///< stops the ledger; questions that it has not answered are dropped
 
     void ask(LedgerAction action);
 
 private:
-    void run();
+    void run(const std::stop_token& stop);
 
     Ledger& ledger_;
     LedgerCalls calls_;
     Mailbox<Result<Input>>& answers_;
     std::mutex mutex_;
-    std::condition_variable asked_;
+    std::condition_variable_any asked_;
     std::deque<LedgerAction> questions_;
-    bool stop_ = false;
-    std::thread thread_;  ///< last: starts when all else stands
+    std::jthread thread_;  ///< last: starts when all else stands
 };
 
 }  // namespace anel
