@@ -22,12 +22,6 @@ Exit codes: 0 stopped as told, 2 configuration, 10 sync failed, 11 ledger damage
 13 port in use, 14 another node with this id is running.
 )";
 
-Asked only_print(std::string text) {
-    Asked asked;
-    asked.print = std::move(text);
-    return asked;
-}
-
 }  // namespace
 
 Result<Asked> read_command_line(std::vector<std::string> arguments) {
@@ -57,9 +51,9 @@ Result<Asked> read_command_line(std::vector<std::string> arguments) {
         std::reverse(arguments.begin(), arguments.end());  // CLI11 takes a vector in reverse order
         app.parse(std::move(arguments));
     } catch (const CLI::CallForHelp&) {
-        return only_print(app.help());
+        return Asked{{}, app.help()};
     } catch (const CLI::CallForVersion&) {
-        return only_print(app.version() + "\n");
+        return Asked{{}, app.version() + "\n"};
     } catch (const CLI::ParseError& error) {
         std::string what = error.what();  // it repeats the value of a mistyped flag
         if (what.find("nats://") != what.npos) what = hide_passwords(what);

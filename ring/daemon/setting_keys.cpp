@@ -44,20 +44,18 @@ auto at(Members... members) {
 /// A number within `range`. @param unit  what it counts, for the text about allowed values
 Key counted(Names names, Range range, const char* unit, std::string help,
             std::function<void(Settings&, std::uint64_t)> store, std::function<std::string(const Settings&)> show) {
-    return {.name = names.key,
-            .environment = names.environment,
-            .allowed = fmt::format("{} from {} to {}", unit, range.least, range.most),
-            .help = std::move(help),
-            .set =
-                [range, store = std::move(store)](Settings& settings, string_view text) {
-                    std::uint64_t value = 0;
-                    if (!set_number(text, value) || !range.has(value)) return false;
-                    store(settings, value);
-                    return true;
-                },
-            .show = std::move(show)};
+    const auto set = [range, store = std::move(store)](Settings& settings, string_view text) {
+        const auto value = parse_number(text);
+        if (!value || !range.has(*value)) return false;
+        store(settings, *value);
+        return true;
+    };
+    return {
+        names.key, names.environment, fmt::format("{} from {} to {}", unit, range.least, range.most), std::move(help),
+        set,       std::move(show)};
 }
 
+/// If the range begins above 0, then 0 means that the node chooses, and is shown as nothing.
 template <class Field>
 Key number(Names names, Range range, Field field, std::string help) {
     return counted(
@@ -66,15 +64,9 @@ Key number(Names names, Range range, Field field, std::string help) {
             auto& place = field(settings);
             place = static_cast<std::remove_reference_t<decltype(place)>>(value);
         },
-        [field](const Settings& settings) { return std::to_string(field(settings)); });
-}
-
-/// A port that the node chooses itself if nobody does.
-Key port_of(Names names, std::uint16_t Settings::*field, std::string help) {
-    return counted(
-        names, {1, port_max}, "an integer", std::move(help),
-        [field](Settings& settings, std::uint64_t port) { settings.*field = static_cast<std::uint16_t>(port); },
-        [field](const Settings& settings) { return settings.*field == 0 ? "" : std::to_string(settings.*field); });
+        [field, range](const Settings& settings) {
+            return range.has(field(settings)) ? std::to_string(field(settings)) : "";
+        });
 }
 
 template <class Field>
@@ -111,38 +103,26 @@ template <class Value, class Field>
 Key word(Names names, std::vector<std::pair<string_view, Value>> words, Field field, std::string help) {
     std::string allowed;
     for (const auto& [text, value] : words) allowed += fmt::format("{}{}", allowed.empty() ? "" : " or ", text);
-    return {.name = names.key,
-            .environment = names.environment,
-            .allowed = std::move(allowed),
-            .help = std::move(help),
-            .set =
-                [words, field](Settings& settings, string_view wanted) {
-                    const auto found =
-                        std::find_if(words.begin(), words.end(), [&](const auto& one) { return one.first == wanted; });
-                    if (found == words.end()) return false;
-                    field(settings) = found->second;
-                    return true;
-                },
-            .show =
-                [words, field](const Settings& settings) {
-                    const auto found = std::find_if(words.begin(), words.end(),
-                                                    [&](const auto& one) { return one.second == field(settings); });
-                    return std::string{found->first};
-                }};
+    const auto set = [words, field](Settings& settings, string_view text) {
+        const auto found = std::ranges::find(words, text, &std::pair<string_view, Value>::first);
+        if (found != words.end()) field(settings) = found->second;
+        return found != words.end();
+    };
+    const auto show = [words, field](const Settings& settings) {
+        return std::string{std::ranges::find(words, field(settings), &std::pair<string_view, Value>::second)->first};
+    };
+    return {names.key, names.environment, std::move(allowed), std::move(help), set, show};
 }
 
 /// Where to listen.
 Key address(Names names, std::string Settings::*field, std::string help) {
-    return {.name = names.key,
-            .environment = names.environment,
-            .allowed = "a numeric address of this machine, localhost, or * for all",
-            .help = std::move(help),
-            .set =
-                [field](Settings& settings, string_view text) {
-                    settings.*field = text;
-                    return text == "*" || text == "localhost" || is_numeric_host(settings.*field);
-                },
-            .show = [field](const Settings& settings) { return settings.*field; }};
+    const auto set = [field](Settings& settings, string_view text) {
+        settings.*field = text;
+        return text == "*" || text == "localhost" || is_numeric_host(settings.*field);
+    };
+    const auto show = [field](const Settings& settings) { return settings.*field; };
+    constexpr auto allowed = "a numeric address of this machine, localhost, or * for all";
+    return {names.key, names.environment, allowed, std::move(help), set, show};
 }
 
 bool set_data(Settings& settings, string_view text) {
@@ -187,17 +167,9 @@ std::string show_peers(const Settings& settings) {
 }
 
 bool set_link_ports(Settings& settings, string_view text) {
-    PortRange range;
-    if (text == "0") {
-        settings.link_ports = range;
-        return true;
-    }
-    if (!set_number(take_until('-', text), range.first) || !set_number(text, range.last) || range.first == 0 ||
-        range.first > range.last) {
-        return false;
-    }
-    settings.link_ports = range;
-    return true;
+    if (text == "0") return true;
+    auto& [first, last] = settings.link_ports;
+    return set_number(take_until('-', text), first) && set_number(text, last) && first != 0 && first <= last;
 }
 
 std::string show_link_ports(const Settings& settings) {
@@ -248,9 +220,10 @@ const std::vector<Key>& setting_keys() {
             "this node's number in the ring; by default the lowest one that no living node has",
             [](Settings& settings, std::uint64_t id) { settings.id = NodeId{id}; },
             [](const Settings& settings) { return settings.id ? std::to_string(settings.id->value) : std::string{}; }),
-        port_of({"port", "PORT"}, &S::port, "port that clients connect to; by default the first free one from 5000 on"),
-        port_of({"cluster_port", "CLUSTER_PORT"}, &S::cluster_port,
-                "port that other nodes connect to; by default the one in peers, or any free one"),
+        number({"port", "PORT"}, {1, port_max}, at(&S::port),
+               "port that clients connect to; by default the first free one from 5000 on"),
+        number({"cluster_port", "CLUSTER_PORT"}, {1, port_max}, at(&S::cluster_port),
+               "port that other nodes connect to; by default the one in peers, or any free one"),
         {"peers", "ANEL_PEERS", "id=host:cluster_port,..., each id from 0 to 63 and each place once",
          "names of all nodes, including this one; needed only if nodes are to find each other by name", set_peers,
          show_peers},

@@ -79,29 +79,21 @@ Result<void> find_in_peers(Settings& settings) {
 }
 
 Result<void> check_ports(const Settings& settings) {
-    for (const auto port : {settings.cluster_port, settings.http_port}) {
-        if (port == 0 || port != settings.port) continue;
-        return wrong(fmt::format("port = {}: allowed is another one than cluster_port and http_port", port));
-    }
-    if (settings.http_port != 0 && settings.http_port == settings.cluster_port) {
-        return wrong(fmt::format("http_port = {}: allowed is another one than cluster_port", settings.http_port));
-    }
-    for (const auto port : {settings.port, settings.cluster_port, settings.http_port}) {
-        if (port == 0 || port != settings.feed_port) continue;
-        return wrong(fmt::format("feed_port = {}: allowed is another one than port, cluster_port and http_port", port));
+    std::map<std::uint16_t, const char*> taken;
+    for (const auto& [name, port] : {std::pair{"port", settings.port},
+                                     {"cluster_port", settings.cluster_port},
+                                     {"http_port", settings.http_port},
+                                     {"feed_port", settings.feed_port}}) {
+        if (port == 0 || taken.emplace(port, name).second) continue;
+        return wrong(fmt::format("{} = {}: it is the same as {}; allowed: any other port", name, port, taken[port]));
     }
     return {};
 }
 
-bool is_removed(std::string_view name) {
-    const auto keys = removed_keys();
-    return std::any_of(keys.begin(), keys.end(), [&](const RemovedKey& key) { return key.name == name; });
-}
+bool is_digits(std::string_view text) { return !text.empty() && text.find_first_not_of("0123456789") == text.npos; }
 
 std::string quoted(const std::string& value) {
-    const bool number =
-        !value.empty() && std::all_of(value.begin(), value.end(), [](char c) { return c >= '0' && c <= '9'; });
-    if (number || value == "true" || value == "false") return value;
+    if (is_digits(value) || value == "true" || value == "false") return value;
     std::string text = "\"";
     for (const char letter : value) {
         if (letter == '"' || letter == '\\') text += '\\';
@@ -130,9 +122,8 @@ std::optional<std::string> value_of(std::string_view text) {
         return parsed.is_string() ? std::optional{parsed.get<std::string>()} : std::nullopt;
     }
     if (value == "true" || value == "false") return value;
-    value.erase(std::remove(value.begin(), value.end(), '_'), value.end());  // 1_000_000
-    if (value.empty() || value.find_first_not_of("0123456789") != value.npos) return std::nullopt;
-    return value;
+    std::erase(value, '_');  // 1_000_000
+    return is_digits(value) ? std::optional{value} : std::nullopt;
 }
 
 /// A wrong value, as an error may repeat it.
@@ -150,8 +141,9 @@ Result<void> read_line(std::string_view line, Values& values) {
     const auto value = value_of(text);
 
     const auto& keys = setting_keys();
-    const auto known = std::find_if(keys.begin(), keys.end(), [&](const Key& one) { return one.name == key; });
-    if (known == keys.end() && !is_removed(key)) {  // settle() says what to do instead of a removed one
+    const auto known = std::ranges::find(keys, key, &Key::name);
+    const bool is_removed = std::ranges::any_of(removed_keys(), [&](const RemovedKey& one) { return one.name == key; });
+    if (known == keys.end() && !is_removed) {  // settle() says what to do instead of a removed one
         std::string names;
         for (const auto& one : keys) names += (names.empty() ? "" : ", ") + one.name;
         return wrong(fmt::format("{} is no key; allowed are {}", key, names));
@@ -211,7 +203,7 @@ Values values_of_environment() {
 
 Result<Values> values_of_toml(std::string_view text, const std::string& name) {
     constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-    if (text.substr(0, byte_order_mark.size()) == byte_order_mark) text.remove_prefix(byte_order_mark.size());
+    if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
     Values values;
     for (std::size_t number = 1; !text.empty(); ++number) {
         if (const auto read = read_line(trimmed(take_until('\n', text)), values); !read)
