@@ -1,13 +1,10 @@
 #include "ring/feed/output_feed.hpp"
 
 #include <fmt/format.h>
-#include <sys/eventfd.h>
 #include <sys/inotify.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
-#include <cerrno>
 #include <set>
 #include <thread>
 
@@ -78,26 +75,22 @@ Result<std::unique_ptr<FeedPort>> open_port(zmq::context_t& context, const Endpo
 
 class Feeder final : public OutputFeed {
 public:
-    Feeder(zmq::context_t& context, OpenedLedger opened, std::string ledger, std::unique_ptr<FeedPort> port,
-           const FeedOptions& options)
+    Feeder(zmq::context_t& context, OpenedLedger opened, std::unique_ptr<FeedPort> port, const FeedOptions& options)
         : context_{context},
           at_{options.at},
           now_{options.now},
           figures_{options.figures},
           connections_max_{options.connections},
           opened_{std::move(opened)},
-          ledger_{std::move(ledger)},
+          ledger_{fmt::format("{:016x}", opened_.file.identity().id.value)},
           end_{files_, opened_},
           readers_{ledger_},
-          keys_needed_{options.keys_needed},
-          stop_{::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)} {
+          keys_needed_{options.keys_needed} {
         ports_.push_back(std::move(port));
         thread_ = std::thread{[this] { run(); }};
     }
-    Feeder(const Feeder&) = delete;
-    Feeder& operator=(const Feeder&) = delete;
     ~Feeder() override {
-        static_cast<void>(eventfd_write(stop_.get(), 1));
+        stop_.put({});
         thread_.join();
     }
 
@@ -124,11 +117,8 @@ private:
 
     void run() {
         writes_.add(opened_.folders.path, IN_MODIFY);
-        while (true) {
-            bool stop = false;
-            wait(stop);
-            if (stop) break;
-            receive();
+        while (wait()) {
+            for (auto& port : ports_) receive_from(*port);
             if (readers_.waiting() > 0 && now_() >= look_at_) look();
             answer(readers_.due({.begin = std::min(mark_.begin, mark_.offset), .end = mark_.offset}, room(), now_()));
             opened_.output.forget_finished();  // a removed file takes space as long as somebody has it open
@@ -141,7 +131,9 @@ private:
     }
 
     /// Waits until there is something to do. If no reader waits for output, only a request wakes this thread.
-    void wait(bool& stop) {
+    /// @return false: the feed has to stop
+    bool wait() {
+        bool stop = false;
         bool written = false;
         bool news = false;
         polled_.clear();
@@ -150,7 +142,7 @@ private:
             polled_.add(port->monitor.socket(), port->connected);
         }
         polled_.add(news_.descriptor(), news);
-        polled_.add(stop_.get(), stop);
+        polled_.add(stop_.descriptor(), stop);
         auto wakeup = readers_.next_wakeup();
         if (wakeup) {
             // All that is written is durable, and there is room for another answer: the next write to output.txt is the
@@ -165,6 +157,7 @@ private:
         if (written) writes_.clear();
         if (news) take_news();
         count_connections();
+        return !stop;
     }
 
     void take_news() {
@@ -191,10 +184,6 @@ private:
             connections += port->connections.size();
         }
         figures_.connections = connections;
-    }
-
-    void receive() {
-        for (auto& port : ports_) receive_from(*port);
     }
 
     void receive_from(FeedPort& port) {
@@ -288,7 +277,7 @@ private:
     WaitingReaders readers_;
     std::vector<std::unique_ptr<FeedPort>> ports_;  ///< the one for readers without keys, and later one for the others
     bool keys_needed_;
-    Descriptor stop_;
+    Mailbox<std::monostate> stop_;
     FileWatch writes_;  ///< to the newest file of the output. If the file system reports none, each heartbeat looks
     PollSet polled_;
     DurableMark mark_;
@@ -304,9 +293,8 @@ private:
 Result<std::unique_ptr<OutputFeed>> OutputFeed::start(zmq::context_t& context, const FeedOptions& options) {
     static FileSystem files;
     auto opened = ANEL_TRY(open_to_look(files, options.folder));
-    auto ledger = fmt::format("{:016x}", opened.file.identity().id.value);
     auto port = ANEL_TRY(open_port(context, options.at, std::nullopt));
-    return std::make_unique<Feeder>(context, std::move(opened), std::move(ledger), std::move(port), options);
+    return std::make_unique<Feeder>(context, std::move(opened), std::move(port), options);
 }
 
 }  // namespace anel

@@ -101,8 +101,6 @@ class Server final : public HttpServer {
 public:
     Server(std::uint16_t port, std::string token, PictureStream& pictures, Handler handler)
         : endless_{port}, token_{std::move(token)}, pictures_{pictures}, handler_{std::move(handler)} {}
-    Server(const Server&) = delete;
-    Server& operator=(const Server&) = delete;
     ~Server() override {
         pictures_.close();
         for (const auto& place : places_) {
