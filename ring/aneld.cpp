@@ -27,7 +27,7 @@
 namespace anel {
 namespace {
 
-constexpr std::chrono::seconds own_name_patience{10};
+constexpr std::chrono::seconds own_name_timeout{10};
 /// For so many clients that may be connected, one reader of the feed may be.
 constexpr std::size_t readers_part = 4;
 
@@ -51,8 +51,8 @@ std::string own_name_of(const Settings& settings) {
 Result<std::string> find_own_host(const Settings& settings, const Signals& signals) {
     const auto name = own_name_of(settings);
     if (name.empty()) return is_any_host(settings.bind) ? address_in_network() : "127.0.0.1";
-    const EndWhenTold meanwhile{signals};
-    for (const auto until = steady_now() + own_name_patience;;) {
+    const ExitOnSignal meanwhile{signals};
+    for (const auto until = steady_now() + own_name_timeout;;) {
         auto host = resolve_host(name);
         if (host || steady_now() > until) return host;
         std::this_thread::sleep_for(std::chrono::milliseconds{200});
@@ -171,7 +171,7 @@ Result<Ending> run(Settings settings) {
     Mailbox<Result<Input>> answers;
     const auto ledger_options = ledger_options_of(settings, sync_us, answers);
     // The servers of a remote ledger may need minutes, and this node can be told to end meanwhile.
-    std::optional<EndWhenTold> until_loop;
+    std::optional<ExitOnSignal> until_loop;
     if (settings.node.remote_ledger) until_loop.emplace(signals);
     const auto shared =
         ANEL_TRY(settings.ledger.empty() ? share_folder(ledger_options) : share_log(settings, ledger_options));
@@ -193,15 +193,15 @@ Result<Ending> run(Settings settings) {
                                   self.value, to_text(settings.peers.at(self)), own_host.error().text)};
     }
     FeedFigures feed_figures;
-    const Life life{settings, Incarnation{random_number()}, moment_now(), sync_us, feed_figures};
+    const ProcessInfo process{settings, Incarnation{random_number()}, moment_now(), sync_us, feed_figures};
 
     const auto key = ANEL_TRY(new_key_pair());
     zmq::context_t context{socket_threads};
-    const auto options = transport_options(settings, life.incarnation, key, *own_host);
+    const auto options = transport_options(settings, process.incarnation, key, *own_host);
     const auto transport = ANEL_TRY(Transport::open(context, options));
 
     Mailbox<ReportRequest> report_requests;
-    StatusPage page{life, report_requests};
+    StatusPage page{process, report_requests};
     if (settings.http_port != 0) ANEL_TRY(page.start(context, key));
     const auto history = ANEL_TRY(ledger->read(Round{}));
     until_loop.reset();
@@ -218,10 +218,10 @@ Result<Ending> run(Settings settings) {
 
     FileSystem files;
     BidFiles bids{files, settings.data, self};
-    Node node{settings.node, life.incarnation, history, std::mt19937_64{random_number()}, moment_now()};
+    Node node{settings.node, process.incarnation, history, std::mt19937_64{random_number()}, moment_now()};
     const auto at = transport->registration();
     spdlog::info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", ANEL_VERSION,
-                 life.incarnation.value, at.clients, at.nodes, settings.data, history.tip.round.value);
+                 process.incarnation.value, at.clients, at.nodes, settings.data, history.tip.round.value);
     std::optional<LedgerThread> ledger_thread;
     if (settings.node.remote_ledger) ledger_thread.emplace(*ledger, answers);
     const auto tell_feed = [&](const ClientKeys& keys) {
@@ -241,8 +241,8 @@ Result<Ending> run(Settings settings) {
                    .report_requests = report_requests},
                   self,
                   settings.node.client_limits,
-                  {.status = [&](const Report& report) { return status_json(report, life); },
-                   .figures = [&](const Report& report) { return figures_json(report, life); }}};
+                  {.status = [&](const Report& report) { return status_json(report, process); },
+                   .figures = [&](const Report& report) { return figures_json(report, process); }}};
     auto ending = daemon.run();
     if (ending.exit_code != 0) return ending;
     ANEL_TRY(ledger->finish(node.status().tip.round));

@@ -24,7 +24,7 @@ Exit codes: 0 stopped as told, 2 configuration, 10 sync failed, 11 ledger damage
 
 }  // namespace
 
-Result<Asked> read_command_line(std::vector<std::string> arguments) {
+Result<CommandLine> read_command_line(std::vector<std::string> arguments) {
     CLI::App app{
         "aneld, a node of the ring: accepts messages of clients and writes them to output.txt, together with the other "
         "nodes.",
@@ -51,9 +51,9 @@ Result<Asked> read_command_line(std::vector<std::string> arguments) {
         std::reverse(arguments.begin(), arguments.end());  // CLI11 takes a vector in reverse order
         app.parse(std::move(arguments));
     } catch (const CLI::CallForHelp&) {
-        return Asked{{}, app.help()};
+        return CommandLine{{}, app.help()};
     } catch (const CLI::CallForVersion&) {
-        return Asked{{}, app.version() + "\n"};
+        return CommandLine{{}, app.version() + "\n"};
     } catch (const CLI::ParseError& error) {
         std::string what = error.what();  // it repeats the value of a mistyped flag
         if (what.find("nats://") != what.npos) what = hide_passwords(what);
@@ -66,9 +66,9 @@ Result<Asked> read_command_line(std::vector<std::string> arguments) {
         auto values = ANEL_TRY(values_of_file(file));
         sources.push_back({"file " + file, std::move(values)});
     }
-    auto settings = ANEL_TRY(settle(sources));
+    auto settings = ANEL_TRY(resolve_settings(sources));
     auto print = print_config ? as_toml(settings) : std::string{};
-    return Asked{std::move(settings), std::move(print)};
+    return CommandLine{std::move(settings), std::move(print)};
 }
 
 }  // namespace anel

@@ -8,12 +8,12 @@
 
 namespace anel {
 
-struct Asked {
+struct CommandLine {
     Settings settings;
     std::string print;  ///< if not empty, print this and exit (--help, --version, --print-config)
 };
 
 /// @param arguments  without the program's name.
-[[nodiscard]] Result<Asked> read_command_line(std::vector<std::string> arguments);
+[[nodiscard]] Result<CommandLine> read_command_line(std::vector<std::string> arguments);
 
 }  // namespace anel

@@ -14,7 +14,7 @@ constexpr std::size_t client_frames_per_turn = 256;
 constexpr std::size_t client_bytes_per_turn = 4 * 1024 * 1024;
 /// A question to the node itself is never longer, however it is packed. Longer frames are not decoded twice.
 constexpr std::size_t question_bytes_max = 32;
-constexpr std::chrono::milliseconds last_words{200};
+constexpr std::chrono::milliseconds close_linger{200};
 
 std::optional<std::chrono::milliseconds> time_until(std::optional<Instant> wakeup, Instant now) {
     if (!wakeup) return std::nullopt;
@@ -29,7 +29,7 @@ Daemon::Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts text
     : parts_{parts}, ledger_{parts.ledger}, self_{self}, limits_{limits}, texts_{std::move(texts)}, observer_{self} {}
 
 Ending Daemon::run() {
-    look_who_has_keys();
+    reload_keys();
     const auto at = parts_.transport.registration().clients;
     if (!parts_.transport.keys_needed() && !is_loopback(parse_endpoint(at)->host)) {
         spdlog::info("whoever reaches {} may push, because no client has a key (anel key new)", at);
@@ -37,22 +37,22 @@ Ending Daemon::run() {
     step(Ticked{});
     while (!ending_) take_turn();
     if (ending_->exit_code == 0) {
-        look_who_lives();  // nothing more is said to nodes that have ended before
-        parts_.transport.finish(last_words);
+        read_register();  // nothing more is said to nodes that have ended before
+        parts_.transport.finish(close_linger);
     }
     return *ending_;
 }
 
 void Daemon::take_turn() {
     auto until = parts_.node.next_wakeup();
-    if (look_for_keys_) until = std::min(until.value_or(*look_for_keys_), *look_for_keys_);
+    if (reload_keys_at_) until = std::min(until.value_or(*reload_keys_at_), *reload_keys_at_);
     parts_.transport.wait(time_until(until, steady_now()),
                           {{parts_.signals.descriptor(), &ready_.signals},
                            {parts_.answers.descriptor(), &ready_.answers},
                            {parts_.report_requests.descriptor(), &ready_.report_requests},
                            {parts_.nodes.descriptor(), &ready_.nodes},
                            {parts_.keys_descriptor, &ready_.keys}});
-    if (ready_.keys || (look_for_keys_ && *look_for_keys_ <= steady_now())) look_who_has_keys();
+    if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
     if (ready_.signals && parts_.signals.take()) step(LeaveAsked{});
     if (ready_.answers) {
         for (auto& answer : parts_.answers.take()) {
@@ -60,10 +60,10 @@ void Daemon::take_turn() {
             step(std::move(*answer));
         }
     }
-    if (ready_.nodes && parts_.nodes.take_changes()) step(sign_on_and_look());
+    if (ready_.nodes && parts_.nodes.take_changes()) step(sign_on_and_read());
     arrived_.clear();
     parts_.transport.receive_from_ring(arrived_);
-    if (parts_.transport.newcomer_waits()) look_who_lives();
+    if (parts_.transport.newcomer_waits()) read_register();
     for (auto& input : arrived_) {
         if (!is_from_stranger(input)) step(std::move(input));
     }
@@ -78,7 +78,7 @@ void Daemon::take_turn() {
     }
 }
 
-void Daemon::look_who_has_keys() {
+void Daemon::reload_keys() {
     const auto keys = parts_.read_keys();
     std::string trouble;
     for (const auto& told : {parts_.transport.clients_are(keys), parts_.tell_feed(keys)}) {
@@ -87,11 +87,11 @@ void Daemon::look_who_has_keys() {
     if (!trouble.empty() && trouble != keys_trouble_)
         spdlog::error("clients with keys cannot be served here: {}", trouble);
     keys_trouble_ = trouble;
-    look_for_keys_.reset();
-    if (!keys.certain || !trouble.empty()) look_for_keys_ = steady_now() + std::chrono::seconds{1};
+    reload_keys_at_.reset();
+    if (!keys.certain || !trouble.empty()) reload_keys_at_ = steady_now() + std::chrono::seconds{1};
 }
 
-void Daemon::look_who_lives() {
+void Daemon::read_register() {
     const auto before = parts_.nodes.known();
     parts_.transport.nodes_are(parts_.nodes.look());
     if (parts_.nodes.known() != before) tell_clients();
@@ -111,10 +111,10 @@ void Daemon::tell_clients() {
 }
 
 /// Signs on in the register, which is how other nodes first see a node that starts, and then reads who lives.
-LivingNodes Daemon::sign_on_and_look() {
+LivingNodes Daemon::sign_on_and_read() {
     if (const auto signed_on = parts_.nodes.sign_on(parts_.transport.registration()); !signed_on)
         end(signed_on.error());
-    look_who_lives();
+    read_register();
     LivingNodes found{{}, parts_.nodes.beats()};
     for (const auto& [id, node] : parts_.nodes.known()) found.nodes.insert(id);
     return found;
@@ -128,7 +128,7 @@ bool Daemon::is_from_stranger(const Input& input) {
         return node != parts_.nodes.known().end() && node->second.incarnation == arrived->incarnation;
     };
     if (is_known()) return false;
-    look_who_lives();  // it may have started since
+    read_register();  // it may have started since
     return !is_known();
 }
 
@@ -207,7 +207,7 @@ void Daemon::perform(SendLink& action) {
     parts_.transport.perform(action);
 }
 void Daemon::perform(const BindLink& action) { pending_.emplace_back(parts_.transport.perform(action, steady_now())); }
-void Daemon::perform(const LookWhoLives&) { pending_.emplace_back(sign_on_and_look()); }
+void Daemon::perform(const LookWhoLives&) { pending_.emplace_back(sign_on_and_read()); }
 void Daemon::perform(const Beat&) { parts_.nodes.beat(); }
 void Daemon::perform(const SignOff&) { parts_.nodes.sign_off(); }
 

@@ -72,10 +72,10 @@ private:
     void take_clients();
     /// Whether a message does not come from a node that lives and shares this folder.
     [[nodiscard]] bool is_from_stranger(const Input& input);
-    void look_who_lives();
+    void read_register();
     /// Reads which clients have keys, and listens for them if there are any.
-    void look_who_has_keys();
-    [[nodiscard]] LivingNodes sign_on_and_look();
+    void reload_keys();
+    [[nodiscard]] LivingNodes sign_on_and_read();
     /// @return false: the client is gone, or does not read
     bool tell_nodes(const Connection& client);
     /// Tells all that have asked for the nodes that live, so that they survive the loss of this one.
@@ -114,8 +114,8 @@ private:
     limits::ClientLimits limits_;
     Texts texts_;
     Observer observer_;
-    std::optional<Instant> look_for_keys_;  ///< when to read the keys again, after an error or if no watch tells
-    std::string keys_trouble_;              ///< why a port for keys could not be opened the last time
+    std::optional<Instant> reload_keys_at_;  ///< when to read the keys again, after an error or if no watch tells
+    std::string keys_trouble_;               ///< why a port for keys could not be opened the last time
     std::vector<Connection> status_asked_;
     std::set<Connection> listeners_;  ///< clients that are told when other nodes live than before
     std::size_t listeners_max_ = 1024;

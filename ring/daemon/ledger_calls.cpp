@@ -69,7 +69,7 @@ LedgerCalls::Outcome LedgerCalls::refuse_round(std::string_view what, const Erro
 }
 
 void LedgerCalls::log_no_room(std::string_view what, const Error& error) {
-    if (says_no_room_.may_say(steady_now())) spdlog::warn("{}: {}", what, error.text);
+    if (no_room_log_.may_log(steady_now())) spdlog::warn("{}: {}", what, error.text);
 }
 
 LedgerThread::LedgerThread(Ledger& ledger, Mailbox<Result<Input>>& answers)

@@ -41,7 +41,7 @@ private:
     void log_no_room(std::string_view what, const Error& error);
 
     Ledger& ledger_;
-    Seldom says_no_room_;  ///< limits the log: on a full disk every round would add a line, perhaps to the same disk
+    LogLimit no_room_log_;  ///< limits the log: on a full disk every round would add a line, perhaps to the same disk
 };
 
 /// Makes the calls on a thread of its own, for a ledger that may take seconds. The loop goes on meanwhile. The answers

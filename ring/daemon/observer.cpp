@@ -6,7 +6,7 @@ namespace anel {
 namespace {
 
 constexpr std::size_t views_kept = 12;
-constexpr std::chrono::seconds seldom_lines_apart{5};
+constexpr std::chrono::seconds log_interval{5};
 
 /// "0 2 3"
 std::string names_of(const std::vector<Member>& members) {
@@ -115,7 +115,7 @@ void Observer::saw(const Action& action, Moment now) {
 void Observer::client_refused(RejectCode code, const std::string& text, Instant now) {
     if (code != RejectCode::malformed && code != RejectCode::too_large) return;
     ++counters_.unusable;
-    if (const auto others = says_refused_.may_say(now)) {
+    if (const auto others = refused_log_.may_log(now)) {
         spdlog::warn("a request of a client was refused, {}: {}; {} others since the last such line", name_of(code),
                      text, *others);
     }
@@ -154,7 +154,7 @@ void Observer::saw(const TransportCounters& counters, Instant now) {
     const auto& [links, control, clients, guard] = counters;
     const auto refused = guard.refused - logged_.guard.refused;
     const auto cut = guard.cut - logged_.guard.cut;
-    if (refused + cut > 0 && says_guard_.may_say(now)) {
+    if (refused + cut > 0 && guard_log_.may_log(now)) {
         if (refused > 0)
             spdlog::warn("too many clients: {} are connected, {} were turned away", guard.connections, refused);
         if (cut > 0)
@@ -162,24 +162,24 @@ void Observer::saw(const TransportCounters& counters, Instant now) {
         logged_.guard = guard;
     }
     const auto for_keys = clients.without_key + clients.unknown_key + clients.wrong_name;
-    if (for_keys != logged_for_keys_ && says_keys_.may_say(clients.last_refused, now)) {
+    if (for_keys != logged_for_keys_ && keys_log_.may_log(clients.last_refused, now)) {
         spdlog::warn(
             "refused {} times, the last time from {}: clients need a key. In all, {} requests came without one, {} "
             "connections with one that is not known, {} requests for client ids that the key is not for",
             for_keys - std::exchange(logged_for_keys_, for_keys), clients.last_refused, clients.without_key,
             clients.unknown_key, clients.wrong_name);
     }
-    if (clients.malformed != logged_.clients.malformed && says_dropped_.may_say(now)) {
+    if (clients.malformed != logged_.clients.malformed && dropped_log_.may_log(now)) {
         spdlog::warn("{} messages of clients were dropped: a request is one frame, or one after an empty frame",
                      clients.malformed - std::exchange(logged_.clients.malformed, clients.malformed));
     }
-    if (control.refused != logged_.control.refused && says_no_nodes_.may_say(control.last_refused, now)) {
+    if (control.refused != logged_.control.refused && no_nodes_log_.may_log(control.last_refused, now)) {
         spdlog::warn("refused {} times, the last time from {}: only nodes of this ring may connect to a cluster port",
                      control.refused - std::exchange(logged_.control.refused, control.refused), control.last_refused);
     }
 }
 
-bool SeldomForEach::may_say(const std::string& address, Instant now) {
+bool LogLimitPerAddress::may_log(const std::string& address, Instant now) {
     constexpr std::size_t lines_max = 10;
     if (now >= minute_ + std::chrono::minutes{1}) {
         minute_ = now;
@@ -188,12 +188,12 @@ bool SeldomForEach::may_say(const std::string& address, Instant now) {
     return named_.size() < lines_max && named_.insert(address).second;
 }
 
-std::optional<std::uint64_t> Seldom::may_say(Instant now) {
-    if (said_ && now - *said_ < seldom_lines_apart) {
+std::optional<std::uint64_t> LogLimit::may_log(Instant now) {
+    if (logged_at_ && now - *logged_at_ < log_interval) {
         ++held_back_;
         return std::nullopt;
     }
-    said_ = now;
+    logged_at_ = now;
     return std::exchange(held_back_, 0);
 }
 

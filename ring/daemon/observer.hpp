@@ -65,21 +65,21 @@ struct ViewSeen {
 };
 
 /// Limits a kind of log line to one every few seconds.
-class Seldom {
+class LogLimit {
 public:
     /// Asks whether a line may be logged now. @return the number of lines left out since the last one, or none if this
     /// one must be left out, too.
-    [[nodiscard]] std::optional<std::uint64_t> may_say(Instant now);
+    [[nodiscard]] std::optional<std::uint64_t> may_log(Instant now);
 
 private:
-    std::optional<Instant> said_;
+    std::optional<Instant> logged_at_;
     std::uint64_t held_back_ = 0;
 };
 
 /// Limits log lines about strangers: one a minute for each address, and ten a minute in all.
-class SeldomForEach {
+class LogLimitPerAddress {
 public:
-    [[nodiscard]] bool may_say(const std::string& address, Instant now);
+    [[nodiscard]] bool may_log(const std::string& address, Instant now);
 
 private:
     Instant minute_{};             ///< when it began
@@ -125,11 +125,11 @@ private:
     std::deque<ViewSeen> views_;
     TransportCounters logged_;           ///< each counter as it was at the last log line about it
     std::uint64_t logged_for_keys_ = 0;  ///< the same for the sum of all refusals because of keys
-    Seldom says_guard_;
-    Seldom says_dropped_;
-    SeldomForEach says_keys_;
-    SeldomForEach says_no_nodes_;
-    Seldom says_refused_;
+    LogLimit guard_log_;
+    LogLimit dropped_log_;
+    LogLimitPerAddress keys_log_;
+    LogLimitPerAddress no_nodes_log_;
+    LogLimit refused_log_;
     std::string reason_ = "start";  ///< the latest event that can end a view
     std::optional<Epoch> epoch_;
     Phase phase_ = Phase::seeking;

@@ -143,7 +143,7 @@ Result<void> read_line(std::string_view line, Values& values) {
     const auto& keys = setting_keys();
     const auto known = std::ranges::find(keys, key, &Key::name);
     const bool is_removed = std::ranges::any_of(removed_keys(), [&](const RemovedKey& one) { return one.name == key; });
-    if (known == keys.end() && !is_removed) {  // settle() says what to do instead of a removed one
+    if (known == keys.end() && !is_removed) {  // resolve_settings() says what to do instead of a removed one
         std::string names;
         for (const auto& one : keys) names += (names.empty() ? "" : ", ") + one.name;
         return wrong(fmt::format("{} is no key; allowed are {}", key, names));
@@ -156,7 +156,7 @@ Result<void> read_line(std::string_view line, Values& values) {
 
 }  // namespace
 
-Result<Settings> settle(const std::vector<Source>& sources) {
+Result<Settings> resolve_settings(const std::vector<Source>& sources) {
     Settings settings;
     for (const auto& source : sources) {
         for (const auto& key : removed_keys()) {

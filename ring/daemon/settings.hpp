@@ -36,7 +36,7 @@ struct Settings {
     OutputRotation rotation{.seconds_min = 10};
     bool adopt = false;  ///< a new ledger may start after the text of an existing output.txt
 
-    // Nobody sets these: settle() computes them from `memory_bytes`.
+    // Nobody sets these: resolve_settings() computes them from `memory_bytes`.
     std::size_t connections = 0;     ///< of clients, at the same time
     std::uint64_t unread_bytes = 0;  ///< received from clients and not yet read by the node
 };
@@ -77,7 +77,7 @@ struct Source {
 
 /// Takes each value from the first source that has it, computes what follows from the values, and checks that they fit
 /// together.
-[[nodiscard]] Result<Settings> settle(const std::vector<Source>& sources);
+[[nodiscard]] Result<Settings> resolve_settings(const std::vector<Source>& sources);
 
 /// The environment variables of the keys, also of removed ones. An empty variable counts as not set.
 [[nodiscard]] Values values_of_environment();

@@ -48,18 +48,18 @@ private:
 
 /// Ends this process when it is told to, as long as no loop looks at the signals. A node that has not joined a ring has
 /// nothing to finish.
-class EndWhenTold {
+class ExitOnSignal {
 public:
-    explicit EndWhenTold(const Signals& signals)
+    explicit ExitOnSignal(const Signals& signals)
         : thread_{[this, told = signals.descriptor()] {
               std::array<pollfd, 2> either{pollfd{told, POLLIN, 0}, pollfd{over_.descriptor(), POLLIN, 0}};
               while (poll(either.data(), either.size(), -1) < 0) {
               }
               if (either[0].revents != 0) std::_Exit(0);
           }} {}
-    EndWhenTold(const EndWhenTold&) = delete;
-    EndWhenTold& operator=(const EndWhenTold&) = delete;
-    ~EndWhenTold() {
+    ExitOnSignal(const ExitOnSignal&) = delete;
+    ExitOnSignal& operator=(const ExitOnSignal&) = delete;
+    ~ExitOnSignal() {
         over_.put({});
         thread_.join();
     }

@@ -28,17 +28,17 @@ constexpr milliseconds look_every{5};
 /// time begins at `look_every` and doubles with each look.
 constexpr milliseconds look_slowly{80};
 constexpr int requests_per_turn = 64;
-constexpr milliseconds last_words{200};
+constexpr milliseconds close_linger{200};
 constexpr auto key_needed = "readers of this ring need a key: anel key new makes one";
 
 /// How many bytes of output libzmq has not sent yet. Their blobs may live longer than the feed.
-using UnderWay = std::shared_ptr<std::atomic<std::size_t>>;
+using BytesInFlight = std::shared_ptr<std::atomic<std::size_t>>;
 
-Blob counted(Bytes bytes, const UnderWay& under_way) {
+Blob counted(Bytes bytes, const BytesInFlight& in_flight) {
     const auto size = bytes.size();
-    under_way->fetch_add(size);
-    const std::shared_ptr<const Bytes> owner{new Bytes{std::move(bytes)}, [under_way, size](const Bytes* one) {
-                                                 under_way->fetch_sub(size);
+    in_flight->fetch_add(size);
+    const std::shared_ptr<const Bytes> owner{new Bytes{std::move(bytes)}, [in_flight, size](const Bytes* one) {
+                                                 in_flight->fetch_sub(size);
                                                  delete one;
                                              }};
     return Blob{owner, BytesView{*owner}};
@@ -126,7 +126,7 @@ private:
         }
         answer(readers_.refuse_all(FeedRefusal::shutting_down, "this node leaves: read from another one"));
         for (auto& port : ports_) {
-            port->socket.raw().set(zmq::sockopt::linger, static_cast<int>(last_words.count()));
+            port->socket.raw().set(zmq::sockopt::linger, static_cast<int>(close_linger.count()));
         }
     }
 
@@ -222,7 +222,7 @@ private:
     }
 
     [[nodiscard]] std::size_t room() const {
-        const auto used = under_way_->load();
+        const auto used = in_flight_->load();
         return limits::feed_bytes_under_way_max - std::min(used, limits::feed_bytes_under_way_max);
     }
 
@@ -258,7 +258,7 @@ private:
     /// Drops an answer that finds no room, because its reader is gone or does not read. Such a reader asks again.
     [[nodiscard]] bool send(const Connection& to, Bytes answer) {
         auto& port = to.has_key ? ports_.back() : ports_.front();
-        const bool sent = send_to_peer(port->socket, to, counted(std::move(answer), under_way_));
+        const bool sent = send_to_peer(port->socket, to, counted(std::move(answer), in_flight_));
         if (!sent) ++figures_.dropped;
         return sent;
     }
@@ -284,7 +284,7 @@ private:
     Instant look_at_{};
     milliseconds look_after_ = look_every;
     Bytes bytes_;
-    UnderWay under_way_ = std::make_shared<std::atomic<std::size_t>>(0);
+    BytesInFlight in_flight_ = std::make_shared<std::atomic<std::size_t>>(0);
     std::thread thread_;  ///< last, because it uses all the others
 };
 

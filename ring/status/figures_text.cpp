@@ -47,9 +47,9 @@ Json views_of(const std::deque<ViewSeen>& views) {
 
 }  // namespace
 
-std::string figures_json(const Report& report, const Life& life) {
+std::string figures_json(const Report& report, const ProcessInfo& process) {
     const auto& ring = report.ring;
-    auto status = status_object(report, life);
+    auto status = status_object(report, process);
     status.erase("timing");
     return as_text({{"status", status},
                     {"token", token_of(report.token)},
@@ -59,7 +59,7 @@ std::string figures_json(const Report& report, const Life& life) {
                     {"busys", ring.busys},
                     {"ack_us", buckets_of(report.histograms.ack_us)},
                     {"lap_us", buckets_of(report.histograms.lap_us)},
-                    {"fsync_us", buckets_of(life.sync_us.now())}});
+                    {"fsync_us", buckets_of(process.sync_us.now())}});
 }
 
 }  // namespace anel

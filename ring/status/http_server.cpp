@@ -16,7 +16,7 @@
 namespace anel {
 namespace {
 
-constexpr std::chrono::seconds patience{2};  ///< how long a client may take to send a request or to read the answer
+constexpr std::chrono::seconds io_timeout{2};  ///< how long a client may take to send a request or to read the answer
 constexpr std::size_t threads_for_answers = 8;
 constexpr std::size_t body_bytes_max = 1024;  ///< of a request; no request needs a body
 constexpr int retry_after_s = 5;
@@ -69,9 +69,9 @@ bool same_token(std::string_view left, std::string_view right) {
 }
 
 /// The threads that answer, and that no endless request may keep.
-class Answerers final : public httplib::TaskQueue {
+class WorkerPool final : public httplib::TaskQueue {
 public:
-    Answerers(std::size_t threads, EndlessRequests& endless) : threads_{threads}, endless_{endless}, pool_{threads} {}
+    WorkerPool(std::size_t threads, EndlessRequests& endless) : threads_{threads}, endless_{endless}, pool_{threads} {}
     auto enqueue(std::function<void()> serve)
         -> decltype(std::declval<httplib::TaskQueue&>().enqueue(std::function<void()>{})) override {
         endless_.end(++connections_ > threads_);
@@ -103,19 +103,19 @@ public:
         : endless_{port}, token_{std::move(token)}, pictures_{pictures}, handler_{std::move(handler)} {}
     ~Server() override {
         pictures_.close();
-        for (const auto& place : places_) {
-            place->server.stop();
-            if (place->thread.joinable()) place->thread.join();
+        for (const auto& listener : listeners_) {
+            listener->server.stop();
+            if (listener->thread.joinable()) listener->thread.join();
         }
     }
 
     /// @return 0, or errno.
     int listen(const std::string& host, std::uint16_t port) {
-        auto& place = *places_.emplace_back(std::make_unique<Place>());
-        auto& server = place.server;
+        auto& listener = *listeners_.emplace_back(std::make_unique<Listener>());
+        auto& server = listener.server;
         set_up(server);
-        server.set_socket_options([&place](int descriptor) {
-            place.descriptor = descriptor;
+        server.set_socket_options([&listener](int descriptor) {
+            listener.descriptor = descriptor;
             set_options(descriptor);
         });
         errno = 0;
@@ -125,8 +125,8 @@ public:
         if (!bound) return errno != 0 ? errno : EADDRNOTAVAIL;
         // httplib lets 5 connections wait. The kernel would ignore a health check that comes after a burst, and its
         // sender would try again only a second later.
-        if (::listen(place.descriptor, SOMAXCONN) != 0) return errno;
-        place.thread = std::thread{[&server] { server.listen_after_bind(); }};
+        if (::listen(listener.descriptor, SOMAXCONN) != 0) return errno;
+        listener.thread = std::thread{[&server] { server.listen_after_bind(); }};
         // Wait until it runs, because stop() has no effect before.
         while (!server.is_running()) std::this_thread::yield();
         return 0;
@@ -134,7 +134,7 @@ public:
 
 private:
     /// One address to listen on. httplib needs a server for each.
-    struct Place {
+    struct Listener {
         httplib::Server server;
         int descriptor = -1;  ///< of the socket that listens
         std::thread thread;
@@ -144,13 +144,13 @@ private:
         server.set_tcp_nodelay(true);
         // One request for each connection: an open connection occupies a thread even while it is silent.
         server.set_keep_alive_max_count(1);
-        server.set_keep_alive_timeout(patience.count());
-        server.set_read_timeout(patience);
-        server.set_write_timeout(patience);
+        server.set_keep_alive_timeout(io_timeout.count());
+        server.set_read_timeout(io_timeout);
+        server.set_write_timeout(io_timeout);
         server.set_payload_max_length(body_bytes_max);
         server.set_idle_interval(std::chrono::seconds{1});
         server.new_task_queue = [this] {
-            return new Answerers{threads_for_answers + pictures_.viewers_max(), endless_};
+            return new WorkerPool{threads_for_answers + pictures_.viewers_max(), endless_};
         };
         server.set_pre_routing_handler([this](const httplib::Request& request, httplib::Response& response) {
             answer(request, response);
@@ -231,7 +231,7 @@ private:
     std::string token_;
     PictureStream& pictures_;
     Handler handler_;
-    std::vector<std::unique_ptr<Place>> places_;
+    std::vector<std::unique_ptr<Listener>> listeners_;
 };
 
 }  // namespace

@@ -69,17 +69,17 @@ private:
     std::vector<MetricFamily> families_;
 };
 
-void put_state(Families& out, const Report& report, const Life& life) {
+void put_state(Families& out, const Report& report, const ProcessInfo& process) {
     const auto& node = report.node;
     out.labelled("build_info", "The version of this program; the value is always 1.", "version", ANEL_VERSION);
     out.gauge("start_time_seconds", "When this process started, in seconds since 1970.",
-              static_cast<double>(life.started.wall_us) * seconds_per_us);
+              static_cast<double>(process.started.wall_us) * seconds_per_us);
     out.labelled("state", "The phase of this node, as a label; the value is always 1.", "state", state_of(node));
     out.gauge("taking_pushes", "1 while this node accepts messages of clients.",
               std::uint64_t{node.readiness == Readiness::ready});
     out.gauge("epoch", "The epoch of the present view.", node.view ? node.view->epoch.value : node.tip.epoch.value);
     const auto members = node.view ? node.view->members.size() : 0;
-    const auto& peers = life.settings.peers;
+    const auto& peers = process.settings.peers;
     out.gauge("members", "Nodes of the present view.", members);
     out.gauge("configured", "Nodes that the configuration names; the members if it names none.",
               peers.empty() ? members : peers.size());
@@ -96,15 +96,15 @@ void put_state(Families& out, const Report& report, const Life& life) {
     out.gauge("connections", "Open connections of clients.", report.transport.guard.connections);
     out.gauge("memory_bytes", "Resident memory of this process.", resident_bytes());
     out.gauge("memory_bytes_max", "Most memory that this process uses with its settings.",
-              memory_bytes_max(life.settings));
+              memory_bytes_max(process.settings));
 }
 
-void put_histograms(Families& out, const Report& report, const Life& life) {
+void put_histograms(Families& out, const Report& report, const ProcessInfo& process) {
     const auto& seen = report.histograms;
     out.durations("ack_latency_seconds",
                   "From the arrival of a push to its ack; of each client one push at a time is timed.", seen.ack_us);
     out.durations("lap_seconds", "From sending the token on with an open round to its return.", seen.lap_us);
-    out.durations("fsync_seconds", "One fdatasync of the journal by this node.", life.sync_us.now());
+    out.durations("fsync_seconds", "One fdatasync of the journal by this node.", process.sync_us.now());
     out.sizes("round_messages", "Messages in a round that this node decided.", seen.round_messages);
     out.sizes("batch_messages", "Messages in a push that came to this node.", seen.batch_messages);
 }
@@ -169,14 +169,14 @@ void put_output_feed(Families& out, const FeedFigures& feed) {
 
 }  // namespace
 
-std::string metrics_text(const Report& report, const Life& life, std::size_t page_viewers) {
+std::string metrics_text(const Report& report, const ProcessInfo& process, std::size_t page_viewers) {
     Families out;
-    put_state(out, report, life);
+    put_state(out, report, process);
     out.gauge("status_viewers", "Browsers that show the status page of this node.", page_viewers);
-    put_histograms(out, report, life);
+    put_histograms(out, report, process);
     put_ring_counters(out, report.ring);
     put_transport_counters(out, report.transport);
-    put_output_feed(out, life.output_feed);
+    put_output_feed(out, process.output_feed);
     return out.text();
 }
 

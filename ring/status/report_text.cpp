@@ -45,20 +45,20 @@ std::optional<std::string_view> refuses_because(Readiness readiness) {
 
 std::string_view state_of(const NodeStatus& status) { return status.leaving ? "leaving" : name_of(status.phase); }
 
-nlohmann::ordered_json status_object(const Report& report, const Life& life) {
+nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& process) {
     const auto& node = report.node;
-    const auto& config = life.settings.node;
+    const auto& config = process.settings.node;
     auto members = nlohmann::ordered_json::array();
     if (node.view) {
         for (const auto& member : node.view->members) members.push_back(member.id.value);
     }
     auto configured = nlohmann::ordered_json::array();
-    for (const auto& [id, endpoint] : life.settings.peers) configured.push_back(id.value);
+    for (const auto& [id, endpoint] : process.settings.peers) configured.push_back(id.value);
     if (configured.empty()) configured = members;
     const auto why = refuses_because(node.readiness);
     nlohmann::ordered_json json{
         {"node", config.self.value},
-        {"incarnation", fmt::format("{:016x}", life.incarnation.value)},
+        {"incarnation", fmt::format("{:016x}", process.incarnation.value)},
         {"version", ANEL_VERSION},
         {"state", state_of(node)},
         {"taking_pushes", !why},
@@ -79,16 +79,16 @@ nlohmann::ordered_json status_object(const Report& report, const Life& life) {
         {"clients", node.clients},
         {"connections", report.transport.guard.connections},
         {"keys_needed", report.keys_needed},
-        {"connections_max", life.settings.connections},
+        {"connections_max", process.settings.connections},
         {"memory_bytes", resident_bytes()},
-        {"memory_bytes_max", memory_bytes_max(life.settings)},
-        {"uptime_ms", ms(steady_now() - life.started.steady)},
+        {"memory_bytes_max", memory_bytes_max(process.settings)},
+        {"uptime_ms", ms(steady_now() - process.started.steady)},
         {"token_timeout_ms", ms(config.timing.token_timeout)},
         {"overdue_after_ms", ms(node.overdue_after)},
         {"timing", timing_json(config.timing)},
         {"format", config.format == OutputFormat::jsonl ? "jsonl" : "classic"},
-        {"data", life.settings.data},
-        {"http_port", life.settings.http_port},
+        {"data", process.settings.data},
+        {"http_port", process.settings.http_port},
     };
     if (node.view) {
         json["epoch"] = node.view->epoch.value;
@@ -101,6 +101,8 @@ std::string as_text(const nlohmann::ordered_json& json) {
     return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
-std::string status_json(const Report& report, const Life& life) { return as_text(status_object(report, life)); }
+std::string status_json(const Report& report, const ProcessInfo& process) {
+    return as_text(status_object(report, process));
+}
 
 }  // namespace anel

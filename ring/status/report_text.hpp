@@ -12,7 +12,7 @@
 namespace anel {
 
 /// What stays the same from the start of a node to its end.
-struct Life {
+struct ProcessInfo {
     Settings settings;
     Incarnation incarnation;
     Moment started;
@@ -24,14 +24,14 @@ struct Life {
 [[nodiscard]] std::string_view state_of(const NodeStatus& status);
 /// Why the node takes no messages; none: it takes them.
 [[nodiscard]] std::optional<std::string_view> refuses_because(Readiness readiness);
-[[nodiscard]] nlohmann::ordered_json status_object(const Report& report, const Life& life);
-[[nodiscard]] std::string status_json(const Report& report, const Life& life);
+[[nodiscard]] nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& process);
+[[nodiscard]] std::string status_json(const Report& report, const ProcessInfo& process);
 /// One line of JSON. Paths and names may contain bytes that are not UTF-8; these become the replacement character.
 [[nodiscard]] std::string as_text(const nlohmann::ordered_json& json);
 
 /// The JSON document that nodes send each other for the status page: the status, the counters and the histograms.
-[[nodiscard]] std::string figures_json(const Report& report, const Life& life);
+[[nodiscard]] std::string figures_json(const Report& report, const ProcessInfo& process);
 /// In the text format of Prometheus. docs/OPERATIONS.md lists the metrics; a test compares.
-[[nodiscard]] std::string metrics_text(const Report& report, const Life& life, std::size_t page_viewers);
+[[nodiscard]] std::string metrics_text(const Report& report, const ProcessInfo& process, std::size_t page_viewers);
 
 }  // namespace anel

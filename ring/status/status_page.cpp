@@ -15,15 +15,15 @@ namespace {
 
 constexpr std::chrono::milliseconds interval{500};
 /// A running node answers much faster. One that does not answer in this time is shown as silent.
-constexpr std::chrono::milliseconds answer_patience{250};
-constexpr std::chrono::seconds report_patience{2};
+constexpr std::chrono::milliseconds answer_timeout{250};
+constexpr std::chrono::seconds report_timeout{2};
 constexpr std::size_t lines_shown = 15;
 constexpr auto plain_text = "text/plain; charset=utf-8";
 
 }  // namespace
 
 Result<void> StatusPage::start(zmq::context_t& context, const KeyPair& key) {
-    const auto& settings = life_.settings;
+    const auto& settings = process_.settings;
     FileSystem files;
     const auto token = ANEL_TRY(page_token(files, settings.data));
     http_ = ANEL_TRY(HttpServer::start(listening_hosts(settings.http_bind), settings.http_port, token, pictures_,
@@ -41,7 +41,7 @@ std::optional<Report> StatusPage::ask_loop() {
     ReportRequest request;
     auto report = request.get_future();
     requests_.put(std::move(request));
-    if (report.wait_for(report_patience) != std::future_status::ready) return std::nullopt;
+    if (report.wait_for(report_timeout) != std::future_status::ready) return std::nullopt;
     return report.get();
 }
 
@@ -53,9 +53,9 @@ HttpAnswer StatusPage::answer(std::string_view path) {
     // Everything else needs an answer from the main loop, so a health check notices a loop that hangs.
     const auto report = ask_loop();
     if (!report) return {503, plain_text, "the node does not answer\n"};
-    if (path == "/status") return {200, "application/json", status_json(*report, life_) + "\n"};
+    if (path == "/status") return {200, "application/json", status_json(*report, process_) + "\n"};
     if (path == "/metrics") {
-        return {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(*report, life_, pictures_.viewers())};
+        return {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(*report, process_, pictures_.viewers())};
     }
     const auto state = state_of(report->node);
     const auto why = refuses_because(report->node.readiness);
@@ -65,7 +65,7 @@ HttpAnswer StatusPage::answer(std::string_view path) {
 }
 
 void StatusPage::draw_pictures(zmq::context_t& context, const KeyPair& key) {
-    const auto& settings = life_.settings;
+    const auto& settings = process_.settings;
     const auto self = settings.node.self;
     RingPicture picture{self};
     const auto output = settings.data + "/output.txt";
@@ -76,9 +76,9 @@ void StatusPage::draw_pictures(zmq::context_t& context, const KeyPair& key) {
         do {
             auto others = nodes ? nodes->look() : Registrations{};
             others.erase(self);
-            auto documents = asker.ask(others, answer_patience);
+            auto documents = asker.ask(others, answer_timeout);
             const auto own = ask_loop();
-            documents[self] = own ? figures_json(*own, life_) : "";
+            documents[self] = own ? figures_json(*own, process_) : "";
             for (const auto& [id, endpoint] : settings.peers) documents[id];  // a missing node is shown as silent
             auto drawn = picture.draw(documents, read_output_tail(output, lines_shown), moment_now());
             pictures_.publish(drawn.picture, std::move(drawn.point));

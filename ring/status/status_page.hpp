@@ -14,7 +14,7 @@ namespace anel {
 class StatusPage {
 public:
     /// @param requests  the main loop answers these
-    StatusPage(const Life& life, Mailbox<ReportRequest>& requests) : life_{life}, requests_{requests} {}
+    StatusPage(const ProcessInfo& process, Mailbox<ReportRequest>& requests) : process_{process}, requests_{requests} {}
     StatusPage(const StatusPage&) = delete;
     StatusPage& operator=(const StatusPage&) = delete;
     ~StatusPage();
@@ -31,7 +31,7 @@ private:
     [[nodiscard]] HttpAnswer answer(std::string_view path);
     void draw_pictures(zmq::context_t& context, const KeyPair& key);
 
-    const Life& life_;
+    const ProcessInfo& process_;
     Mailbox<ReportRequest>& requests_;
     PictureStream pictures_{viewers_max};
     std::unique_ptr<HttpServer> http_;

@@ -195,10 +195,10 @@ std::vector<Bytes> key_files() {
 
 void read_settings(BytesView input) {
     if (auto values = values_of_toml(as_text(input), "input"))
-        static_cast<void>(settle({{"input", std::move(*values)}}));
+        static_cast<void>(resolve_settings({{"input", std::move(*values)}}));
 }
 std::vector<Bytes> settings() {
-    const auto usual = settle({});
+    const auto usual = resolve_settings({});
     require(usual.has_value(), "the defaults fit together");
     const auto text = as_toml(*usual);
     const auto bytes = as_bytes(text);

@@ -23,10 +23,10 @@ using std::chrono::milliseconds;
 constexpr std::size_t own_descriptors_max = 4096;
 /// More than clients on this machine can send. So the room below the limit cannot be used up before the next look.
 constexpr std::uint64_t bytes_per_millisecond = 2'000'000;
-constexpr milliseconds look_soonest{20};
-constexpr milliseconds look_latest{1000};
+constexpr milliseconds check_soonest{20};
+constexpr milliseconds check_latest{1000};
 /// The next look, if memory is above its limit and none of it belongs to clients.
-constexpr milliseconds look_in_vain{200};
+constexpr milliseconds check_again{200};
 /// More than a handshake has. libzmq reads that itself, so it seems to wait for ever.
 constexpr std::uint64_t handshake_bytes_max = 1024;
 
@@ -45,7 +45,7 @@ ClientGuard::ClientGuard(zmq::context_t& context, zmq::socket_t& of, ClientBound
       port_{bound_port(of)},
       has_keys_{of.get(zmq::sockopt::mechanism) == ZMQ_CURVE},
       read_(bounds.connections + own_descriptors_max),
-      until_look_{look_latest},
+      until_check_{check_latest},
       monitor_{context, of},
       stopper_{eventfd(0, EFD_CLOEXEC)} {
     if (!stopper_.valid()) throw zmq::error_t{};
@@ -68,25 +68,25 @@ GuardCounters ClientGuard::counters() const { return {connected_, refused_, cut_
 
 void ClientGuard::serve() {
     PollSet set;
-    auto look_at = std::chrono::steady_clock::now() + until_look_;
-    auto note_heartbeats_at = look_at + HeartbeatBytes::period;
+    auto check_at = std::chrono::steady_clock::now() + until_check_;
+    auto note_heartbeats_at = check_at + HeartbeatBytes::period;
     for (bool stop = false; !stop;) {
         bool heard = false;
         set.clear();
         set.add(monitor_.socket(), heard);
         set.add(stopper_.get(), stop);
         // Without connections nothing can grow, so there is nothing to look at.
-        const auto left = std::chrono::ceil<milliseconds>(look_at - std::chrono::steady_clock::now());
+        const auto left = std::chrono::ceil<milliseconds>(check_at - std::chrono::steady_clock::now());
         set.wait(connections_.empty() ? std::nullopt : std::optional{std::max(left, milliseconds{0})});
         while (const auto event = monitor_.next()) note(*event);
-        if (connections_.empty() || std::chrono::steady_clock::now() < look_at) continue;
+        if (connections_.empty() || std::chrono::steady_clock::now() < check_at) continue;
         if (has_keys_) note_keys();
-        if (look_at >= note_heartbeats_at) {
+        if (check_at >= note_heartbeats_at) {
             for (auto& [descriptor, known] : connections_) known.heartbeats.note(waiting(descriptor, known));
-            note_heartbeats_at = look_at + HeartbeatBytes::period;
+            note_heartbeats_at = check_at + HeartbeatBytes::period;
         }
-        look();
-        look_at = std::chrono::steady_clock::now() + until_look_;
+        check_memory();
+        check_at = std::chrono::steady_clock::now() + until_check_;
     }
 }
 
@@ -146,7 +146,7 @@ void ClientGuard::note_keys() {
     }
 }
 
-void ClientGuard::look() {
+void ClientGuard::check_memory() {
     auto resident = resident_bytes();
     if (resident > bounds_.memory_bytes) {
         malloc_trim(0);  // give freed memory back first: it should not count against clients
@@ -155,11 +155,11 @@ void ClientGuard::look() {
     // Goes to 7/8 of the limit. Otherwise the next look would find too much again.
     const auto wanted = bounds_.memory_bytes / 8 * 7;
     if (resident > bounds_.memory_bytes && !cut_down(resident - wanted)) {
-        until_look_ = look_in_vain;
+        until_check_ = check_again;
         return;
     }
     const auto room = resident < bounds_.memory_bytes ? bounds_.memory_bytes - resident : 0;
-    until_look_ = std::clamp(milliseconds{room / bytes_per_millisecond}, look_soonest, look_latest);
+    until_check_ = std::clamp(milliseconds{room / bytes_per_millisecond}, check_soonest, check_latest);
 }
 
 /// Cuts the connections with the most data waiting, until that was `bytes` in all. @return whether any was cut.

@@ -75,7 +75,7 @@ private:
     void cut_one(int newcomer);
     void forget(const Known& known);
     void note_keys();
-    void look();
+    void check_memory();
     bool cut_down(std::uint64_t bytes);
     void cut(int descriptor, Known& known);
     [[nodiscard]] std::uint64_t bytes_read(int descriptor) const;
@@ -89,7 +89,7 @@ private:
     std::map<int, Known> connections_;
     Tally keys_{&Known::key};
     Tally hosts_{&Known::host};
-    std::chrono::milliseconds until_look_;
+    std::chrono::milliseconds until_check_;
     std::atomic<std::uint64_t> connected_{0};
     std::atomic<std::uint64_t> refused_{0};
     std::atomic<std::uint64_t> cut_{0};

@@ -13,13 +13,13 @@ using namespace std::chrono_literals;
 BOOST_AUTO_TEST_SUITE(an_observer)
 
 BOOST_AUTO_TEST_CASE(says_a_line_again_only_after_some_seconds_and_how_many_it_held_back) {
-    Seldom seldom;
+    LogLimit limit;
     const Instant start{1000s};
-    BOOST_TEST((seldom.may_say(start) == 0U));
-    for (int line = 1; line <= 3; ++line) BOOST_TEST(!seldom.may_say(start + line * 1s).has_value());
-    BOOST_TEST((seldom.may_say(start + 5s) == 3U));
-    BOOST_TEST(!seldom.may_say(start + 6s).has_value());
-    BOOST_TEST((seldom.may_say(start + 60s) == 1U));
+    BOOST_TEST((limit.may_log(start) == 0U));
+    for (int line = 1; line <= 3; ++line) BOOST_TEST(!limit.may_log(start + line * 1s).has_value());
+    BOOST_TEST((limit.may_log(start + 5s) == 3U));
+    BOOST_TEST(!limit.may_log(start + 6s).has_value());
+    BOOST_TEST((limit.may_log(start + 60s) == 1U));
 }
 
 BOOST_AUTO_TEST_CASE(counts_requests_that_could_never_be_taken_and_no_others) {

@@ -14,14 +14,14 @@ BOOST_AUTO_TEST_SUITE(settings)
 namespace {
 
 std::string error_of(const std::vector<Source>& sources) {
-    const auto settled = settle(sources);
+    const auto settled = resolve_settings(sources);
     return settled ? "" : settled.error().text;
 }
 
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(without_anything_a_node_chooses_its_id_and_its_ports) {
-    const auto settings = settle({});
+    const auto settings = resolve_settings({});
     BOOST_REQUIRE(settings);
     BOOST_TEST(!settings->id);
     BOOST_TEST(settings->port == 0);
@@ -29,9 +29,10 @@ BOOST_AUTO_TEST_CASE(without_anything_a_node_chooses_its_id_and_its_ports) {
 }
 
 BOOST_AUTO_TEST_CASE(flags_win_over_environment_and_that_over_the_file) {
-    const auto settings = settle({{"flag", {{"port", "1"}}},
-                                  {"environment", {{"port", "2"}, {"linger_ms", "2"}}},
-                                  {"file x", {{"port", "3"}, {"linger_ms", "3"}, {"segment_bytes", "300KiB"}}}});
+    const auto settings =
+        resolve_settings({{"flag", {{"port", "1"}}},
+                          {"environment", {{"port", "2"}, {"linger_ms", "2"}}},
+                          {"file x", {{"port", "3"}, {"linger_ms", "3"}, {"segment_bytes", "300KiB"}}}});
     BOOST_REQUIRE(settings);
     BOOST_TEST(settings->port == 1);
     BOOST_TEST((settings->node.linger == std::chrono::milliseconds{2}));
@@ -93,7 +94,7 @@ BOOST_AUTO_TEST_CASE(values_that_do_not_go_together_are_refused) {
 }
 
 BOOST_AUTO_TEST_CASE(what_nobody_set_has_the_usual_values) {
-    const auto settings = settle({});
+    const auto settings = resolve_settings({});
     BOOST_REQUIRE(settings);
     const NodeConfig usual;
     const auto& node = settings->node;
@@ -117,7 +118,7 @@ const std::vector<Values> extreme_sizes{{{"message_bytes", "1KiB"}, {"memory_byt
 
 BOOST_AUTO_TEST_CASE(sizes_fit_each_other_whatever_is_set) {
     for (const auto& values : extreme_sizes) {
-        const auto settings = settle({{"flag", values}});
+        const auto settings = resolve_settings({{"flag", values}});
         BOOST_REQUIRE_MESSAGE(settings, why(settings));
         const auto& node = settings->node;
         const auto& client = node.client_limits;
@@ -154,7 +155,7 @@ BOOST_AUTO_TEST_CASE(a_removed_setting_is_refused_wherever_it_is_given_and_the_l
 
 BOOST_AUTO_TEST_CASE(all_times_follow_from_the_token_time_out) {
     using std::chrono::milliseconds;
-    const auto timing_of = [](Values values) { return settle({{"flag", std::move(values)}})->node.timing; };
+    const auto timing_of = [](Values values) { return resolve_settings({{"flag", std::move(values)}})->node.timing; };
     const auto timing = timing_of({{"token_timeout_ms", "600"}});
     BOOST_TEST((timing.token_timeout == milliseconds{600}));
     BOOST_TEST((timing.hop_resend == milliseconds{100}));
@@ -204,19 +205,19 @@ BOOST_AUTO_TEST_CASE(values_in_a_file_are_written_as_in_toml) {
 }
 
 BOOST_AUTO_TEST_CASE(the_printed_configuration_reads_back) {
-    const auto settings = settle({{"flag",
-                                   {{"peers", "0=a:1,1=b:1"},
-                                    {"id", "1"},
-                                    {"link_ports", "7000-7010"},
-                                    {"bind", "*"},
-                                    {"http_bind", "localhost"},
-                                    {"linger_ms", "7"},
-                                    {"data", "/a \"b\"\\"}}}});
+    const auto settings = resolve_settings({{"flag",
+                                             {{"peers", "0=a:1,1=b:1"},
+                                              {"id", "1"},
+                                              {"link_ports", "7000-7010"},
+                                              {"bind", "*"},
+                                              {"http_bind", "localhost"},
+                                              {"linger_ms", "7"},
+                                              {"data", "/a \"b\"\\"}}}});
     BOOST_REQUIRE(settings);
     const auto text = as_toml(*settings);
     const auto values = values_of_toml(text, "x");
     BOOST_REQUIRE_MESSAGE(values, why(values));
-    const auto again = settle({{"file", *values}});
+    const auto again = resolve_settings({{"file", *values}});
     BOOST_REQUIRE(again);
     BOOST_TEST(as_toml(*again) == text);
 }
