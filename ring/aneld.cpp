@@ -28,7 +28,7 @@ namespace anel {
 namespace {
 
 constexpr std::chrono::seconds own_name_timeout{10};
-/// For so many clients that may be connected, one reader of the feed may be.
+/// The feed allows one connection for this many connections of clients.
 constexpr std::size_t readers_part = 4;
 
 void start_log(const Settings& settings) {
@@ -39,7 +39,7 @@ void start_log(const Settings& settings) {
     spdlog::set_default_logger(std::move(log));
 }
 
-/// The name or number by which others know this node; empty: none, it is wherever its machine is.
+/// The name or number by which others know this node; empty: use the address of its machine.
 std::string own_name_of(const Settings& settings) {
     const auto own = settings.peers.find(settings.node.self);
     if (own != settings.peers.end()) return own->second.host;
@@ -47,7 +47,7 @@ std::string own_name_of(const Settings& settings) {
 }
 
 /// The numeric address at which others reach this node. In a container its name may become known only a moment after
-/// the start, so this tries again for ten seconds.
+/// the start, so this keeps trying for ten seconds.
 Result<std::string> find_own_host(const Settings& settings, const Signals& signals) {
     const auto name = own_name_of(settings);
     if (name.empty()) return is_any_host(settings.bind) ? address_in_network() : "127.0.0.1";
@@ -62,7 +62,7 @@ Result<std::string> find_own_host(const Settings& settings, const Signals& signa
 TransportOptions transport_options(const Settings& settings, Incarnation incarnation, const KeyPair& key,
                                    const std::string& own_host) {
     const auto& node = settings.node;
-    // A token has bids of token_bytes in all, or one push of any size. Twice that leaves room for what frames them.
+    // A token has bids of token_bytes in all, or one push of any size. Twice that leaves room for their framing.
     const auto link_frame_bytes_max = 2 * (node.token_bytes + node.client_limits.batch_bytes);
     return {
         .self = node.self,
@@ -121,7 +121,7 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options)
                                     .checkpoint_rounds = settings.node.checkpoint_rounds,
                                     .sync_took = options.sync_took,
                                     .boot = {}};
-    // An empty folder becomes a copy of the log. That of a ring which moves here is what a new log begins with.
+    // An empty folder becomes a copy of the log. The folder of a ring that moves here starts a new log.
     std::unique_ptr<LocalCopy> copy;
     if (own) copy = ANEL_TRY(LocalCopy::open(copy_options));
     const auto start = own ? ANEL_TRY(copy->start_of_new_log()) : LogStart{LedgerId{random_number()}, {}, 0};
@@ -140,7 +140,7 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options)
     return Shared{std::move(ledger), std::move(engine.nodes)};
 }
 
-/// Batches and bids have megabytes, and come and go all the time. glibc would give each back to the system, which then
+/// Batches and bids of several megabytes come and go all the time. glibc would give each back to the system, which then
 /// has to clear new pages for the next one. ClientGuard gives them back when memory is short.
 void keep_freed_memory() {
     mallopt(M_MMAP_THRESHOLD, 32 * 1024 * 1024);  // the largest that glibc accepts
@@ -163,7 +163,7 @@ LedgerOptions ledger_options_of(const Settings& settings, SharedHistogram& sync_
 }
 
 /// Opens and reads the ledger, builds the node, and runs its loop. A start after a crash or a power cut takes the same
-/// way (docs/RECOVERY.md). An error: the node could not start.
+/// path (docs/RECOVERY.md). An error: the node could not start.
 Result<Ending> run(Settings settings) {
     keep_freed_memory();
     Signals signals;  // before any thread

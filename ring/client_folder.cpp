@@ -37,7 +37,7 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
     const auto anel = data_ / ledger_folder;
     watch_.clear();
     ClientKeys keys;
-    // The clients' folder may be made later, or anew. What comes after this is told, and what came before is read.
+    // The clients' folder may be made later, or replaced. Watch first and read second, so that no change is missed.
     keys.certain =
         watch_.add(anel, IN_CREATE | IN_MOVE | IN_ATTRIB) &&
         (!std::filesystem::exists(anel / clients_folder) || watch_.add(anel / clients_folder, comes_or_goes));

@@ -1,4 +1,4 @@
-// Reads who has a key: `.anel/clients` in the data folder. When a file comes or goes there, the node hears at once.
+// Reads the keys of clients from `.anel/clients` in the data folder, and watches that folder for changes.
 #pragma once
 
 #include <filesystem>
@@ -10,19 +10,19 @@ namespace anel {
 
 class ClientFolder {
 public:
-    /// @param data  the data folder, whose ledger is there
+    /// @param data  the data folder, which already has its ledger
     explicit ClientFolder(std::filesystem::path data);
 
-    /// Can be read when another client may have a key, or one has none any more.
+    /// Readable when a key may have been added, changed or removed.
     [[nodiscard]] int descriptor() const { return watch_.descriptor(); }
-    /// Looks again. Logs which files cannot be used; they let nobody in, but any file makes keys necessary.
+    /// Reads the folder again. Logs which files cannot be used; they let nobody in, but any file makes keys necessary.
     [[nodiscard]] ClientKeys read();
 
 private:
     ClientKeys look(std::vector<std::string>& problems);
 
     std::filesystem::path data_;
-    std::vector<std::string> problems_;  ///< those of the last look, which were logged
+    std::vector<std::string> problems_;  ///< found by the last read, and already logged
     FileWatch watch_;
 };
 

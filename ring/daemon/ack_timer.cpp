@@ -7,11 +7,11 @@
 namespace anel {
 namespace {
 
-/// After this time another client can use the place in the table: the client that had it has probably gone.
+/// After this time another client can use the entry in the table: the client that had it has probably gone.
 constexpr Duration sample_age_max = std::chrono::seconds{10};
 
 std::uint64_t hash_of(std::string_view name) {
-    return std::max<std::uint64_t>(std::hash<std::string_view>{}(name), 1);  // 0 marks a free place
+    return std::max<std::uint64_t>(std::hash<std::string_view>{}(name), 1);  // 0 marks a free entry
 }
 
 }  // namespace

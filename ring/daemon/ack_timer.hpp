@@ -1,6 +1,6 @@
 // How long clients wait: from the moment a push is taken until its ack is sent, and how large the pushes are.
 //
-// Of each client only one push at a time is timed. For example, if a client sends pushes 1, 2 and 3 at once, only 1 is
+// Only one push of each client is timed at a time. For example, if a client sends pushes 1, 2 and 3 at once, only 1 is
 // timed, and the next is the first one after its ack. So a table of fixed size is enough, however many pushes there
 // are.
 #pragma once

@@ -1,4 +1,4 @@
-// The command line of `aneld`. A flag wins over the environment, that over the file, and that over the default.
+// The command line of `aneld`. In order of precedence: flags, the environment, the file, the defaults.
 #pragma once
 
 #include <string>

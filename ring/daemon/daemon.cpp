@@ -12,7 +12,7 @@ namespace {
 // A turn reads this much from clients at most. Then it is the turn of the other nodes again.
 constexpr std::size_t client_frames_per_turn = 256;
 constexpr std::size_t client_bytes_per_turn = 4 * 1024 * 1024;
-/// A question to the node itself is never longer, however it is packed. Longer frames are not decoded twice.
+/// A `status` or `nodes` request is never longer, however it is packed. Longer frames are not decoded twice.
 constexpr std::size_t question_bytes_max = 32;
 constexpr std::chrono::milliseconds close_linger{200};
 
@@ -37,7 +37,7 @@ Ending Daemon::run() {
     step(Ticked{});
     while (!ending_) take_turn();
     if (ending_->exit_code == 0) {
-        read_register();  // nothing more is said to nodes that have ended before
+        read_register();  // so that nothing lingers for nodes that have already ended
         parts_.transport.finish(close_linger);
     }
     return *ending_;
@@ -110,7 +110,7 @@ void Daemon::tell_clients() {
     listeners_max_ = 2 * listeners_.size() + 1024;
 }
 
-/// Signs on in the register, which is how other nodes first see a node that starts, and then reads who lives.
+/// Signs on in the register, which is how other nodes first see a node that starts, and then reads the register.
 LivingNodes Daemon::sign_on_and_read() {
     if (const auto signed_on = parts_.nodes.sign_on(parts_.transport.registration()); !signed_on)
         end(signed_on.error());
@@ -141,7 +141,7 @@ void Daemon::take_clients() {
         bytes += arrived->frame.size();
         if (!answer_question(*arrived)) step(std::move(*arrived));
     }
-    // One text for all that asked in this turn: to write it takes as long as to take a batch of messages.
+    // All clients that asked in this turn get one text: writing it takes as long as accepting a batch of messages.
     if (status_asked_.empty()) return;
     const auto text = texts_.status(report());
     for (const auto& client : std::exchange(status_asked_, {})) {

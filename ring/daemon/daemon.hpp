@@ -41,12 +41,12 @@ public:
         LedgerThread* ledger_thread;  ///< none: the ledger answers at once
         NodeRegister& nodes;
         Transport& transport;
-        int keys_descriptor;                    ///< can be read when other clients may have keys than before
+        int keys_descriptor;                    ///< readable when the keys of clients may have changed
         std::function<ClientKeys()> read_keys;  ///< which clients have keys now
         std::function<Result<void>(const ClientKeys&)> tell_feed;
         BidStore& bids;
         Signals& signals;
-        Mailbox<Result<Input>>& answers;  ///< of the ledger, when they come later: that rounds are durable, and others
+        Mailbox<Result<Input>>& answers;  ///< of the ledger that come later, for example that rounds are durable
         Mailbox<ReportRequest>& report_requests;
     };
     /// How a report is written, for each audience.
@@ -70,7 +70,7 @@ private:
     /// One turn of the loop: waits, takes inputs from the ledger, the ring and the clients, and then starts the sync.
     void take_turn();
     void take_clients();
-    /// Whether a message does not come from a node that lives and shares this folder.
+    /// Whether a message comes from anything but a living node of this folder.
     [[nodiscard]] bool is_from_stranger(const Input& input);
     void read_register();
     /// Reads which clients have keys, and listens for them if there are any.
@@ -78,9 +78,9 @@ private:
     [[nodiscard]] LivingNodes sign_on_and_read();
     /// @return false: the client is gone, or does not read
     bool tell_nodes(const Connection& client);
-    /// Tells all that have asked for the nodes that live, so that they survive the loss of this one.
+    /// Sends the list of living nodes to the clients that asked for it, so that they survive the loss of this node.
     void tell_clients();
-    /// Answers what concerns the node and not the ledger; `status` only at the end of the turn.
+    /// Answers requests about the node rather than the ledger. `status` is answered at the end of the turn.
     /// @return false: it is another request
     [[nodiscard]] bool answer_question(const ClientArrived& arrived);
     [[nodiscard]] Report report() const;
@@ -114,14 +114,14 @@ private:
     limits::ClientLimits limits_;
     Texts texts_;
     Observer observer_;
-    std::optional<Instant> reload_keys_at_;  ///< when to read the keys again, after an error or if no watch tells
+    std::optional<Instant> reload_keys_at_;  ///< when to read the keys again, after an error or without a watch
     std::string keys_trouble_;               ///< why a port for keys could not be opened the last time
     std::vector<Connection> status_asked_;
-    std::set<Connection> listeners_;  ///< clients that are told when other nodes live than before
+    std::set<Connection> listeners_;  ///< clients that are told when the list of living nodes changes
     std::size_t listeners_max_ = 1024;
     Ready ready_;
     std::vector<Input> arrived_;
-    std::deque<Input> pending_;            ///< inputs that step() has still to give to the core
+    std::deque<Input> pending_;            ///< inputs that step() still has to give to the core
     std::optional<MakeDurable> unsynced_;  ///< the last round of this turn; one sync serves all before it
     std::optional<Ending> ending_;
 };

@@ -1,4 +1,4 @@
-// The way from what the core wants of the ledger to the calls of the ledger, and from their results to inputs.
+// Turns the core's actions into calls of the ledger, and their results into inputs for the core.
 #pragma once
 
 #include <condition_variable>
@@ -44,7 +44,7 @@ private:
     LogLimit no_room_log_;  ///< limits the log: on a full disk every round would add a line, perhaps to the same disk
 };
 
-/// Makes the calls on a thread of its own, for a ledger that may take seconds. The loop goes on meanwhile. The answers
+/// Makes the calls on a thread of its own, for a ledger that may take seconds. The loop keeps running. The answers
 /// come in the order of the questions.
 class LedgerThread {
 public:
@@ -62,7 +62,7 @@ private:
     std::mutex mutex_;
     std::condition_variable_any asked_;
     std::deque<LedgerAction> questions_;
-    std::jthread thread_;  ///< last: starts when all else stands
+    std::jthread thread_;  ///< last, because it uses the other members
 };
 
 }  // namespace anel

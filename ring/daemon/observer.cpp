@@ -111,7 +111,7 @@ void Observer::saw(const Action& action, Moment now) {
                action);
 }
 
-/// Logs a request that no node will ever accept. The programmer of the client should know, and the client may not tell.
+/// Logs a request that no node will ever accept. The programmer of the client should know, and the client may not say.
 void Observer::client_refused(RejectCode code, const std::string& text, Instant now) {
     if (code != RejectCode::malformed && code != RejectCode::too_large) return;
     ++counters_.unusable;

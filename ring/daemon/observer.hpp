@@ -95,7 +95,7 @@ public:
     void saw(const TransportCounters& counters, Instant now);
     /// Call this after a step for whose input may_change_view() was true.
     void after(const NodeStatus& status, Moment now);
-    /// Whether this input can change the view. Most inputs cannot, and for them the status need not be looked at.
+    /// Whether this input can change the view. Most inputs cannot, and for them the status need not be checked.
     [[nodiscard]] bool may_change_view(const Input& input) const;
     [[nodiscard]] const RingCounters& counters() const { return counters_; }
     [[nodiscard]] const RingHistograms& histograms() const { return histograms_; }

@@ -1,4 +1,4 @@
-// The table of everything that can be set, and of what could be set once.
+// The table of everything that can be set, and of the settings that were removed.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -98,7 +98,7 @@ Key bytes(Names names, Range range, Field field, std::string help) {
     return key;
 }
 
-/// One of a few words, each of which stands for a value.
+/// One of a few words, each of which means a value.
 template <class Value, class Field>
 Key word(Names names, std::vector<std::pair<string_view, Value>> words, Field field, std::string help) {
     std::string allowed;

@@ -19,12 +19,12 @@ namespace {
 
 tl::unexpected<Error> wrong(std::string text) { return failure(ErrorCode::bad_configuration, std::move(text)); }
 
-/// Computes what nobody sets. Where nothing is set at all, these are the defaults of NodeConfig and its ClientLimits.
+/// Computes the values that cannot be set. With default settings they equal the defaults of NodeConfig.
 void compute(Settings& settings) {
     auto& node = settings.node;
     auto& client = node.client_limits;
-    // A push must have room for the largest message and its frame, and a client shall send the next push while the node
-    // still writes the one before.
+    // A push must have room for the largest message and its frame, and a client should be able to send the next push
+    // while the node still writes the one before.
     client.batch_bytes = 4 * client.message_bytes;
     client.window_bytes = 2 * client.batch_bytes;
     // The token must have room for any push. For example, message_bytes = 2 MiB allows pushes of 8 MiB, and so do
@@ -102,7 +102,7 @@ std::string quoted(const std::string& value) {
     return text + '"';
 }
 
-/// The value in the rest of a line of TOML, as it would be on the command line: for `"/my data"  # where it lies` it is
+/// The value in the rest of a line of TOML, as it would be on the command line: for `"/my data"  # a comment` it is
 /// `/my data`. Strings, whole numbers, true and false are all that settings need. @return none for anything else
 std::optional<std::string> value_of(std::string_view text) {
     const char first = text.empty() ? '#' : text.front();

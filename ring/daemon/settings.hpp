@@ -21,7 +21,7 @@ namespace anel {
 struct Settings {
     NodeConfig node;                      ///< `self` is known once the node has taken its id
     std::optional<NodeId> id;             ///< none: the lowest one that no living node has
-    std::map<NodeId, Endpoint> peers;     ///< by name, where that is needed; empty: nodes find each other by the folder
+    std::map<NodeId, Endpoint> peers;     ///< if names are needed; empty: nodes find each other through the folder
     std::uint16_t port = 0;               ///< 0: the first free one from 5000 on
     std::uint16_t cluster_port = 0;       ///< 0: the one that `peers` names for this node, or a free one
     std::uint16_t http_port = 0;          ///< 0: none
@@ -36,7 +36,7 @@ struct Settings {
     OutputRotation rotation{.seconds_min = 10};
     bool adopt = false;  ///< a new ledger may start after the text of an existing output.txt
 
-    // Nobody sets these: resolve_settings() computes them from `memory_bytes`.
+    // These cannot be set: resolve_settings() computes them from `memory_bytes`.
     std::size_t connections = 0;     ///< of clients, at the same time
     std::uint64_t unread_bytes = 0;  ///< received from clients and not yet read by the node
 };
@@ -56,7 +56,7 @@ struct Key {
 };
 [[nodiscard]] const std::vector<Key>& setting_keys();
 
-/// A setting that earlier programs had. A node that is given one does not start, because it would ignore the value.
+/// A setting that earlier versions had. A node that is given one does not start, because it would ignore the value.
 struct RemovedKey {
     const char* name;
     const char* environment;

@@ -46,7 +46,7 @@ private:
     Descriptor descriptor_;
 };
 
-/// Ends this process when it is told to, as long as no loop looks at the signals. A node that has not joined a ring has
+/// Ends this process on a signal while the main loop is not yet running. A node that has not joined a ring has
 /// nothing to finish.
 class ExitOnSignal {
 public:

@@ -1,5 +1,5 @@
-// What the feed counts. Its thread writes these numbers, and other threads read them for metrics. Each number stands
-// for itself: two that are read together need not be of the same moment.
+// What the feed counts. Its thread writes these numbers, and other threads read them for metrics. Each number is
+// independent: two that are read together need not be from the same moment.
 #pragma once
 
 #include <atomic>
@@ -15,7 +15,7 @@ struct FeedFigures {
     Figure answers{0};      ///< answers that had output
     Figure bytes{0};        ///< of output in those answers
     Figure refused{0};      ///< requests that were refused for any reason
-    Figure malformed{0};    ///< messages that are no request: too many frames, or an envelope without an end
+    Figure malformed{0};    ///< messages that are not requests: too many frames, or an envelope without an end
     Figure dropped{0};      ///< answers whose reader was gone or did not read
 };
 

@@ -21,17 +21,17 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// The time between two looks at the ledger. All that became durable meanwhile goes out together. A look for every
-/// round would wake each reader far more often and save it at most 5 ms.
+/// The time between two checks of the ledger. All that became durable meanwhile goes out together. A check for
+/// every round would wake each reader far more often and save it at most 5 ms.
 constexpr milliseconds look_every{5};
-/// The longest time between two looks while a round waits for its sync. Nothing tells the feed when a sync ends. The
-/// time begins at `look_every` and doubles with each look.
+/// The longest time between two checks while a round waits for its sync. Nothing tells the feed when a sync ends. The
+/// time begins at `look_every` and doubles with each check.
 constexpr milliseconds look_slowly{80};
 constexpr int requests_per_turn = 64;
 constexpr milliseconds close_linger{200};
 constexpr auto key_needed = "readers of this ring need a key: anel key new makes one";
 
-/// How many bytes of output libzmq has not sent yet. Their blobs may live longer than the feed.
+/// How many bytes of output libzmq has not sent yet. Their blobs may outlive the feed.
 using BytesInFlight = std::shared_ptr<std::atomic<std::size_t>>;
 
 Blob counted(Bytes bytes, const BytesInFlight& in_flight) {
@@ -44,7 +44,7 @@ Blob counted(Bytes bytes, const BytesInFlight& in_flight) {
     return Blob{owner, BytesView{*owner}};
 }
 
-/// A port for readers: one for those without keys, or an encrypted one for those that have one.
+/// A port for readers: a plain one for readers without keys, or an encrypted one for readers with keys.
 struct FeedPort {
     FeedPort(zmq::context_t& context, const Endpoint& at, const std::optional<KeyPair>& own)
         : has_keys{own.has_value()},
@@ -104,7 +104,7 @@ public:
             if (port) news.port = std::move(*port);
             else opened = tl::unexpected{port.error()};
         }
-        news_.put(std::move(news));  // in any case, because those without a key are not served any more
+        news_.put(std::move(news));  // even after an error, so that readers without a key are no longer served
         return opened;
     }
 
@@ -146,7 +146,7 @@ private:
         auto wakeup = readers_.next_wakeup();
         if (wakeup) {
             // All that is written is durable, and there is room for another answer: the next write to output.txt is the
-            // next news. In all other cases nothing would wake this thread, so it looks again by itself.
+            // next news. In all other cases nothing would wake this thread, so it checks again by itself.
             const bool told = mark_.all && room() >= limits::feed_answer_bytes_max && now_() >= look_at_;
             if (!told) wakeup = std::min(*wakeup, look_at_);
             else if (writes_.descriptor() >= 0) polled_.add(writes_.descriptor(), written);
@@ -164,7 +164,7 @@ private:
         for (auto& news : news_.take()) {
             if (news.port) ports_.push_back(std::move(news.port));
             for (auto& port : ports_) port->known.keep(news.keys);
-            // Until now nobody had a key, so all that wait have none.
+            // Until now nobody had a key, so the waiting readers have none.
             if (news.keys.needed && !keys_needed_) answer(readers_.refuse_all(FeedRefusal::key_needed, key_needed));
             keys_needed_ = news.keys.needed;
         }
@@ -177,7 +177,7 @@ private:
                 if (event->event == ConnectionEvent::closed) port->connections.erase(event->descriptor);
                 if (event->event != ConnectionEvent::opened) continue;
                 port->connections.insert(event->descriptor);
-                // Those without a key cannot take the place of those that have one.
+                // Readers without a key must not crowd out readers that have one.
                 const auto part = keys_needed_ && !port->has_keys ? limits::strangers_part : 1;
                 if (port->connections.size() > connections_max_ / part) cut_connection(event->descriptor, port->number);
             }
@@ -265,7 +265,7 @@ private:
 
     zmq::context_t& context_;
     Endpoint at_;
-    bool listens_for_keys_ = false;  ///< of the thread that calls clients_are()
+    bool listens_for_keys_ = false;  ///< used only by the thread that calls clients_are()
     Mailbox<News> news_;
     std::function<Instant()> now_;
     FeedFigures& figures_;
@@ -278,7 +278,7 @@ private:
     std::vector<std::unique_ptr<FeedPort>> ports_;  ///< the one for readers without keys, and later one for the others
     bool keys_needed_;
     Mailbox<std::monostate> stop_;
-    FileWatch writes_;  ///< to the newest file of the output. If the file system reports none, each heartbeat looks
+    FileWatch writes_;  ///< to the newest file of the output. If none are reported, each heartbeat checks
     PollSet polled_;
     DurableMark mark_;
     Instant look_at_{};

@@ -23,19 +23,19 @@ struct FeedOptions {
     std::filesystem::path folder;  ///< the folder of output.txt
     Endpoint at;                   ///< where to listen, as listening_hosts takes it
     std::function<Instant()> now;  ///< called on the feed's thread
-    std::size_t connections;       ///< at one time. One more is cut
-    bool keys_needed;              ///< until clients_are() says more
-    FeedFigures& figures;          ///< lives longer than the feed
+    std::size_t connections;       ///< most at one time; further ones are cut
+    bool keys_needed;              ///< until the first call of clients_are()
+    FeedFigures& figures;          ///< must outlive the feed
 };
 
 class OutputFeed {
 public:
     /// The ledger has to exist. `address_in_use`, and the errors of opening a ledger to look at it.
     [[nodiscard]] static Result<std::unique_ptr<OutputFeed>> start(zmq::context_t& context, const FeedOptions& options);
-    /// These clients have keys. If there are any, opens the port for them, and refuses readers without keys.
+    /// Sets the clients that have keys. If there are any, opens the port for them, and refuses readers without keys.
     /// `address_in_use`, `bad_configuration`.
     [[nodiscard]] virtual Result<void> clients_are(const ClientKeys& keys) = 0;
-    /// Tells the readers that wait, so that they go on at another node at once.
+    /// Refuses the waiting readers, so that they continue at another node at once.
     virtual ~OutputFeed() = default;
     OutputFeed(const OutputFeed&) = delete;
     OutputFeed& operator=(const OutputFeed&) = delete;

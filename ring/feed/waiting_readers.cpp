@@ -40,7 +40,7 @@ std::optional<ReaderAnswer> WaitingReaders::answer_to(const Waiting& one, const 
     if (request.offset < end) {
         const auto bytes = std::min({end - request.offset, request.bytes_max, limits::feed_answer_bytes_max});
         if (bytes <= room) return Portion{one.from, request.offset, bytes};
-        // There is no room, so the reader waits as if nothing had come. A heartbeat will tell it that this node lives.
+        // There is no room, so the reader waits as if nothing had come. A heartbeat will tell it that this node is up.
     }
     if (now < one.until) return std::nullopt;
     if (request.offset > end) {

@@ -2,7 +2,7 @@
 // come out.
 //
 // It keeps requests and no output: the bytes of an answer are read when it is sent. A reader has one request at a time.
-// A new request takes the place of its last one.
+// A new request replaces its last one.
 #pragma once
 
 #include <deque>

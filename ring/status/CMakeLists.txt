@@ -7,7 +7,7 @@ add_custom_command(
   DEPENDS embed_page.cmake page/index.html page/page.js page/page.css
   VERBATIM)
 find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
-# The server knows nothing of what it serves, so a fuzzer can have it alone.
+# The server knows nothing of what it serves, so a fuzzer can link it alone.
 add_library(ring_http STATIC endless_requests.cpp http_server.cpp picture_stream.cpp)
 target_link_libraries(ring_http PUBLIC common PRIVATE ring_transport PkgConfig::httplib Threads::Threads)
 add_library(ring_status STATIC
@@ -15,5 +15,5 @@ add_library(ring_status STATIC
 target_link_libraries(ring_status
   PUBLIC common ring_daemon ring_http nlohmann_json::nlohmann_json
   PRIVATE ring_ledger fmt::fmt spdlog::spdlog prometheus-cpp::core Threads::Threads)
-# Its header of the kernel and httplib's of the C library describe the same things, and cannot stand in one file.
+# It includes a kernel header, httplib includes the C library's version of it, and the two cannot be in one unit.
 set_source_files_properties(endless_requests.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -1,6 +1,6 @@
 #include "ring/status/endless_requests.hpp"
 
-#include <linux/tcp.h>  // not the one of netinet: that knows fewer figures
+#include <linux/tcp.h>  // not netinet/tcp.h, whose tcp_info has fewer fields
 #include <netinet/in.h>
 #include <sys/socket.h>
 
@@ -47,7 +47,7 @@ void EndlessRequests::end(bool crowded) {
         const std::uint64_t received = info.tcpi_bytes_received;
         const bool complete = received > 0 && (complete_before[socket] == received || is_complete(descriptor));
         if (complete) complete_[socket] = received;
-        // The times are in milliseconds, back from now.
+        // The times are in milliseconds before now.
         const bool says_more =
             !complete && (info.tcpi_data_segs_out == 0 || info.tcpi_last_data_recv < info.tcpi_last_data_sent);
         if (received > request_bytes_max || (crowded && says_more)) cut_connection(descriptor, port_);

@@ -13,8 +13,8 @@ class EndlessRequests {
 public:
     explicit EndlessRequests(std::uint16_t port) : port_{port} {}
 
-    /// Ends the connections that have said far more than a request has. Call it after a connection was accepted and
-    /// before a thread reads it: only then it can see that the request is complete. May be called on any thread.
+    /// Ends the connections that have sent far more than any request needs. Call it after a connection was accepted and
+    /// before a thread reads it: only then can it see that the request is complete. May be called on any thread.
     /// @param crowded  All threads are busy and others wait. Then every unfinished request is ended.
     void end(bool crowded);
 

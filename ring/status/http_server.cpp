@@ -31,7 +31,7 @@ constexpr const char* content_security_policy =
 /// httplib would set SO_REUSEPORT. Then two nodes could have the same port, and each would get half of the requests.
 void set_options(int descriptor) {
     const int on = 1;
-    // A client that connects and says nothing never gets as far as a thread.
+    // A client that connects and sends nothing never gets as far as a thread.
     setsockopt(descriptor, IPPROTO_TCP, TCP_DEFER_ACCEPT, &on, sizeof on);
     const int off = 0;
     setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
@@ -40,8 +40,8 @@ void set_options(int descriptor) {
     setsockopt(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
 }
 
-/// Whether a program or browser of this machine asks, for itself. If not, it may be a proxy that asks for others, or a
-/// page of somebody else whose name leads to this machine.
+/// Whether a program or browser on this machine asks on its own behalf. If not, it may be a proxy that asks for
+/// others, or a foreign page whose host name resolves to this machine.
 bool is_from_here(const httplib::Request& request) {
     for (const auto* passed_on : {"Forwarded", "X-Forwarded-For", "Via"}) {
         if (request.has_header(passed_on)) return false;
@@ -54,13 +54,13 @@ bool is_from_here(const httplib::Request& request) {
     return asked.empty() || name == "localhost" || is_numeric_host(name);
 }
 
-/// Browsers say whether a page of another site asks. Such a page may lead here, but it gets nothing.
+/// Browsers say when a request comes from a page of another site. Such a page may link here, but can fetch nothing.
 bool is_for_another_site(const httplib::Request& request) {
     const auto site = request.get_header_value("Sec-Fetch-Site");
     return (site == "cross-site" || site == "same-site") && request.get_header_value("Sec-Fetch-Mode") != "navigate";
 }
 
-/// Takes the same time wherever they differ.
+/// Compares in constant time.
 bool same_token(std::string_view left, std::string_view right) {
     if (left.size() != right.size()) return false;
     unsigned differ = 0;
@@ -68,7 +68,7 @@ bool same_token(std::string_view left, std::string_view right) {
     return differ == 0;
 }
 
-/// The threads that answer, and that no endless request may keep.
+/// The threads that answer requests. An endless request cannot keep one of them.
 class WorkerPool final : public httplib::TaskQueue {
 public:
     WorkerPool(std::size_t threads, EndlessRequests& endless) : threads_{threads}, endless_{endless}, pool_{threads} {}
@@ -179,7 +179,7 @@ private:
         }
     }
 
-    /// False: the answer is there, and says how to get in.
+    /// @return false: the response is complete, and says how to get in.
     bool lets_in(const httplib::Request& request, httplib::Response& response) {
         if (request.path == "/healthz" || request.path == "/readyz") return true;
         if (is_for_another_site(request)) {

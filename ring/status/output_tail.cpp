@@ -13,7 +13,7 @@ constexpr const char* ellipsis = "\u2026";
 std::string cut(std::string line) {
     if (line.size() <= line_bytes_max) return line;
     auto end = line_bytes_max;
-    // Do not cut a character of UTF-8 in two.
+    // Do not cut a UTF-8 character in two.
     while (end > 0 && (static_cast<unsigned char>(line[end]) & 0xc0U) == 0x80U) --end;
     return line.substr(0, end) + ellipsis;
 }

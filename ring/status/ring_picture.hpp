@@ -1,5 +1,5 @@
 // Makes the picture of the whole ring for the status page, from the figures of each node. Rates and quantiles are
-// computed from the difference to the picture before.
+// computed from the difference to the previous picture.
 #pragma once
 
 #include <array>

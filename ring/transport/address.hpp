@@ -20,16 +20,16 @@ namespace anel {
 /// The numeric address of this machine or container in its first network, IPv4 if it has one; 127.0.0.1 where there is
 /// no network.
 [[nodiscard]] std::string address_in_network();
-/// Whether it stands for all addresses of this machine. One can listen there, and nobody can connect to it.
+/// Whether this host means all addresses of this machine. A socket can listen there, but not connect to it.
 [[nodiscard]] bool is_any_host(const std::string& host);
 /// Whether only this machine can reach this numeric host.
 [[nodiscard]] bool is_loopback(const std::string& numeric_host);
 
-/// The addresses to listen at for a setting: a numeric host, `*` for all, or `localhost`. The latter stands for
+/// The addresses to listen at for a setting: a numeric host, `*` for all, or `localhost`. The last one means
 /// 127.0.0.1 and, if this machine has it, ::1, because a client may take either for localhost.
 [[nodiscard]] std::vector<std::string> listening_hosts(const std::string& bind);
 
-/// Whether tcp_address() could have made this text. This node connects to an address that a peer told only then.
+/// Whether tcp_address() could have made this text. A node connects to no other address that a peer sends.
 [[nodiscard]] bool is_numeric_tcp_address(std::string_view text);
 
 }  // namespace anel

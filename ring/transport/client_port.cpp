@@ -5,7 +5,7 @@
 namespace anel {
 namespace {
 
-/// How many messages in a row may be no request before the ring has its turn.
+/// After this many messages in a row that are not requests, the ring has its turn.
 constexpr int malformed_per_turn = 64;
 
 }  // namespace

@@ -1,5 +1,5 @@
-// A ROUTER socket for clients: one for those without keys, or an encrypted one for those that have one. It never waits
-// for a client. If an answer finds no room it is dropped, and the client asks again.
+// A ROUTER socket for clients: a plain one for clients without keys, or an encrypted one for clients with keys. It
+// never waits for a client. If an answer finds no room it is dropped, and the client asks again.
 #pragma once
 
 #include <optional>
@@ -13,12 +13,12 @@ namespace anel {
 
 class ClientPort {
 public:
-    /// Throws zmq::error_t where the address cannot be bound.
+    /// Throws zmq::error_t if the address cannot be bound.
     /// @param own  the pair by which clients with keys know the nodes; none: the port is for clients without keys
     ClientPort(zmq::context_t& context, const Endpoint& at, std::size_t frame_bytes_max, ClientBounds bounds,
                ClientCounters& counters, const std::optional<KeyPair>& own = std::nullopt);
 
-    /// These clients have keys. A client that this port may no longer serve is refused, or cut off.
+    /// Sets the clients that have keys. A client that this port may no longer serve is refused, or cut off.
     void clients_are(const ClientKeys& keys);
     [[nodiscard]] bool keys_needed() const { return keys_needed_; }
 
@@ -36,7 +36,7 @@ public:
     [[nodiscard]] GuardCounters guard_counters() const { return guard_.counters(); }
 
 private:
-    /// Whether a request is for the ring. If not, it was answered here.
+    /// Whether a request may go to the core. If not, it has been refused here.
     [[nodiscard]] bool admits(const ClientArrived& arrived, const KnownClient* client, int descriptor);
 
     bool has_keys_;

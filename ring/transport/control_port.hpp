@@ -13,17 +13,17 @@ namespace anel {
 
 class ControlPort {
 public:
-    /// Throws zmq::error_t where the address cannot be bound.
+    /// Throws zmq::error_t if the address cannot be bound.
     ControlPort(zmq::context_t& context, const Endpoint& at, NodeId self, Incarnation incarnation, const KeyPair& key,
                 ControlCounters& counters);
 
     void watch(PollSet& set) { set.add(socket_, readable_); }
-    /// Reads what other nodes have said since the last call, and no more than one turn may take.
+    /// Reads the messages that other nodes have sent, up to a limit for each turn.
     void receive(std::vector<Input>& inputs);
     /// Another node has asked for this node's figures and waits for them.
     [[nodiscard]] bool figures_asked() const { return !figures_asked_.empty(); }
     void tell_figures(const std::string& json);
-    /// The system may have chosen it.
+    /// The bound port, which the system may have chosen.
     [[nodiscard]] std::uint16_t port() const { return port_; }
 
 private:
@@ -37,7 +37,7 @@ private:
     Socket socket_;
     std::uint16_t port_ = 0;
     bool readable_ = false;
-    std::vector<FiguresAsked> figures_asked_;  ///< no more than one turn receives
+    std::vector<FiguresAsked> figures_asked_;  ///< at most as many as one turn receives
     ControlCounters& counters_;
 };
 

@@ -1,5 +1,5 @@
-// Asks the other nodes for their figures, for a status page. It has sockets of its own, on its owner's thread, so the
-// node's loop is not disturbed by people who look.
+// Asks the other nodes for their figures, for a status page. It has its own sockets on its owner's thread, so
+// viewers of the page do not disturb the node's loop.
 #pragma once
 
 #include <chrono>
@@ -14,7 +14,7 @@ namespace anel {
 
 class FiguresAsker {
 public:
-    /// @param key  of this node: the others answer nodes only
+    /// @param key  of this node: the others answer only nodes
     FiguresAsker(zmq::context_t& context, KeyPair key) : context_{context}, key_{std::move(key)} {}
 
     /// @return the document of each of these nodes; empty for one that did not answer within `patience`. Such a node is

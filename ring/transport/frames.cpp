@@ -19,7 +19,7 @@ int descriptor_of(const zmq::message_t& message) {
     return text == nullptr ? -1 : parse_number<int>(text).value_or(-1);
 }
 
-/// What the ZAP handler has said of the sender.
+/// The sender's key, as the ZAP handler attached it.
 std::string key_of(const zmq::message_t& message) {
     const char* text = zmq_msg_gets(message.handle(), "User-Id");
     return text == nullptr ? "" : text;
@@ -29,7 +29,7 @@ std::string key_of(const zmq::message_t& message) {
 Blob to_blob(zmq::message_t&& message) {
     const BytesView view{static_cast<const std::byte*>(message.data()), message.size()};
     if (message.size() < receive_buffer_bytes) return Blob::copy(view);
-    // The bytes of a large message lie outside of the message object, so they do not move with it.
+    // The bytes of a large message are outside the message object, so they do not move with it.
     auto owner = std::make_shared<zmq::message_t>(std::move(message));
     return {std::move(owner), view};
 }
@@ -60,7 +60,7 @@ std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, s
         if (!first) received.wire_bytes += body + (body > 255 ? 9 : 2);
         more = message.more();
         // The last frame always comes from the peer. The first one of a ROUTER is its name, and if the socket was asked
-        // for its events just before, libzmq 4.3.4 says of that one neither its connection nor its key.
+        // for its events just before, libzmq 4.3.4 gives that frame neither a connection nor a key.
         if (!more) {
             received.descriptor = descriptor_of(message);
             if (with_key) received.key = key_of(message);

@@ -20,12 +20,12 @@ struct Received {
     Frames frames;
     bool overlong = false;  ///< it had more frames or bytes than are allowed, and was read to its end and dropped
     int descriptor = -1;    ///< of the TCP connection that it came over; -1: not known
-    std::string key;        ///< of the client that has sent it; empty: it came over a port without keys
-    /// Of the frames after the first one, which is a ROUTER's routing id, with their ZMTP heads and what CURVE adds.
+    std::string key;        ///< of the client that sent it; empty: it came over a port without keys
+    /// Size of all frames but the first (a ROUTER's routing id), with their ZMTP headers and what CURVE adds.
     std::size_t wire_bytes = 0;
 };
 /// Receives without waiting. @return none if no message waits.
-/// @param with_key  whether the socket is an encrypted port for clients. Others need not look for a key in each message
+/// @param with_key  whether the socket is an encrypted port for clients. Other sockets skip the search for a key
 [[nodiscard]] std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, std::size_t bytes_max,
                                                      bool with_key = false);
 
@@ -52,7 +52,7 @@ inline constexpr std::size_t envelope_bytes_max = 512;
 
 /// Sends without waiting. @return false: there was no room, or a ROUTER's peer is gone.
 [[nodiscard]] bool send_frames(Socket& socket, const Frames& frames);
-/// Sends one frame to a peer of a ROUTER, with the peer's envelope before it.
+/// Sends one frame to a peer of a ROUTER, after the peer's envelope.
 [[nodiscard]] bool send_to_peer(Socket& router, const Connection& to, Blob frame);
 
 }  // namespace anel

@@ -1,4 +1,4 @@
-// Keys by which nodes know each other. Each life of a node makes a pair, and shows the public half in the register.
+// Keys by which nodes know each other. Each life of a node makes a pair, and puts the public half in the register.
 #pragma once
 
 #include <zmq.h>

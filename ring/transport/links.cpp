@@ -23,10 +23,10 @@ struct Links::Link {
     Monitor monitor;  // destroyed before the socket
     bool readable = false;
     bool has_events = false;
-    /// The TCP connections that there are now. Strangers may connect to a bound link, too, but only one connection is
+    /// The open TCP connections. Strangers may connect to a bound link, too, but only one connection is
     /// the peer's.
     std::multiset<int> connections;
-    int peer = -1;  ///< the connection of the first message that could be read. It is the link's own from then on
+    int peer = -1;  ///< the connection of the first message that could be read; the link belongs to it from then on
 };
 
 Links::Links(zmq::context_t& context, LinkOptions options)
@@ -57,7 +57,7 @@ std::string Links::bind(LinkId id, const std::string& own_host) {
         links_[id] = std::move(link);
         return tcp_address(own_host, *port) + " " + options_.key.shown;
     } catch (const zmq::error_t&) {
-        return {};  // the system gives no socket now, and the core tries again
+        return {};  // no socket is available now; the core tries again
     }
 }
 

@@ -39,7 +39,7 @@ public:
     /// @return the address that the peer is to be told, and this node's key. Empty: no port is free, and the link does
     /// not exist.
     [[nodiscard]] std::string bind(LinkId link, const std::string& own_host);
-    /// @param address  as the successor's bind() has returned it. If it cannot be used, LinkDropped follows.
+    /// @param address  as the successor's bind() returned it. If it cannot be used, LinkDropped follows.
     void connect(LinkId link, const std::string& address);
     void close(LinkId link);
     /// Never waits. A message that cannot be sent is lost, and the core sends it again.

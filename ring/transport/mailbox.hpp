@@ -24,7 +24,7 @@ public:
             const std::lock_guard lock{mutex_};
             values_.push_back(std::move(value));
         }
-        // This fails only if the counter is full, and then the reader has been told already.
+        // This fails only if the counter is full, and then the reader has been woken already.
         static_cast<void>(eventfd_write(descriptor_.get(), 1));
     }
     /// All values that came since the last call, in their order. Called on the reading thread.

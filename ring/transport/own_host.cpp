@@ -30,7 +30,7 @@ void OwnHost::look_up(Instant now) {
         }}.detach();
         under_way_ = true;
     } catch (const std::system_error&) {
-        // The system gives no thread now. The next link asks again.
+        // No thread is available now. The next link tries again.
     }
 }
 

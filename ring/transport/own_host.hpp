@@ -1,5 +1,5 @@
 // The address by which the other nodes reach this one. A container that was taken off its network and put back may have
-// another address. So this node finds its address out again with every link that it offers.
+// another address. So this node looks its address up again for every link that it offers.
 #pragma once
 
 #include <memory>
@@ -13,7 +13,7 @@ namespace anel {
 
 class OwnHost {
 public:
-    /// @param name     by which the others know this node; empty: none, it is wherever its machine is
+    /// @param name     by which the others know this node; empty: use the address of its machine
     /// @param numeric  the address when this node bound its ports
     OwnHost(std::string name, std::string numeric) : name_{std::move(name)}, numeric_{std::move(numeric)} {}
 
@@ -22,7 +22,7 @@ public:
     /// Begins to look the name up, on another thread, because that can take seconds. Never waits, so the link that is
     /// being offered still has the old address. If it does not work because of that, the next one has the new address.
     void look_up(Instant now);
-    /// This is the address now. Empty: no name server knows the name at the moment, and the last address is kept.
+    /// Takes the result of a look-up. Empty: no name server knows the name at the moment, and the last address is kept.
     void found(const std::string& numeric);
 
     void watch(PollSet& set) { set.add(answers_->descriptor(), ready_); }
@@ -31,7 +31,7 @@ public:
 private:
     std::string name_;
     std::string numeric_;
-    // Shared with the threads, which may live longer than this object: a look-up cannot be cancelled.
+    // Shared with the threads, which may outlive this object: a look-up cannot be cancelled.
     std::shared_ptr<Mailbox<std::string>> answers_ = std::make_shared<Mailbox<std::string>>();
     bool under_way_ = false;
     std::optional<Instant> last_;

@@ -10,7 +10,7 @@
 
 namespace anel {
 
-/// A connection to a node's control port. None: its address or key is not usable, or the system gives no socket now.
+/// A connection to a node's control port. None: its address or key is not usable, or no socket is available now.
 [[nodiscard]] std::optional<Socket> connect_to_node(zmq::context_t& context, const Registration& node,
                                                     const KeyPair& own, Heartbeat heartbeat = {});
 
@@ -19,9 +19,9 @@ public:
     Peers(zmq::context_t& context, NodeId self, Incarnation incarnation, KeyPair key, Heartbeat heartbeat)
         : context_{context}, self_{self}, incarnation_{incarnation}, key_{std::move(key)}, heartbeat_{heartbeat} {}
 
-    /// Who lives now. Connections to others are closed.
+    /// Sets the living nodes, and closes the connections to all others.
     void nodes_are(const Registrations& nodes);
-    /// Never waits. The first message to a node opens the connection, and waits for it there.
+    /// Never waits. The first message to a node opens the connection, and is queued until that is up.
     void send(NodeId to, const Control& message);
 
     /// After the sockets are closed, messages that are on their way are still sent for this long.

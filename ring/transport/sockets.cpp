@@ -32,7 +32,7 @@ constexpr int client_frames_waiting_max = 64;
 constexpr int client_answers_waiting_max = 1000;
 /// How many clients may wait in the kernel when many come at once, for example after a view change.
 constexpr int client_backlog = 4096;
-/// A peer that has vanished without a word is noticed within about two minutes.
+/// A peer that has vanished without closing its connection is noticed within about two minutes.
 constexpr int keepalive_idle_s = 60;
 constexpr int keepalive_interval_s = 15;
 constexpr int keepalive_probes = 4;
@@ -66,8 +66,8 @@ void set_queues(zmq::socket_t& socket, int in, int out) {
     socket.set(zmq::sockopt::rcvhwm, in);
     socket.set(zmq::sockopt::sndhwm, out);
 }
-/// Lets in those whose keys the ZAP handler knows. Without both of the last two options, libzmq would let everybody in
-/// whenever there is no handler.
+/// Lets in the peers whose keys the ZAP handler knows. Unless a domain is set and enforced, libzmq would let
+/// everybody in whenever there is no handler.
 void admit(zmq::socket_t& socket, const KeyPair& own, const char* whom) {
     socket.set(zmq::sockopt::curve_server, true);
     socket.set(zmq::sockopt::curve_secretkey, own.secret);
@@ -116,7 +116,7 @@ Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message
     socket.set(zmq::sockopt::connect_timeout, as_int(connect_timeout));
     socket.set(zmq::sockopt::ipv6, true);  // IPv4 works, too, and libzmq does without IPv6 if the machine has none
     // Links have the last thread of libzmq, so the token does not wait behind what clients send. Control messages share
-    // the clients' thread: a lone message passes both, and one thread less has to wake up for it.
+    // the clients' thread: a lone message passes both, and one thread fewer has to wake up for it.
     const bool is_link = kind == SocketKind::link_in || kind == SocketKind::link_out;
     socket.set(zmq::sockopt::affinity, std::uint64_t{1} << (is_link ? context.get(zmq::ctxopt::io_threads) - 1 : 0));
     switch (kind) {

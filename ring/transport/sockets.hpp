@@ -27,13 +27,13 @@ enum class SocketKind {
     control_peer,  ///< DEALER to one node's control port
     link_in,       ///< PAIR, bound; the predecessor connects
     link_out,      ///< PAIR to the successor
-    zap_handler,   ///< REP for libzmq itself, which asks whom it may let in
+    zap_handler,   ///< REP for libzmq itself, which asks whether to let a peer in
 };
 
 /// A ZeroMQ socket that belongs to one thread. None of its operations waits.
 ///
 /// A thread that wants to sleep until something comes has to know how ZMQ_FD works. It becomes readable when libzmq's
-/// own threads have news for the socket. But every operation on the socket takes such news in as well, and then the
+/// own threads have news for the socket. But every operation on the socket consumes such news as well, and then the
 /// descriptor shows nothing, although a message may be there. So before the thread sleeps, it has to ask the socket
 /// itself, except after a receive that found nothing.
 ///
@@ -84,7 +84,7 @@ struct Heartbeat {
     std::chrono::milliseconds every{1000};
     std::chrono::milliseconds timeout{3000};
 };
-/// Whom the ZAP handler is asked about (ZAP calls this a domain).
+/// The kinds of peer that the ZAP handler is asked about (ZAP calls them domains).
 inline constexpr auto zap_nodes = "nodes";
 inline constexpr auto zap_clients = "clients";
 inline constexpr auto zap_readers = "readers";
@@ -101,11 +101,11 @@ struct NodeKeys {
 [[nodiscard]] Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message_bytes_max,
                                  Heartbeat heartbeat = {}, const NodeKeys& keys = {});
 
-/// Binds a port at all addresses that a setting stands for (listening_hosts); port 0: a free one. Throws zmq::error_t.
+/// Binds a port at all addresses that a setting means (listening_hosts); port 0: a free one. Throws zmq::error_t.
 /// @return the port
 std::uint16_t listen_at(Socket& socket, const Endpoint& at);
 
-/// The error for somebody who has set the address `where`: `address_in_use`, or `bad_configuration` for other reasons.
+/// The error for an address that cannot be bound: `address_in_use`, or `bad_configuration` for other reasons.
 [[nodiscard]] tl::unexpected<Error> cannot_listen(std::string_view where, const zmq::error_t& error);
 
 /// The port of a bound socket, which the system may have chosen.
@@ -131,7 +131,7 @@ struct MonitorEvent {
     int descriptor = -1;  ///< of the TCP connection. The next connection may have the same number
 };
 
-/// Listens to the connections of one socket. It must be drained always, and end before the socket does.
+/// Listens to the connections of one socket. It must always be drained, and be destroyed before the socket.
 class Monitor {
 public:
     Monitor(zmq::context_t& context, zmq::socket_t& of);

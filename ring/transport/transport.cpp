@@ -10,7 +10,7 @@
 namespace anel {
 namespace {
 
-/// Where a node listens to clients if nobody says where. Several nodes of one machine have the ports that follow.
+/// The ports for clients that a node tries, in this order, if none is set.
 constexpr PortRange client_ports{5000, 5000 + limits::nodes_max - 1};
 
 }  // namespace

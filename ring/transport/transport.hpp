@@ -40,18 +40,18 @@ public:
     [[nodiscard]] static Result<std::unique_ptr<Transport>> open(zmq::context_t& context,
                                                                  const TransportOptions& options);
 
-    /// What this node can say of itself in the register now.
+    /// This node's current entry for the register.
     [[nodiscard]] Registration registration() const;
-    /// The nodes that live, and where they are. Only they may connect as nodes.
+    /// Sets the living nodes and their addresses. Only they may connect as nodes.
     void nodes_are(const Registrations& nodes) {
         admission_.nodes_are(nodes);
         peers_.nodes_are(nodes);
     }
-    /// Somebody with an unknown key wants to connect as a node. It may have started since the register was read, so it
-    /// gets its answer after the next nodes_are().
+    /// Whether a peer with an unknown key wants to connect as a node. It may have started since the register was read,
+    /// so it gets its answer after the next nodes_are().
     [[nodiscard]] bool newcomer_waits() const { return admission_.waits_for_register(); }
 
-    /// These clients have keys. If there are any, opens the port for them. `address_in_use`, `bad_configuration`.
+    /// Sets the clients that have keys. If there are any, opens their port. `address_in_use`, `bad_configuration`.
     [[nodiscard]] Result<void> clients_are(const ClientKeys& keys);
 
     /// Whether clients without a key are refused.
@@ -61,7 +61,7 @@ public:
     /// @param others  descriptors of other parts of the node, each with the flag that says that it can be read
     void wait(std::optional<std::chrono::milliseconds> at_most, const std::vector<std::pair<int, bool*>>& others);
 
-    /// Reads what other nodes have said, and what has happened to the links.
+    /// Reads what other nodes have sent, and what has happened to the links.
     void receive_from_ring(std::vector<Input>& inputs);
     /// The next request of a client. Clients have their turn after the ring, and only a few requests at a time.
     [[nodiscard]] std::optional<ClientArrived> next_from_client();
@@ -80,7 +80,7 @@ public:
         return port.reply(action.connection, action.reply);
     }
 
-    /// Another node shows this node's figures to somebody, and waits for tell_figures().
+    /// Whether another node needs this node's figures for its status page, and waits for tell_figures().
     [[nodiscard]] bool figures_asked() const { return control_.figures_asked(); }
     void tell_figures(const std::string& json) { control_.tell_figures(json); }
 

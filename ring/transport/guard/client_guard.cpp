@@ -21,13 +21,13 @@ using std::chrono::milliseconds;
 /// Descriptors of clients have higher numbers than those of the node's own files and sockets. There are at most this
 /// many of the latter.
 constexpr std::size_t own_descriptors_max = 4096;
-/// More than clients on this machine can send. So the room below the limit cannot be used up before the next look.
+/// More than clients on this machine can send. So memory cannot reach its limit before the next check.
 constexpr std::uint64_t bytes_per_millisecond = 2'000'000;
 constexpr milliseconds check_soonest{20};
 constexpr milliseconds check_latest{1000};
-/// The next look, if memory is above its limit and none of it belongs to clients.
+/// The time until the next check if memory is above its limit and none of it belongs to clients.
 constexpr milliseconds check_again{200};
-/// More than a handshake has. libzmq reads that itself, so it seems to wait for ever.
+/// More than the size of a handshake. libzmq reads that itself, so it always looks like unread data.
 constexpr std::uint64_t handshake_bytes_max = 1024;
 
 }  // namespace
@@ -75,7 +75,7 @@ void ClientGuard::serve() {
         set.clear();
         set.add(monitor_.socket(), heard);
         set.add(stopper_.get(), stop);
-        // Without connections nothing can grow, so there is nothing to look at.
+        // Without connections nothing can grow, so there is nothing to check.
         const auto left = std::chrono::ceil<milliseconds>(check_at - std::chrono::steady_clock::now());
         set.wait(connections_.empty() ? std::nullopt : std::optional{std::max(left, milliseconds{0})});
         while (const auto event = monitor_.next()) note(*event);
@@ -104,7 +104,7 @@ void ClientGuard::note(const MonitorEvent& event) {
     connected_ = connections_.size();
 }
 
-/// Makes room for the connections of others if more than half of them have one owner. If not, the newcomer goes.
+/// If one key or address has more than half of the connections, cuts its newest one. Otherwise cuts the newcomer.
 void ClientGuard::cut_one(int newcomer) {
     auto one = connections_.find(newcomer);
     for (const auto* tally : {&keys_, &hosts_}) {
@@ -152,7 +152,7 @@ void ClientGuard::check_memory() {
         malloc_trim(0);  // give freed memory back first: it should not count against clients
         resident = resident_bytes();
     }
-    // Goes to 7/8 of the limit. Otherwise the next look would find too much again.
+    // Aim at 7/8 of the limit. Otherwise the next check would find too much again.
     const auto wanted = bounds_.memory_bytes / 8 * 7;
     if (resident > bounds_.memory_bytes && !cut_down(resident - wanted)) {
         until_check_ = check_again;
@@ -162,7 +162,7 @@ void ClientGuard::check_memory() {
     until_check_ = std::clamp(milliseconds{room / bytes_per_millisecond}, check_soonest, check_latest);
 }
 
-/// Cuts the connections with the most data waiting, until that was `bytes` in all. @return whether any was cut.
+/// Cuts the connections with the most data waiting, until `bytes` are freed. @return whether any was cut.
 bool ClientGuard::cut_down(std::uint64_t bytes) {
     std::vector<std::tuple<std::uint64_t, std::uint64_t, int>> heaviest;
     for (const auto& [descriptor, known] : connections_) {

@@ -2,14 +2,14 @@
 //
 // When one client too many connects, it is cut. But if one key, or else one address, has more than half of all
 // connections, that one loses a connection. So a program that opens connections without end does not shut out others.
-// libzmq tells the key of a connection only with a message, so one that has never spoken counts for its address alone.
+// libzmq reports a connection's key only with a message, so one that has sent nothing counts for its address alone.
 //
 // libzmq limits the number of whole messages that wait for one connection. It limits neither their bytes nor the
-// connections, and it does not count a message whose frames never end. So a thread looks at the memory of this process.
+// connections, and it does not count a message whose frames never end. So a thread checks the memory of this process.
 // When that is above its limit, it cuts the connections with the most data waiting. A client that is cut connects and
 // sends again, as after any lost connection.
 //
-// For example, with a limit of 1 GiB a client sends 100 MB a second while the node is busy. At each look, the guard
+// For example, with a limit of 1 GiB a client sends 100 MB a second while the node is busy. At each check, the guard
 // compares what the kernel has received on each connection with what the node has read from the socket. When the
 // process has 1 GiB, this client has the most waiting, and is cut.
 #pragma once
@@ -37,7 +37,7 @@ struct ClientBounds {
 
 class ClientGuard {
 public:
-    /// @param of  the socket of the clients. It is bound to one TCP port and must live longer than the guard.
+    /// @param of  the socket of the clients. It is bound to one TCP port and must outlive the guard.
     ClientGuard(zmq::context_t& context, zmq::socket_t& of, ClientBounds bounds);
     ClientGuard(const ClientGuard&) = delete;
     ClientGuard& operator=(const ClientGuard&) = delete;
@@ -46,14 +46,14 @@ public:
     /// The node has read this many bytes of a connection. Called on the thread that reads.
     /// @param key  of their sender; empty: none
     void count_read(int descriptor, std::uint64_t bytes, std::string_view key);
-    /// From now on no new connection is taken beyond this part of the limit: 8 stands for an eighth.
+    /// From now on, new connections may use only this part of the limit: 8 means an eighth.
     void limit_connections(std::size_t part) { connections_max_ = bounds_.connections / part; }
     [[nodiscard]] GuardCounters counters() const;
 
 private:
     struct Read {
         std::atomic<std::uint64_t> bytes;  ///< since the start
-        std::atomic<std::size_t> key;      ///< a hash of the last sender's; 0: none
+        std::atomic<std::size_t> key;      ///< a hash of the last sender's key; 0: none
     };
     struct Known {
         std::uint64_t read_before = 0;  ///< read from earlier connections with the same descriptor
@@ -62,7 +62,7 @@ private:
         bool cut = false;
         HeartbeatBytes heartbeats{};
     };
-    /// How many connections that were not cut each address has, or each key. Both are known by a hash; 0: nobody.
+    /// Counts the uncut connections of each address, or of each key. Both are identified by a hash; 0: nobody.
     struct Tally {
         std::size_t Known::*owner_of;
         std::map<std::size_t, std::size_t> counts{};

@@ -6,7 +6,7 @@
 namespace anel {
 namespace {
 
-/// For whom a request speaks, and the first number of a batch. Empty: for nobody, or the core will refuse it.
+/// A reject with the request's client id and first sequence. Empty: it names no client, or the core will refuse it.
 Reject addressed_to_sender(const std::optional<ClientRequest>& request) {
     if (!request) return {};
     return std::visit(Overloaded{

@@ -1,4 +1,4 @@
-// The clients that have keys, and what each may say. Their files are in `.anel/clients` of the data folder.
+// The clients that have keys, and what each may do. Their files are in `.anel/clients` of the data folder.
 #pragma once
 
 #include <map>
@@ -17,17 +17,17 @@ struct KnownClient {
     ClientRights rights;
 };
 struct ClientKeys {
-    bool needed = false;                         ///< somebody has a key, so nobody is served without one
+    bool needed = false;                         ///< a client has a key, so no client is served without one
     std::map<std::string, KnownClient> clients;  ///< by their public keys
     /// The pair by which these clients know all nodes. None: keys are not needed, or it could not be read.
     std::optional<KeyPair> own;
-    bool certain = true;  ///< false: nobody tells when this changes, so one has to look again
+    bool certain = true;  ///< false: a change may go unnoticed, so the keys must be read again soon
 };
 
-/// The answer to a client without a key, where keys are needed. None: everybody may ask that, for example whether this
-/// node is healthy.
+/// The answer to a client without a key, if keys are needed. None: anybody may send this request, for example to ask
+/// whether this node is healthy.
 [[nodiscard]] std::optional<ClientReply> refusal_without_key(BytesView request);
-/// The answer to a client with this key that speaks for another one. None: it may say that.
+/// The answer to a request under a client id that this key is not for. None: the request is allowed.
 [[nodiscard]] std::optional<ClientReply> refusal_of_name(const KnownClient& client, BytesView request);
 
 }  // namespace anel

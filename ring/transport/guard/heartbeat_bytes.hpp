@@ -1,4 +1,4 @@
-// Estimates how much of what seems to wait on a connection were heartbeats.
+// Estimates how much of a connection's seemingly unread data was heartbeats.
 #pragma once
 
 #include <algorithm>
@@ -8,13 +8,13 @@
 namespace anel {
 
 /// libzmq answers heartbeats itself, so the node never reads them. A client with a key sends 29 MB of them a day.
-/// From outside they look like a message that comes very slowly and never ends. So this estimate only decides who is
-/// cut first, and spares nobody.
+/// From outside they look like a message that comes very slowly and never ends. So this estimate only decides which
+/// connection is cut first, and spares none.
 class HeartbeatBytes {
 public:
     static constexpr std::chrono::minutes period{1};
 
-    /// Called once in each period. Takes slow growth for heartbeats. A silent connection saves nothing up for later.
+    /// Called once in each period. Slow growth counts as heartbeats. A silent connection earns no credit for later.
     void note(std::uint64_t waiting) { bytes_ = std::min(waiting, bytes_ + period_bytes_max); }
     [[nodiscard]] std::uint64_t rest_of(std::uint64_t waiting) const { return waiting - std::min(waiting, bytes_); }
 

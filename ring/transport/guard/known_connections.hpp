@@ -1,4 +1,4 @@
-// Which client speaks over which connection of an encrypted port.
+// Which client uses which connection of an encrypted port.
 #pragma once
 
 #include <map>
@@ -24,7 +24,7 @@ public:
             return true;
         });
     }
-    /// The client that has sent a message. None: its key was taken away a moment ago, and the connection ends.
+    /// The client that sent a message. None: its key was removed a moment ago, and the connection ends.
     [[nodiscard]] const KnownClient* speaker(int descriptor, const std::string& key) {
         const auto* client = client_of(key);
         if (client != nullptr) speakers_[descriptor] = key;
@@ -41,7 +41,7 @@ private:
     std::uint16_t port_;
     bool ClientRights::*right_;
     ClientKeys keys_;
-    std::map<int, std::string> speakers_;  ///< the key of whoever spoke last, by the descriptor of the connection
+    std::map<int, std::string> speakers_;  ///< the key of the last sender, by the descriptor of the connection
 };
 
 }  // namespace anel

@@ -36,7 +36,7 @@ void ZapHandler::send(const Question& question, std::string_view status, std::st
         socket_, {Blob::copy("1.0"), question.id, Blob::copy(status), Blob::copy(text), Blob::copy(user), Blob{}});
 }
 
-/// Each message of the client will have the key with it, as the property "User-Id".
+/// Each message of the client will carry its key, as the property "User-Id".
 void ZapHandler::answer_about_client(const Question& question) {
     const auto client = clients_.clients.find(question.key);
     const bool known = client != clients_.clients.end();

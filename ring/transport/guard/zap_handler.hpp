@@ -2,7 +2,7 @@
 // here in every such handshake (ZAP, ZeroMQ's RFC 27), and lets nobody in without an answer.
 //
 // For example, node 3 has just started and connects. Its key is not among those that this node knows, so the question
-// waits until the register was read again. Then the key is there, and node 3 is let in.
+// waits until the register has been read again. Then the key is there, and node 3 is let in.
 #pragma once
 
 #include <chrono>
@@ -23,16 +23,16 @@ public:
     /// A context has one handler. Throws zmq::error_t.
     ZapHandler(zmq::context_t& context, TransportCounters& counters);
 
-    /// These nodes live. Their keys are let in from now on, and no others.
+    /// Sets the living nodes. From now on, only their keys are let in as nodes.
     void nodes_are(const Registrations& nodes);
 
-    /// These clients have keys. They are let in from now on, and no others.
+    /// Sets the clients that have keys. From now on, only these are let in as clients or readers.
     void clients_are(ClientKeys keys) { clients_ = std::move(keys); }
 
     void watch(PollSet& set) { set.add(socket_, readable_); }
     /// Answers the questions that have come.
     void receive();
-    /// Somebody with an unknown key waits for nodes_are(). It may be a node that has started since the last one.
+    /// Whether a peer with an unknown key waits for nodes_are(). It may be a node that has started since the last call.
     [[nodiscard]] bool waits_for_register() const { return unknown_.has_value(); }
 
 private:
@@ -41,7 +41,7 @@ private:
         Blob id;
         std::string domain;
         std::string address;
-        std::string key;  ///< of the one who connects; empty: the question could not be read
+        std::string key;  ///< of the peer that connects; empty: the question could not be read
     };
     [[nodiscard]] static Question read(const Received& received);
     void answer(const Question& question);

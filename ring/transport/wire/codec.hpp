@@ -1,4 +1,4 @@
-// What nodes say to each other, as bytes. These are pure functions. What comes in is read with limits and never
+// The messages between nodes, as bytes. These are pure functions. What comes in is read with limits and never
 // trusted: one wrong byte makes the whole message invalid.
 #pragma once
 
@@ -17,7 +17,7 @@ inline constexpr std::uint64_t ring_protocol_version = 5;
 // --- control port: one frame each ----------------------------------------------------------------
 
 /// A message of the core, with the id and the incarnation of its sender, and the incarnation of the node that it is
-/// for: another one may have that node's address by now.
+/// for: another node may have that node's address by now.
 struct ControlEnvelope {
     NodeId from;
     Incarnation incarnation;
@@ -25,7 +25,7 @@ struct ControlEnvelope {
     Control message;
     friend bool operator==(const ControlEnvelope&, const ControlEnvelope&) = default;
 };
-/// What are your figures? Asked by a node whose status page somebody looks at.
+/// A request for a node's figures, sent by a node whose status page is being viewed.
 struct AskFigures {
     std::uint64_t nonce = 0;
     friend bool operator==(const AskFigures&, const AskFigures&) = default;

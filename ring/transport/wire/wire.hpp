@@ -115,7 +115,7 @@ public:
         if (ok() && count == 1) get(item.emplace());
     }
     void get(HasShape auto& message) { get_fields(message, array()); }
-    /// @param count  how many fields the sender says that there are
+    /// @param count  the number of fields that the sender has announced
     template <HasShape Message>
     void get_fields(Message& message, std::uint32_t count) {
         require(count == field_count<Message>);
