@@ -181,16 +181,15 @@ Result<Ending> run(Settings settings) {
     start_log(settings);
     if (nodes->descriptor() < 0) {
         spdlog::warn(
-            "the system gives no inotify watch, so this node hears late of nodes that start after it; raise "
+            "no inotify watch is available, so this node is slow to notice new nodes; raise "
             "fs.inotify.max_user_instances");
     }
     ANEL_TRY(fit_connections(settings));
     const auto own_host = find_own_host(settings, signals);
     if (!own_host) {
-        return Ending{2,
-                      fmt::format("peers (ANEL_PEERS), entry {}={}: {}; allowed is a name or number that others reach "
-                                  "this node by",
-                                  self.value, to_text(settings.peers.at(self)), own_host.error().text)};
+        return Ending{2, fmt::format("peers (ANEL_PEERS), entry {}={}: {}; allowed: a name or address at which "
+                                     "the others can reach this node",
+                                     self.value, to_text(settings.peers.at(self)), own_host.error().text)};
     }
     FeedFigures feed_figures;
     const ProcessInfo process{settings, Incarnation{random_number()}, moment_now(), sync_us, feed_figures};

@@ -48,7 +48,7 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
     if (!names) {
         keys.certain = false;
         problems.push_back(
-            fmt::format("no client is served, because it cannot be seen who has a key: {}", names.error().text));
+            fmt::format("no client is served, because the keys of clients cannot be listed: {}", names.error().text));
         return keys;
     }
     if (!keys.needed) return keys;

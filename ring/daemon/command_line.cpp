@@ -13,7 +13,7 @@ namespace {
 
 constexpr const char* footer =
     R"(Each setting can also be given in the file, where --token-timeout-ms is called token_timeout_ms, or by the environment
-variable in brackets.
+variable in brackets. --print-config shows the defaults.
 
 A ring of three on one machine: make the folder, then run this in three terminals:
   aneld --data shared_data
@@ -26,8 +26,8 @@ Exit codes: 0 stopped as told, 2 configuration, 10 sync failed, 11 ledger damage
 
 Result<CommandLine> read_command_line(std::vector<std::string> arguments) {
     CLI::App app{
-        "aneld, a node of the ring: accepts messages of clients and writes them to output.txt, together with the other "
-        "nodes.",
+        "aneld, a node of the ring: accepts messages from clients and writes them to output.txt, together with the "
+        "other nodes.",
         "aneld"};
     app.footer(footer);
     std::string file;
@@ -57,7 +57,7 @@ Result<CommandLine> read_command_line(std::vector<std::string> arguments) {
     } catch (const CLI::ParseError& error) {
         std::string what = error.what();  // it repeats the value of a mistyped flag
         if (what.find("nats://") != what.npos) what = hide_passwords(what);
-        return failure(ErrorCode::bad_configuration, fmt::format("{}; allowed is what aneld --help lists", what));
+        return failure(ErrorCode::bad_configuration, fmt::format("{}; aneld --help lists what is allowed", what));
     }
 
     std::vector<Source> sources{{"flag", std::move(flags)}, {"environment", values_of_environment()}};

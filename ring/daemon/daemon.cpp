@@ -32,7 +32,7 @@ Ending Daemon::run() {
     reload_keys();
     const auto at = parts_.transport.registration().clients;
     if (!parts_.transport.keys_needed() && !is_loopback(parse_endpoint(at)->host)) {
-        spdlog::info("whoever reaches {} may push, because no client has a key (anel key new)", at);
+        spdlog::info("anyone who can reach {} may push, because no client has a key (anel key new)", at);
     }
     step(Ticked{});
     while (!ending_) take_turn();

@@ -23,8 +23,8 @@ std::string_view name_of(SuspectReason reason) {
         case SuspectReason::token_overdue: return "the token is overdue";
         case SuspectReason::join: return "it joins";
         case SuspectReason::leave: return "it leaves";
-        case SuspectReason::fenced: return "it cannot go on in this epoch";
-        case SuspectReason::link_failed: return "its link does not stand";
+        case SuspectReason::fenced: return "it cannot continue in this epoch";
+        case SuspectReason::link_failed: return "its link did not come up";
         case SuspectReason::bid_lost: return "its bid cannot be read from the volume";
         case SuspectReason::start_overdue: return "the first token is overdue";
     }
@@ -35,10 +35,10 @@ void Observer::saw(const Input& input, Moment now) {
     std::visit(Overloaded{
                    [&](const ControlArrived& arrived) {
                        if (const auto* suspect = std::get_if<Suspect>(&arrived.message)) {
-                           reason_ = fmt::format("node {} says of node {}: {}", arrived.from.value,
+                           reason_ = fmt::format("node {} reports on node {}: {}", arrived.from.value,
                                                  suspect->about.value, name_of(suspect->reason));
                        }
-                       spdlog::debug("control message {} of node {}", arrived.message.index(), arrived.from.value);
+                       spdlog::debug("control message {} from node {}", arrived.message.index(), arrived.from.value);
                    },
                    [&](const LinkArrived& arrived) {
                        if (const auto* token = std::get_if<Token>(&arrived.message)) token_came(*token, now.steady);
@@ -53,7 +53,7 @@ void Observer::saw(const Input& input, Moment now) {
                    },
                    [&](const LeaveAsked&) {
                        reason_ = "this node leaves";
-                       spdlog::info("told to stop: finishing what was taken");
+                       spdlog::info("told to stop: finishing the accepted messages");
                    },
                    [&](const Granted& granted) {
                        ++counters_.grants;
@@ -83,7 +83,7 @@ void Observer::saw(const Action& action, Moment now) {
     std::visit(Overloaded{
                    [&](const SendControl& send) {
                        if (const auto* suspect = std::get_if<Suspect>(&send.message)) {
-                           reason_ = fmt::format("node {} says of node {}: {}", self_.value, suspect->about.value,
+                           reason_ = fmt::format("node {} reports on node {}: {}", self_.value, suspect->about.value,
                                                  name_of(suspect->reason));
                        }
                    },
@@ -116,8 +116,8 @@ void Observer::client_refused(RejectCode code, const std::string& text, Instant 
     if (code != RejectCode::malformed && code != RejectCode::too_large) return;
     ++counters_.unusable;
     if (const auto others = refused_log_.may_log(now)) {
-        spdlog::warn("a request of a client was refused, {}: {}; {} others since the last such line", name_of(code),
-                     text, *others);
+        spdlog::warn("a client's request was refused, {}: {}; {} others since the last such line", name_of(code), text,
+                     *others);
     }
 }
 
@@ -158,19 +158,19 @@ void Observer::saw(const TransportCounters& counters, Instant now) {
         if (refused > 0)
             spdlog::warn("too many clients: {} are connected, {} were turned away", guard.connections, refused);
         if (cut > 0)
-            spdlog::warn("too much memory: {} clients were cut that sent more than can be taken, or do not read", cut);
+            spdlog::warn("too much memory: cut off {} clients that send too fast or do not read their answers", cut);
         logged_.guard = guard;
     }
     const auto for_keys = clients.without_key + clients.unknown_key + clients.wrong_name;
     if (for_keys != logged_for_keys_ && keys_log_.may_log(clients.last_refused, now)) {
         spdlog::warn(
             "refused {} times, the last time from {}: clients need a key. In all, {} requests came without one, {} "
-            "connections with one that is not known, {} requests for client ids that the key is not for",
+            "connections with an unknown one, {} requests for client ids that the key is not for",
             for_keys - std::exchange(logged_for_keys_, for_keys), clients.last_refused, clients.without_key,
             clients.unknown_key, clients.wrong_name);
     }
     if (clients.malformed != logged_.clients.malformed && dropped_log_.may_log(now)) {
-        spdlog::warn("{} messages of clients were dropped: a request is one frame, or one after an empty frame",
+        spdlog::warn("{} messages from clients were dropped: a request is one frame, or one after an empty frame",
                      clients.malformed - std::exchange(logged_.clients.malformed, clients.malformed));
     }
     if (control.refused != logged_.control.refused && no_nodes_log_.may_log(control.last_refused, now)) {
@@ -234,7 +234,7 @@ void Observer::after(const NodeStatus& status, Moment now) {
     if (without_ring && !without_ring_ && status.readiness == Readiness::no_ledger) {
         spdlog::warn("the servers that keep the ledger (ANEL_LEDGER) do not answer, so clients are told to wait");
     } else if (without_ring && !without_ring_) {
-        spdlog::warn("in no ring, so clients are told to try another node; anel doctor shows what is in the way");
+        spdlog::warn("this node is in no ring, so clients are told to try another node; anel doctor shows why");
     }
     without_ring_ = without_ring;
     epoch_ = epoch;

@@ -81,7 +81,7 @@ Key milliseconds(Names names, Range range, Field field, std::string help) {
 template <class Field>
 Key bytes(Names names, Range range, Field field, std::string help) {
     auto key = number(names, range, field, std::move(help));
-    key.allowed = fmt::format("bytes from {} to {}, KiB, MiB or GiB may follow", range.least, range.most);
+    key.allowed = fmt::format("bytes from {} to {}, optionally with KiB, MiB or GiB", range.least, range.most);
     key.set = [range, field](Settings& settings, string_view text) {
         std::uint64_t unit = 1;
         for (const auto& [suffix, factor] : {std::pair{"KiB", kib}, std::pair{"MiB", mib}, std::pair{"GiB", gib}}) {
@@ -224,7 +224,7 @@ const std::vector<Key>& setting_keys() {
                "port that clients connect to; by default the first free one from 5000 on"),
         number({"cluster_port", "CLUSTER_PORT"}, {1, port_max}, at(&S::cluster_port),
                "port that other nodes connect to; by default the one in peers, or any free one"),
-        {"peers", "ANEL_PEERS", "id=host:cluster_port,..., each id from 0 to 63 and each place once",
+        {"peers", "ANEL_PEERS", "id=host:cluster_port,..., each id from 0 to 63 and each address once",
          "names of all nodes, including this one; needed only if nodes are to find each other by name", set_peers,
          show_peers},
         {"data", "ANEL_DATA", "a folder", "data folder, with output.txt and its journal", set_data, show_data},
@@ -249,7 +249,7 @@ const std::vector<Key>& setting_keys() {
                           {{"error", "error"}, {"warn", "warn"}, {"info", "info"}, {"debug", "debug"}},
                           at(&S::log_level), "how much to log on standard error"),
         milliseconds({"linger_ms", "ANEL_LINGER_MS"}, {0, 60'000}, at(node, &NodeConfig::linger),
-                     "how long a round waits for messages of other nodes"),
+                     "how long a round waits for messages from other nodes"),
         milliseconds({"token_timeout_ms", "ANEL_TOKEN_TIMEOUT_MS"}, {60, 60'000},
                      at(node, &NodeConfig::timing, &Timing::token_timeout),
                      "time after which a missing token is overdue; all other times follow from it"),
@@ -268,7 +268,7 @@ const std::vector<Key>& setting_keys() {
             {"output_seconds", "ANEL_OUTPUT_SECONDS"}, {0, 31'536'000}, at(rotation, &OutputRotation::seconds),
             "length of a period in seconds; each period gets a new output.txt (86400: one for each UTC day); 0: off"),
         number({"output_seconds_min", "ANEL_OUTPUT_SECONDS_MIN"}, {0, 3600}, at(rotation, &OutputRotation::seconds_min),
-               "least age of output.txt before its size ends it, so that readers see each file"),
+               "minimum age of a full output.txt before a new one begins, so that readers see each file"),
     };
     return keys;
 }

@@ -58,7 +58,7 @@ void compute(Settings& settings) {
 Result<void> check_sizes(const Settings& settings) {
     const auto& client = settings.node.client_limits;
     if (client.window_bytes <= settings.node.pending_bytes) return {};
-    return wrong(fmt::format("memory_bytes = {}: allowed is {} at least, which is 48 times message_bytes",
+    return wrong(fmt::format("memory_bytes = {}: too small; allowed: at least {}, which is 48 times message_bytes",
                              settings.memory_bytes, 48 * client.message_bytes));
 }
 
@@ -69,13 +69,14 @@ Result<void> find_in_peers(Settings& settings) {
     if (own == settings.peers.end()) {
         std::string ids;
         for (const auto& [id, endpoint] : settings.peers) ids += fmt::format("{}{}", ids.empty() ? "" : ", ", id.value);
-        return wrong(fmt::format("id = {}: allowed is a node that peers (ANEL_PEERS) names: {}",
+        return wrong(fmt::format("id = {}: it is not in peers (ANEL_PEERS); allowed: {}",
                                  settings.id ? std::to_string(settings.id->value) : "", ids));
     }
     if (settings.cluster_port == 0) settings.cluster_port = own->second.port;
     if (settings.cluster_port == own->second.port) return {};
-    return wrong(fmt::format("cluster_port = {}: allowed is what peers (ANEL_PEERS) says of node {}: {}",
-                             settings.cluster_port, settings.id->value, own->second.port));
+    return wrong(
+        fmt::format("cluster_port = {}: it differs from the entry of node {} in peers (ANEL_PEERS); allowed: {}",
+                    settings.cluster_port, settings.id->value, own->second.port));
 }
 
 Result<void> check_ports(const Settings& settings) {
@@ -135,7 +136,7 @@ std::string to_show(const Key& key, std::string_view value) {
 Result<void> read_line(std::string_view line, Values& values) {
     if (line.empty() || line.front() == '#') return {};
     const auto equals = line.find('=');
-    if (equals == line.npos) return wrong("allowed are lines \"key = value\"");
+    if (equals == line.npos) return wrong("only lines of the form \"key = value\" are allowed");
     const std::string key{trimmed(line.substr(0, equals))};
     const auto text = trimmed(line.substr(equals + 1));
     const auto value = value_of(text);
@@ -146,11 +147,11 @@ Result<void> read_line(std::string_view line, Values& values) {
     if (known == keys.end() && !is_removed) {  // resolve_settings() says what to do instead of a removed one
         std::string names;
         for (const auto& one : keys) names += (names.empty() ? "" : ", ") + one.name;
-        return wrong(fmt::format("{} is no key; allowed are {}", key, names));
+        return wrong(fmt::format("{} is not a setting; allowed: {}", key, names));
     }
     if (!value && known != keys.end())
-        return wrong(fmt::format("{} = {}: allowed is {}", key, to_show(*known, text), known->allowed));
-    if (!values.emplace(key, value.value_or("")).second) return wrong(fmt::format("{} stands here again", key));
+        return wrong(fmt::format("{} = {}: invalid; allowed: {}", key, to_show(*known, text), known->allowed));
+    if (!values.emplace(key, value.value_or("")).second) return wrong(fmt::format("{} is set twice", key));
     return {};
 }
 
@@ -171,8 +172,8 @@ Result<Settings> resolve_settings(const std::vector<Source>& sources) {
             const auto value = source.values.find(key.name);
             if (value == source.values.end()) continue;
             if (!key.set(settings, value->second)) {
-                return wrong(fmt::format("{} = \"{}\" (from {}): allowed is {}", key.name, to_show(key, value->second),
-                                         source.name, key.allowed));
+                return wrong(fmt::format("{} = \"{}\" (from {}): invalid; allowed: {}", key.name,
+                                         to_show(key, value->second), source.name, key.allowed));
             }
             break;
         }
@@ -215,15 +216,15 @@ Result<Values> values_of_toml(std::string_view text, const std::string& name) {
 Result<Values> values_of_file(const std::string& path) {
     std::ifstream file{path, std::ios::binary};
     if (!file) {
-        return wrong(
-            fmt::format("config = \"{}\": {}; allowed is a file that can be read", path, std::strerror(errno)));
+        return wrong(fmt::format("config = \"{}\": {}; allowed: a readable file", path, std::strerror(errno)));
     }
     constexpr std::size_t bytes_max = 1024 * 1024;
     std::string text(bytes_max + 1, '\0');
     file.read(text.data(), static_cast<std::streamsize>(text.size()));
-    if (file.bad()) return wrong(fmt::format("config = \"{}\": it cannot be read; allowed is a file", path));
+    if (file.bad()) return wrong(fmt::format("config = \"{}\": it cannot be read; allowed: a readable file", path));
     text.resize(static_cast<std::size_t>(file.gcount()));
-    if (text.size() > bytes_max) return wrong(fmt::format("config = \"{}\": allowed are {} bytes", path, bytes_max));
+    if (text.size() > bytes_max)
+        return wrong(fmt::format("config = \"{}\": it is too large; allowed: at most {} bytes", path, bytes_max));
     return values_of_toml(text, path);
 }
 

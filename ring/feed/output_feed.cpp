@@ -124,7 +124,7 @@ private:
             opened_.output.forget_finished();  // a removed file takes space as long as somebody has it open
             figures_.waiting = readers_.waiting();
         }
-        answer(readers_.refuse_all(FeedRefusal::shutting_down, "this node leaves: read from another one"));
+        answer(readers_.refuse_all(FeedRefusal::shutting_down, "this node is leaving: read from another one"));
         for (auto& port : ports_) {
             port->socket.raw().set(zmq::sockopt::linger, static_cast<int>(close_linger.count()));
         }

@@ -13,7 +13,7 @@ std::optional<Refusal> WaitingReaders::add_request(const Connection& from, Bytes
     if (!request->ledger.empty() && request->ledger != ledger_) {
         return refuse(FeedRefusal::other_ledger,
                       fmt::format("this is the output of ledger {}, not of {}: the ledger was replaced, or accepted by "
-                                  "anel repair --adopt. What was read before is another output; begin again",
+                                  "anel repair --adopt. What you read before is another output; start again",
                                   ledger_, request->ledger));
     }
     std::erase_if(waiting_, [&](const Waiting& one) { return one.from == from; });

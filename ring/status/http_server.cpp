@@ -183,7 +183,7 @@ private:
     bool lets_in(const httplib::Request& request, httplib::Response& response) {
         if (request.path == "/healthz" || request.path == "/readyz") return true;
         if (is_for_another_site(request)) {
-            say(response, 403, "pages of other sites get nothing here");
+            say(response, 403, "requests from pages of other sites are refused");
             return false;
         }
         if (same_token(request.get_param_value("token"), token_)) {
@@ -215,7 +215,7 @@ private:
         if (!viewer) {
             response.set_header("Retry-After", std::to_string(retry_after_s));
             say(response, 503,
-                fmt::format("{} browsers show the page of this node already, which is as many as can: close one, or "
+                fmt::format("{} browsers show the page of this node already, which is the limit: close one, or "
                             "open the page of another node",
                             pictures_.viewers_max()));
             return;

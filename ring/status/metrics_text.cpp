@@ -75,7 +75,7 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
     out.gauge("start_time_seconds", "When this process started, in seconds since 1970.",
               static_cast<double>(process.started.wall_us) * seconds_per_us);
     out.labelled("state", "The phase of this node, as a label; the value is always 1.", "state", state_of(node));
-    out.gauge("taking_pushes", "1 while this node accepts messages of clients.",
+    out.gauge("taking_pushes", "1 while this node accepts messages from clients.",
               std::uint64_t{node.readiness == Readiness::ready});
     out.gauge("epoch", "The epoch of the present view.", node.view ? node.view->epoch.value : node.tip.epoch.value);
     const auto members = node.view ? node.view->members.size() : 0;
@@ -102,7 +102,7 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
 void put_histograms(Families& out, const Report& report, const ProcessInfo& process) {
     const auto& seen = report.histograms;
     out.durations("ack_latency_seconds",
-                  "From the arrival of a push to its ack; of each client one push at a time is timed.", seen.ack_us);
+                  "From the arrival of a push to its ack; one push of each client is timed at a time.", seen.ack_us);
     out.durations("lap_seconds", "From sending the token on with an open round to its return.", seen.lap_us);
     out.durations("fsync_seconds", "One fdatasync of the journal by this node.", process.sync_us.now());
     out.sizes("round_messages", "Messages in a round that this node decided.", seen.round_messages);
@@ -116,8 +116,8 @@ void put_ring_counters(Families& out, const RingCounters& ring) {
     out.counter("messages_decided_total", "Messages of rounds that this node decided.", ring.messages_decided);
     out.counter("output_bytes_total", "Size of the text in output.txt of the rounds that this node decided.",
                 ring.output_bytes);
-    out.counter("rounds_fenced_total", "Rounds of this node that were refused because the ring had gone on without it.",
-                ring.rounds_fenced);
+    out.counter("rounds_fenced_total",
+                "Rounds of this node that were refused because the ring had continued without it.", ring.rounds_fenced);
     out.counter("rounds_disk_full_total", "Rounds of this node that were refused because the disk was full.",
                 ring.rounds_disk_full);
     out.counter("grants_total", "Epochs that this node was granted.", ring.grants);
@@ -126,7 +126,7 @@ void put_ring_counters(Families& out, const RingCounters& ring) {
     out.counter("client_frames_total", "Frames that clients sent to this node.", ring.client_frames);
     out.counter("acks_total", "Acks sent to clients of the msgpack protocol.", ring.acks);
     out.counter("rejects_total", "Rejects sent to clients.", ring.rejects);
-    out.counter("client_unusable_total", "Requests of clients that were malformed or too large.", ring.unusable);
+    out.counter("client_unusable_total", "Requests from clients that were malformed or too large.", ring.unusable);
     out.counter("busys_total", "Busy answers sent to clients.", ring.busys);
 }
 
@@ -137,21 +137,22 @@ void put_transport_counters(Families& out, const TransportCounters& counters) {
     out.counter("connections_cut_total", "Connections that were closed because too much of their data was unread.",
                 guard.cut);
     out.counter("client_answers_dropped_total", "Answers to clients that were gone or did not read.", clients.dropped);
-    out.counter("client_malformed_total", "Messages of clients that could not be requests.", clients.malformed);
+    out.counter("client_malformed_total", "Messages from clients that were dropped because they were not requests.",
+                clients.malformed);
     out.counter("client_without_key_total", "Requests that were refused because clients need a key.",
                 clients.without_key);
-    out.counter("client_unknown_key_total", "Connections that were refused because nobody has their key.",
-                clients.unknown_key);
+    out.counter("client_unknown_key_total",
+                "Connections that were refused because their key is unknown or lacks the right.", clients.unknown_key);
     out.counter("client_wrong_name_total", "Requests that were refused because the key is for other client ids.",
                 clients.wrong_name);
-    out.counter("control_received_total", "Control messages of other nodes.", control.received);
+    out.counter("control_received_total", "Control messages from other nodes.", control.received);
     out.counter("control_malformed_total", "Control messages that could not be read.", control.malformed);
     out.counter("control_refused_total", "Connections that were refused because no living node has their key.",
                 control.refused);
     out.counter("link_received_total", "Messages that came over links.", links.received);
     out.counter("link_sent_total", "Messages sent over links.", links.sent);
     out.counter("link_refused_total", "Messages that a link had no room for.", links.refused);
-    out.counter("link_malformed_total", "Messages over links that could not be read.", links.malformed);
+    out.counter("link_malformed_total", "Messages received over links that could not be read.", links.malformed);
     out.counter("link_dropped_total", "Links whose connection was lost.", links.dropped);
 }
 
@@ -162,8 +163,9 @@ void put_output_feed(Families& out, const FeedFigures& feed) {
               feed.round.load());
     out.counter("feed_answers_total", "Answers with output that were sent to readers.", feed.answers.load());
     out.counter("feed_bytes_total", "Bytes of output that were sent to readers.", feed.bytes.load());
-    out.counter("feed_refused_total", "Requests of readers that were refused.", feed.refused.load());
-    out.counter("feed_malformed_total", "Messages of readers that could not be requests.", feed.malformed.load());
+    out.counter("feed_refused_total", "Requests from readers that were refused.", feed.refused.load());
+    out.counter("feed_malformed_total", "Messages from readers that were dropped because they were not requests.",
+                feed.malformed.load());
     out.counter("feed_dropped_total", "Answers to readers that were gone or did not read.", feed.dropped.load());
 }
 

@@ -36,7 +36,7 @@ std::optional<std::string_view> refuses_because(Readiness readiness) {
         case Readiness::ready: return std::nullopt;
         case Readiness::no_ring: return "it cannot reach the ring";
         case Readiness::no_room: return "the data folder has no room; the log says what is used up";
-        case Readiness::no_sync: return "nothing becomes durable; look at the disk";
+        case Readiness::no_sync: return "nothing becomes durable; check the disk";
         case Readiness::no_ledger: return "the servers that keep the ledger do not answer";
         case Readiness::leaving: return "it was told to stop";
     }

@@ -61,7 +61,7 @@ HttpAnswer StatusPage::answer(std::string_view path) {
     const auto why = refuses_because(report->node.readiness);
     if (path == "/readyz" && why) return {503, plain_text, fmt::format("{}: {}\n", state, *why)};
     if (path == "/readyz" || path == "/healthz") return {200, plain_text, fmt::format("{}\n", state)};
-    return {404, plain_text, "there are /, /status, /metrics, /healthz, /readyz and /events\n"};
+    return {404, plain_text, "not found; the paths are /, /status, /metrics, /healthz, /readyz and /events\n"};
 }
 
 void StatusPage::draw_pictures(zmq::context_t& context, const KeyPair& key) {

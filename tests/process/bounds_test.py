@@ -164,7 +164,7 @@ class Bounds(unittest.TestCase):
             self.assertEqual(ring.nodes[0].stop(), 0)
             self.with_files(ring, 300)
             self.assertEqual(ring.nodes[0].process.wait(10), 2)
-            self.assertIn("may have 300 files open; allowed are", ring.log_tail(0))
+            self.assertIn("may have 300 files open; a node needs at least", ring.log_tail(0))
             self.with_files(ring, 600)
             ring.wait_healthy()
             allowed = ring.status(0)["connections_max"]

@@ -45,7 +45,7 @@ void ZapHandler::answer_about_client(const Question& question) {
     if (may) return send(question, "200", "OK", question.key);
     ++counters_.clients.unknown_key;
     counters_.clients.last_refused = question.address;
-    send(question, "400", known ? "the key has no right to that" : "nobody has this key");
+    send(question, "400", known ? "the key lacks this right" : "the key is unknown");
 }
 
 void ZapHandler::answer(const Question& question) {

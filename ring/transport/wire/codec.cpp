@@ -61,7 +61,8 @@ Bytes encode_control(const ControlFrame& frame) {
 }
 
 Result<ControlFrame> decode_control(BytesView frame) {
-    if (frame.size() > limits::control_bytes_max) return failure(ErrorCode::too_large, "a control message too large");
+    if (frame.size() > limits::control_bytes_max)
+        return failure(ErrorCode::too_large, "the control message is too large");
     Reader reader{frame};
     const auto head = ANEL_TRY(read_head(reader));
     std::variant<AskFigures, Figures> own;
@@ -74,7 +75,7 @@ Result<ControlFrame> decode_control(BytesView frame) {
     reader(envelope.from);
     reader(envelope.incarnation);
     reader(envelope.to);
-    if (!reader.ok()) return malformed("sender or receiver are wrong");
+    if (!reader.ok()) return malformed("the sender or the receiver is wrong");
     if (!get_any(reader, head.kind, head.field_count - 3, envelope.message)) {
         return failure(ErrorCode::unsupported, "unknown kind of control message");
     }

@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(values_that_do_not_go_together_are_refused) {
         return text.find(word) != std::string::npos && text.find("allowed") != std::string::npos;
     };
     BOOST_TEST(refused({{"id", "2"}, {"peers", "0=a:1,1=b:1"}}, "0, 1"));
-    BOOST_TEST(refused({{"peers", "0=a:1,1=b:1"}}, "id = : allowed is a node that peers (ANEL_PEERS) names: 0, 1"));
+    BOOST_TEST(refused({{"peers", "0=a:1,1=b:1"}}, "id = : it is not in peers (ANEL_PEERS); allowed: 0, 1"));
     BOOST_TEST(refused({{"id", "0"}, {"peers", "0=a:1"}, {"cluster_port", "2"}}, "cluster_port"));
     const Values ports{{"port", "5000"}, {"cluster_port", "6000"}, {"http_port", "8080"}};
     const auto with = [&](const char* key, const char* port) {
@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(values_that_do_not_go_together_are_refused) {
     for (const auto* taken : {"5000", "6000", "8080"}) {
         BOOST_TEST(refused(with("feed_port", taken), "feed_port"));
     }
-    BOOST_TEST(refused({{"memory_bytes", "47MiB"}}, "50331648 at least, which is 48 times message_bytes"));
+    BOOST_TEST(refused({{"memory_bytes", "47MiB"}}, "at least 50331648, which is 48 times message_bytes"));
     BOOST_TEST(refused({{"message_bytes", "9MiB"}}, "48 times message_bytes"));
 }
 
@@ -187,14 +187,14 @@ BOOST_AUTO_TEST_CASE(a_file_may_hold_plain_keys_of_the_table_and_nothing_else) {
         const auto read = values_of_toml(text, "x");
         return !read && read.error().text.find(word) != std::string::npos;
     };
-    BOOST_TEST(refused("id = 3\ntoken_timeout = 5\n", "x:2: token_timeout is no key"));
+    BOOST_TEST(refused("id = 3\ntoken_timeout = 5\n", "x:2: token_timeout is not a setting"));
     BOOST_TEST(refused("id = [1]\n", "x:1: id"));
-    BOOST_TEST(refused("id = 3\n\n [ring]\nport = 1\n", "x:3: allowed are lines"));
-    BOOST_TEST(refused("id = \n", "x:1: id = : allowed is"));
-    BOOST_TEST(refused("id = 3 !\n", "x:1: id = 3 !: allowed is"));
-    BOOST_TEST(refused("data = \"/data\n", "x:1: data = \"/data: allowed is"));
+    BOOST_TEST(refused("id = 3\n\n [ring]\nport = 1\n", "x:3: only lines of the form"));
+    BOOST_TEST(refused("id = \n", "x:1: id = : invalid; allowed:"));
+    BOOST_TEST(refused("id = 3 !\n", "x:1: id = 3 !: invalid; allowed:"));
+    BOOST_TEST(refused("data = \"/data\n", "x:1: data = \"/data: invalid; allowed:"));
     BOOST_TEST(refused("data = \"/\\data\"\n", "x:1: data"));
-    BOOST_TEST(refused("id = 3\nid = 4\n", "x:2: id stands here again"));
+    BOOST_TEST(refused("id = 3\nid = 4\n", "x:2: id is set twice"));
 }
 
 BOOST_AUTO_TEST_CASE(values_in_a_file_are_written_as_in_toml) {
