@@ -31,7 +31,7 @@ struct ProcessInfo {
 
 /// The JSON document that nodes send each other for the status page: the status, the counters and the histograms.
 [[nodiscard]] std::string figures_json(const Report& report, const ProcessInfo& process);
-/// In the text format of Prometheus. docs/OPERATIONS.md lists the metrics; a test compares.
+/// In the text format of Prometheus. The HELP lines are the documentation of the metrics.
 [[nodiscard]] std::string metrics_text(const Report& report, const ProcessInfo& process, std::size_t page_viewers);
 
 }  // namespace anel

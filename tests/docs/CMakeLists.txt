@@ -3,7 +3,7 @@ add_test(NAME docs_readme
          COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/readme_test.py ${CMAKE_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 set_tests_properties(docs_readme PROPERTIES LABELS docs TIMEOUT 400 RESOURCE_LOCK default_ports)
 
-# docs/OPERATIONS.md has each exit code, alarm and metric.
+# docs/OPERATIONS.md has each exit code and alarm.
 add_test(NAME docs_operations COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/operations_test.py ${CMAKE_SOURCE_DIR})
 set_tests_properties(docs_operations PROPERTIES LABELS docs TIMEOUT 120)
 

@@ -1,4 +1,4 @@
-"""docs/OPERATIONS.md has each exit code, alarm and metric. Usage: operations_test.py REPOSITORY"""
+"""docs/OPERATIONS.md has each exit code and alarm. Usage: operations_test.py REPOSITORY"""
 
 import pathlib
 import re
@@ -48,13 +48,6 @@ class Operations(unittest.TestCase):
         self.assertEqual(sorted(named), sorted(re.findall(r"- alert: (\w+)", alarms)))
         for row in rows:
             self.assertTrue(all(cell.strip() for cell in row.strip("|").split("|")), row)
-
-    def test_each_metric_says_when_to_look(self):
-        """Their names are compared with a node's own by process.http."""
-        rows = [row for row in self.section("### Metrics").split("###")[0].splitlines() if row.startswith("| `anel_")]
-        self.assertGreater(len(rows), 40)
-        for row in rows:
-            self.assertEqual(len(row.strip("|").split(" | ")), 4, row)
 
 
 if __name__ == "__main__":
