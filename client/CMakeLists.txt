@@ -27,11 +27,11 @@ target_link_libraries(anel_doctor PUBLIC anel_command ring_inspect ring_settings
 
 # A ring of processes on this machine: `anel up` runs one, and the bench measures one.
 add_library(anel_local_ring STATIC
-  command/command_line.cpp command/commands.cpp command/up/children.cpp command/up/local_ring.cpp)
-target_link_libraries(anel_local_ring PUBLIC anel_command PRIVATE anel_client anel_ask CLI11::CLI11)
+  command/commands.cpp command/up/children.cpp command/up/local_ring.cpp)
+target_link_libraries(anel_local_ring PUBLIC anel_command PRIVATE anel_client anel_ask)
 
 add_executable(anel
-  command/backup.cpp command/completion.cpp command/key.cpp command/line_reader.cpp
+  command/backup.cpp command/command_line.cpp command/completion.cpp command/key.cpp command/line_reader.cpp
   command/main.cpp command/repair.cpp command/send.cpp command/verify.cpp
   command/doctor/command.cpp
   command/export/export.cpp
@@ -39,4 +39,4 @@ add_executable(anel
   command/up/demo.cpp command/up/up.cpp
   command/watch/feed_link.cpp command/watch/watch.cpp command/watch/watch_feed.cpp command/watch/watch_printer.cpp)
 target_link_libraries(anel PRIVATE
-  anel_client anel_local_ring anel_ask anel_doctor ring_inspect PkgConfig::zmq nlohmann_json::nlohmann_json)
+  anel_client anel_local_ring anel_ask anel_doctor ring_inspect CLI11::CLI11 PkgConfig::zmq nlohmann_json::nlohmann_json)

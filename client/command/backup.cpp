@@ -67,30 +67,31 @@ int run(const MigrateFlags& flags) {
 
 }  // namespace
 
-void add_backup(CommandLine& app) {
+Command backup_command() {
     auto flags = std::make_shared<BackupFlags>();
-    auto& command = app.add("backup", "Copy a whole ledger, also while the ring runs");
-    command.option("folder", &flags->folder, "The data folder").value("FOLDER").required();
-    command.option("target", &flags->target, "An empty folder, or a new one").value("TARGET").required();
-    command.flag("--json", &flags->json, "Print the report as JSON");
-    command.footer(
+    Command command{"backup", "Copy a whole ledger, also while the ring runs", [flags] { return run(*flags); }};
+    command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
+    command.add("target", &flags->target, "An empty folder, or a new one", "TARGET").required = true;
+    command.add("--json", &flags->json, "Print the report as JSON");
+    command.footer =
         "The copy has all that was decided when the command began, and is read back.\n"
         "Exit code: 0 copied, 1 it could not be copied whole, 2 usage: no ledger there, or TARGET is not empty.\n\n"
         "Example:\n  anel backup shared_data /backups/monday\n"
-        "  anel repair --adopt /backups/monday    # makes the copy a ledger of its own; then start a ring on it");
-    command.runs([flags] { return run(*flags); });
+        "  anel repair --adopt /backups/monday    # makes the copy a ledger of its own; then start a ring on it";
+    return command;
 }
 
-void add_migrate(CommandLine& app) {
+Command migrate_command() {
     auto flags = std::make_shared<MigrateFlags>();
-    auto& command = app.add("migrate", "Move a stopped ring from one folder to several machines");
-    command.option("folder", &flags->folder, "The data folder").value("FOLDER").required();
-    command.option("targets", &flags->targets, "An empty or new folder for each machine").value("TARGET").required();
-    command.footer(
+    Command command{"migrate", "Move a stopped ring from one folder to several machines",
+                    [flags] { return run(*flags); }};
+    command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
+    command.add("targets", &flags->targets, "An empty or new folder for each machine", "TARGET").required = true;
+    command.footer =
         "No node may run, so every copy has all that was ever acked. Sequences, sessions and keys go on.\n"
         "Exit code: 0 copied, 1 it could not be copied whole, 2 usage: a node runs, or a TARGET is not empty.\n\n"
-        "Example:\n  anel migrate shared_data for-a for-b for-c");
-    command.runs([flags] { return run(*flags); });
+        "Example:\n  anel migrate shared_data for-a for-b for-c";
+    return command;
 }
 
 }  // namespace anel::command

@@ -1,96 +1,52 @@
-// The command line of `anel`: which subcommands there are, what each takes, and what it does.
+// The command line of `anel` as plain data: what each subcommand takes, and what it does. The parser and the completion
+// scripts are both made from it.
 //
-// CLI11 does the work, and only command_line.cpp includes it, because each file that does takes ten seconds longer to
-// compile.
+// CLI11 does the parsing. Only command_line.cpp includes it, because it adds ten seconds to the compilation of a file.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
-namespace CLI {
-class App;
-class Option;
-}  // namespace CLI
-
 namespace anel::command {
 
-/// Where the value of an option goes. A std::optional stays empty if the option is not given.
+/// Where the value of an option goes. A bool makes it a flag. A std::optional stays empty if the option is not given.
 using Destination =
-    std::variant<std::string*, std::vector<std::string>*, int*, double*, std::uint32_t*, std::uint64_t*,
+    std::variant<bool*, std::string*, std::vector<std::string>*, int*, double*, std::uint64_t*,
                  std::optional<std::uint64_t>*, std::optional<std::int64_t>*, std::function<void(const std::string&)>>;
 
-/// One option, flag or positional argument. Each function adds a property.
-class Option {
-public:
-    explicit Option(CLI::Option* option) : option_{option} {}
-    /// The name of the value in --help: "FILE", "MS".
-    const Option& value(const std::string& name) const;
-    /// Lets --help show the value that the destination has now.
-    const Option& show_default() const;
-    const Option& required() const;
-    const Option& one_of(const std::vector<std::string>& values) const;
-    const Option& excludes(const Option& other) const;
-    const Option& needs(const Option& other) const;
-    /// An environment variable from which the value is taken if the option is not given.
-    const Option& variable(const std::string& name) const;
-
-private:
-    CLI::Option* option_;  ///< the CommandLine owns it
+/// An option, a flag or a positional argument.
+struct Option {
+    std::string name;  ///< "--nodes", or without dashes for a positional argument
+    Destination destination;
+    std::string help;
+    std::string value_name;  ///< what --help calls the value: "FILE", "start|end|N"
+    bool required = false;
+    bool show_default = false;            ///< --help shows the value that the destination starts with
+    std::string variable{};               ///< the environment variable that is read if the option is not given
+    std::vector<std::string> one_of{};    ///< the allowed values; empty: any
+    std::vector<std::string> excludes{};  ///< names of earlier options
+    std::string needs{};                  ///< the name of an earlier option
 };
 
-class Subcommand {
-public:
-    explicit Subcommand(CLI::App* app) : app_{app} {}
-    /// @param name  "--nodes", or without dashes for a positional argument
-    Option option(const std::string& name, Destination destination, const std::string& description) const;
-    Option flag(const std::string& name, bool* destination, const std::string& description) const;
-    /// The end of --help: exit codes and examples.
-    void footer(const std::string& text) const;
-    /// @param work  called after the whole line was read; returns the exit code
-    void runs(std::function<int()> work);
-
-private:
-    friend class CommandLine;
-    CLI::App* app_;
-    std::function<int()> work_;
-};
-
-/// An option, as a completion script needs to know it.
-struct OptionDescription {
-    std::vector<std::string> flags;  ///< "--nodes", "-h"; none: a positional argument
-    std::string name;                ///< the name of its value: FILE, N
-    std::string description;
-    bool takes_value = false;
-    bool takes_path = false;
-    std::vector<std::string> values;  ///< the only values that are allowed; empty: any
-};
-struct CommandDescription {
+struct Command {
     std::string name;
-    std::string description;
-    std::vector<OptionDescription> options;
+    std::string summary;
+    std::function<int()> run;  ///< returns the exit code; it owns the destinations of the options
+    std::vector<Option> options{};
+    std::string footer{};  ///< the end of --help: exit codes and examples
+
+    /// @return the new option, valid until the next call
+    Option& add(const std::string& option, const Destination& destination, const std::string& help,
+                const std::string& value_name = {}) {
+        return options.emplace_back(Option{option, destination, help, value_name});
+    }
 };
 
-class CommandLine {
-public:
-    CommandLine();
-    ~CommandLine();
-    CommandLine(const CommandLine&) = delete;
-    CommandLine& operator=(const CommandLine&) = delete;
-
-    [[nodiscard]] Subcommand& add(const std::string& name, const std::string& description);
-    /// Reads the arguments, and runs the subcommand. @return the exit code
-    [[nodiscard]] int run(int argc, char** argv);
-    /// First what may come before a subcommand, without a name. Then the subcommands.
-    [[nodiscard]] std::vector<CommandDescription> describe() const;
-
-private:
-    std::unique_ptr<CLI::App> app_;
-    std::vector<std::unique_ptr<Subcommand>> subcommands_;
-};
+/// Parses the arguments and runs the command that they name. @return the exit code
+[[nodiscard]] int run_command_line(const std::vector<Command>& commands, int argc, char** argv);
 
 }  // namespace anel::command

@@ -16,18 +16,18 @@ void remember(int) { signal_seen = 1; }
 
 }  // namespace
 
-void add_nodes_option(Subcommand& command, std::string& nodes) {
+void add_nodes_option(Command& command, std::string& nodes) {
     nodes = "127.0.0.1:5000..5004";
-    command.option("--nodes", &nodes, "Nodes, host:port with commas between; host:5000..5004 stands for five")
-        .variable("ANEL_NODES")
-        .show_default()
-        .value("LIST");
+    auto& option =
+        command.add("--nodes", &nodes, "Nodes, host:port with commas between; host:5000..5004 stands for five", "LIST");
+    option.variable = "ANEL_NODES";
+    option.show_default = true;
 }
 
-void add_key_option(Subcommand& command, std::string& key_file) {
-    command.option("--key", &key_file, "The file that anel key new made for this client; the address stays the same")
-        .variable("ANEL_KEY")
-        .value("FILE");
+void add_key_option(Command& command, std::string& key_file) {
+    command
+        .add("--key", &key_file, "The file that anel key new made for this client; the address stays the same", "FILE")
+        .variable = "ANEL_KEY";
 }
 
 std::string default_data_folder() {

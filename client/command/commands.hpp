@@ -1,9 +1,11 @@
-// The subcommands of `anel`. Each adds itself to the command line.
+// The subcommands of `anel`, and what they have in common.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "client/command/command_line.hpp"
+#include "common/result.hpp"
 
 namespace anel::command {
 
@@ -12,25 +14,26 @@ inline constexpr int exit_success = 0;
 inline constexpr int exit_incomplete = 1;
 inline constexpr int exit_usage = 2;
 
-void add_send(CommandLine& app);
-void add_watch(CommandLine& app);
-void add_status(CommandLine& app);
-void add_up(CommandLine& app);
-void add_demo(CommandLine& app);
-void add_completion(CommandLine& app);
-void add_export(CommandLine& app);
-// These read the ledger itself, and so need the ring's libraries.
-void add_verify(CommandLine& app);
-void add_repair(CommandLine& app);
-void add_backup(CommandLine& app);
-void add_migrate(CommandLine& app);
-void add_doctor(CommandLine& app);
-void add_key(CommandLine& app);
+/// In the order of --help.
+[[nodiscard]] std::vector<Command> all_commands();
+Command send_command();
+Command watch_command();
+Command status_command();
+Command up_command();
+Command demo_command();
+Command completion_command();
+Command export_command();
+Command verify_command();
+Command repair_command();
+Command backup_command();
+Command migrate_command();
+Command doctor_command();
+Command key_command();
 
 /// Adds `--nodes`. Its default is ANEL_NODES, or the five ports of the demonstration.
-void add_nodes_option(Subcommand& command, std::string& nodes);
+void add_nodes_option(Command& command, std::string& nodes);
 /// Adds `--key`. Its default is ANEL_KEY.
-void add_key_option(Subcommand& command, std::string& key_file);
+void add_key_option(Command& command, std::string& key_file);
 /// The folder of output.txt if none is named: ANEL_DATA, else ./shared_data, else the present folder.
 [[nodiscard]] std::string default_data_folder();
 

@@ -4,60 +4,36 @@
 #include <fmt/ranges.h>
 
 #include "client/command/commands.hpp"
+#include "common/lines.hpp"
 
 namespace anel::command {
 namespace {
 
-/// The flags of those options for which `wanted` is true, each after `prefix`.
-template <class Wanted>
-std::vector<std::string> flags_of(const CommandDescription& command, const std::string& prefix, Wanted wanted) {
-    std::vector<std::string> flags;
-    for (const auto& option : command.options) {
-        if (!wanted(option)) continue;
-        for (const auto& flag : option.flags) flags.push_back(prefix + flag);
+bool is_positional(const Option& option) { return !option.name.starts_with('-'); }
+bool is_flag(const Option& option) { return std::holds_alternative<bool*>(option.destination); }
+
+/// What a shell can offer as the value of an option.
+struct Offer {
+    std::vector<std::string> words;
+    bool paths = false;
+};
+
+/// The name of the value tells: "start|end|N" offers `start` and `end`, and "FILE" offers paths.
+Offer offer_for(const Option& option) {
+    Offer offer{option.one_of};
+    for (std::string_view rest = option.value_name; !rest.empty();) {
+        const auto word = take_until('|', rest);
+        if (word == "FILE" || word == "FOLDER" || word == "DIR" || word == "TARGET") offer.paths = true;
+        if (word.find_first_not_of("abcdefghijklmnopqrstuvwxyz") == word.npos) offer.words.emplace_back(word);
     }
-    return flags;
+    return offer;
 }
 
-std::vector<std::string> names_of(const std::vector<CommandDescription>& tree) {
-    std::vector<std::string> names;
-    for (const auto& command : tree) {
-        if (!command.name.empty()) names.push_back(command.name);
-    }
-    return names;
-}
-
-/// The lines of bash that complete the value after a flag of one command.
-std::string bash_values(const CommandDescription& command) {
-    std::string text;
-    const auto with = [&](const auto& wanted, const std::string& then) {
-        std::string patterns;
-        for (const auto& flag : flags_of(command, command.name + " ", wanted)) {
-            patterns += fmt::format("{}\"{}\"", patterns.empty() ? "" : " | ", flag);
-        }
-        if (!patterns.empty()) text += fmt::format("    {}) {}; return ;;\n", patterns, then);
-    };
-    for (const auto& option : command.options) {
-        if (option.flags.empty() || option.values.empty()) continue;
-        with([&](const OptionDescription& one) { return one.flags == option.flags; },
-             fmt::format("_anel_words \"{}\"", fmt::join(option.values, " ")));
-    }
-    with([](const OptionDescription& one) { return one.takes_path && one.values.empty(); }, "_anel_paths");
-    with([](const OptionDescription& one) { return one.takes_value && !one.takes_path && one.values.empty(); }, ":");
-    return text;
-}
-
-/// The lines of bash that complete the flags and positional arguments of one command.
-std::string bash_words(const CommandDescription& command) {
-    const auto flags = flags_of(command, {}, [](const OptionDescription&) { return true; });
-    std::string positional = ":";
-    for (const auto& option : command.options) {
-        if (!option.flags.empty()) continue;
-        if (!option.values.empty()) positional = fmt::format("_anel_words \"{}\"", fmt::join(option.values, " "));
-        else if (option.takes_path) positional = "_anel_paths";
-    }
-    return fmt::format("    {}) if [[ $word == -* ]]; then _anel_words \"{}\"; else {}; fi ;;\n", command.name,
-                       fmt::join(flags, " "), positional);
+/// The bash command that completes the value of an option.
+std::string bash_action(const Option& option) {
+    const auto offer = offer_for(option);
+    if (!offer.words.empty()) return fmt::format("_anel_words \"{}\"", fmt::join(offer.words, " "));
+    return offer.paths ? "_anel_paths" : ":";
 }
 
 /// Escapes text that goes into the single quotes of an argument of _arguments.
@@ -72,36 +48,43 @@ std::string zsh_quoted(const std::string& text) {
     return quoted;
 }
 
-std::string zsh_value(const OptionDescription& option) {
-    if (!option.takes_value && !option.flags.empty()) return {};
-    std::string action;
-    if (!option.values.empty()) action = fmt::format("({})", fmt::join(option.values, " "));
-    else if (option.takes_path) action = "_files";
-    return fmt::format(":{}:{}", zsh_quoted(option.name), action);
-}
-
-std::string zsh_arguments(const CommandDescription& command) {
-    std::string text;
-    for (const auto& option : command.options) {
-        const auto value = zsh_value(option);
-        for (const auto& flag : option.flags) {
-            text += fmt::format(" \\\n      '{}[{}]{}'", flag, zsh_quoted(option.description), value);
-        }
-        if (option.flags.empty()) text += fmt::format(" \\\n      '*{}'", value);
+/// The arguments of _arguments for these options, and for the help flags that every command has.
+std::string zsh_arguments(const std::vector<Option>& options) {
+    std::string text = "'-h[Print help]' '--help[Print help]'";
+    for (const auto& option : options) {
+        const auto offer = offer_for(option);
+        std::string action = offer.paths ? "_files" : "";
+        if (!offer.words.empty()) action = fmt::format("({})", fmt::join(offer.words, " "));
+        const auto head = is_positional(option) ? "*" : fmt::format("{}[{}]", option.name, zsh_quoted(option.help));
+        const auto& value_name = option.value_name.empty() ? option.name : option.value_name;
+        const auto value = is_flag(option) ? "" : fmt::format(":{}:{}", zsh_quoted(value_name), action);
+        text += fmt::format(" \\\n      '{}{}'", head, value);
     }
     return text;
 }
 
 /// For bash: `source <(anel completion bash)`.
-std::string bash_completion(const std::vector<CommandDescription>& tree) {
-    const auto names = names_of(tree);
-    std::string values;
-    std::string words;
-    for (const auto& command : tree) {
-        values += bash_values(command);
-        if (!command.name.empty()) words += bash_words(command);
+std::string bash_completion(const std::vector<Command>& commands) {
+    std::vector<std::string> names;
+    std::string values;  // the cases for the word after an option
+    std::string words;   // the cases for all other words
+    for (const auto& command : commands) {
+        names.push_back(command.name);
+        std::string flags = "-h --help";
+        std::string positional = ":";
+        for (const auto& option : command.options) {
+            const auto action = bash_action(option);
+            if (is_positional(option)) {
+                if (action != ":") positional = action;
+                continue;
+            }
+            flags += " " + option.name;
+            if (is_flag(option)) continue;
+            values += fmt::format("    \"{} {}\") {}; return ;;\n", command.name, option.name, action);
+        }
+        words += fmt::format("    {}) if [[ $word == -* ]]; then _anel_words \"{}\"; else {}; fi ;;\n", command.name,
+                             flags, positional);
     }
-    const auto before = flags_of(tree.front(), {}, [](const OptionDescription&) { return true; });
     return fmt::format(R"(# Completion of anel for bash, as `anel completion bash` prints it.
 _anel_words() {{ mapfile -t COMPREPLY < <(compgen -W "$1" -- "$word"); }}
 _anel_paths() {{
@@ -117,28 +100,27 @@ _anel() {{
   case "$command $before" in
 {}  esac
   case $command in
-{}    *) _anel_words "{} {}" ;;
+{}    *) _anel_words "{} -h --help --version" ;;
   esac
 }}
 complete -F _anel anel
 )",
-                       fmt::join(names, " | "), values, words, fmt::join(names, " "), fmt::join(before, " "));
+                       fmt::join(names, " | "), values, words, fmt::join(names, " "));
 }
 
 /// For zsh: as the file `_anel` in a folder of $fpath, or `source <(anel completion zsh)`.
-std::string zsh_completion(const std::vector<CommandDescription>& tree) {
-    std::string commands;
+std::string zsh_completion(const std::vector<Command>& commands) {
+    std::string summaries;
     std::string cases;
-    for (const auto& command : tree) {
-        if (command.name.empty()) continue;
-        commands += fmt::format("      '{}:{}'\n", command.name, zsh_quoted(command.description));
-        cases += fmt::format("    {}) _arguments -s{} ;;\n", command.name, zsh_arguments(command));
+    for (const auto& command : commands) {
+        summaries += fmt::format("      '{}:{}'\n", command.name, zsh_quoted(command.summary));
+        cases += fmt::format("    {}) _arguments -s {} ;;\n", command.name, zsh_arguments(command.options));
     }
     return fmt::format(R"(#compdef anel
 # Completion of anel for zsh, as `anel completion zsh` prints it.
 _anel() {{
   local curcontext=$curcontext state line
-  _arguments -C{} \
+  _arguments -C {} '--version[Print the version]' \
       '1:command:->command' '*::argument:->argument'
   case $state in
   command)
@@ -152,24 +134,28 @@ _anel() {{
 }}
 if [[ $funcstack[1] == _anel ]]; then _anel "$@"; else compdef _anel anel; fi
 )",
-                       zsh_arguments(tree.front()), commands, cases);
+                       zsh_arguments({}), summaries, cases);
+}
+
+int print_script(const std::string& shell) {
+    fmt::print("{}", shell == "bash" ? bash_completion(all_commands()) : zsh_completion(all_commands()));
+    return exit_success;
 }
 
 }  // namespace
 
-void add_completion(CommandLine& app) {
+Command completion_command() {
     auto shell = std::make_shared<std::string>();
-    auto& command = app.add("completion", "Print a script that completes commands and options in a shell");
-    command.option("shell", shell.get(), "Which shell").one_of({"bash", "zsh"}).required();
-    command.footer(
+    Command command{"completion", "Print a script that completes commands and options in a shell",
+                    [shell] { return print_script(*shell); }};
+    auto& which = command.add("shell", shell.get(), "Which shell");
+    which.required = true;
+    which.one_of = {"bash", "zsh"};
+    command.footer =
         "Exit code: 0 printed, 2 usage.\n\n"
         "Examples:\n  source <(anel completion bash)                # in ~/.bashrc\n"
-        "  anel completion zsh > ~/.zfunc/_anel         # a folder of $fpath, before compinit");
-    command.runs([&app, shell] {
-        const auto commands = app.describe();
-        fmt::print("{}", *shell == "bash" ? bash_completion(commands) : zsh_completion(commands));
-        return exit_success;
-    });
+        "  anel completion zsh > ~/.zfunc/_anel         # a folder of $fpath, before compinit";
+    return command;
 }
 
 }  // namespace anel::command

@@ -151,28 +151,29 @@ int run(const KeyOptions& options) {
 
 }  // namespace
 
-void add_key(CommandLine& app) {
+Command key_command() {
     auto options = std::make_shared<KeyOptions>();
-    auto& command = app.add("key", "Give keys to clients, list them, take them away");
-    command.option("action", &options->action, "What to do").one_of({"new", "list", "remove"}).required();
-    command.option("name", &options->name, "The client: letters, digits, '.', '_' and '-'").value("NAME");
-    command.option("--data", &options->data, "The data folder (default: ANEL_DATA, shared_data or .)").value("FOLDER");
-    command
-        .option("--ids", &options->ids,
-                "new: client ids that it may use, with commas between; a * may end one (default: NAME, NAME/*)")
-        .value("LIST");
-    command.option("--rights", &options->rights, "new: push, or read for the output (default: both)").value("LIST");
-    command.option("--rate", &options->rate, "new: bytes a second that it may push at each node (default: no limit)")
-        .value("BYTES");
-    command.flag("--open", &options->open, "remove: also the last key, after which the ring serves everybody");
-    command.flag("--json", &options->json, "list: print JSON");
-    command.footer(
+    Command command{"key", "Give keys to clients, list them, take them away", [options] { return run(*options); }};
+    auto& action = command.add("action", &options->action, "What to do");
+    action.required = true;
+    action.one_of = {"new", "list", "remove"};
+    command.add("name", &options->name, "The client: letters, digits, '.', '_' and '-'", "NAME");
+    command.add("--data", &options->data, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
+    command.add("--ids", &options->ids,
+                "new: client ids that it may use, with commas between; a * may end one (default: NAME, NAME/*)",
+                "LIST");
+    command.add("--rights", &options->rights, "new: push, or read for the output (default: both)", "LIST");
+    command.add("--rate", &options->rate, "new: bytes a second that it may push at each node (default: no limit)",
+                "BYTES");
+    command.add("--open", &options->open, "remove: also the last key, after which the ring serves everybody");
+    command.add("--json", &options->json, "list: print JSON");
+    command.footer =
         "As soon as one client has a key, nodes serve nobody without one. `new` writes NAME.key_secret into the "
         "present\n"
         "folder: all that the client needs. Nodes need no restart.\n"
         "Exit code: 0 done, 1 a file cannot be read or written, 2 usage; nothing was done.\n\n"
-        "Example:\n  anel key new alice --data shared_data\n  anel send --key alice.key_secret \"hello, ring\"");
-    command.runs([options] { return run(*options); });
+        "Example:\n  anel key new alice --data shared_data\n  anel send --key alice.key_secret \"hello, ring\"";
+    return command;
 }
 
 }  // namespace anel::command

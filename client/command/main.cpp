@@ -6,27 +6,19 @@
 
 #include "client/command/commands.hpp"
 
+std::vector<anel::command::Command> anel::command::all_commands() {
+    return {send_command(),   watch_command(),  export_command(),    status_command(), up_command(),
+            demo_command(),   verify_command(), repair_command(),    backup_command(), migrate_command(),
+            doctor_command(), key_command(),    completion_command()};
+}
+
 int main(int argc, char** argv) {
     using namespace anel::command;
     // If the reader of our output goes away (`anel watch | head`), the program ends quietly, as every filter does.
     std::signal(SIGPIPE, SIG_DFL);
-    CommandLine line;
-    add_send(line);
-    add_watch(line);
-    add_export(line);
-    add_status(line);
-    add_up(line);
-    add_demo(line);
-    add_verify(line);
-    add_repair(line);
-    add_backup(line);
-    add_migrate(line);
-    add_doctor(line);
-    add_key(line);
-    add_completion(line);
     int exit_code = exit_incomplete;
     try {
-        exit_code = line.run(argc, argv);
+        exit_code = run_command_line(all_commands(), argc, argv);
     } catch (const std::system_error&) {  // fmt::print throws it if it cannot write
         if (std::ferror(stdout) == 0 && std::ferror(stderr) == 0) throw;
     }

@@ -57,21 +57,22 @@ int run(const RepairFlags& flags) {
 
 }  // namespace
 
-void add_repair(CommandLine& app) {
+Command repair_command() {
     auto flags = std::make_shared<RepairFlags>();
-    auto& command = app.add("repair", "Repair a data folder that was changed by something other than the ring");
-    command.option("folder", &flags->folder, "The data folder (default: ANEL_DATA, shared_data or .)").value("FOLDER");
-    command.flag("--adopt", &flags->adopt, "Accept what the journal cannot restore, and a copied or restored folder");
-    command.flag("--dry-run", &flags->dry_run, "Only print what would be done; the nodes may be running");
-    command.flag("--json", &flags->json, "Print the report as JSON");
-    command.footer(
+    Command command{"repair", "Repair a data folder that was changed by something other than the ring",
+                    [flags] { return run(*flags); }};
+    command.add("folder", &flags->folder, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
+    command.add("--adopt", &flags->adopt, "Accept what the journal cannot restore, and a copied or restored folder");
+    command.add("--dry-run", &flags->dry_run, "Only print what would be done; the nodes may be running");
+    command.add("--json", &flags->json, "Print the report as JSON");
+    command.footer =
         "All nodes must be stopped. Writes into output.txt what the journal still has where it differs.\n"
         "Exit code: 0 repaired, adopted or nothing to do, 1 something cannot be restored, 2 nothing to repair there, "
         "or "
         "a node runs.\n\n"
         "Examples:\n  anel repair --dry-run shared_data\n  anel repair --adopt shared_data    # after restoring a "
-        "backup");
-    command.runs([flags] { return run(*flags); });
+        "backup";
+    return command;
 }
 
 }  // namespace anel::command

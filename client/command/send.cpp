@@ -291,33 +291,30 @@ int run(const SendOptions& options) {
 
 }  // namespace
 
-void add_send(CommandLine& app) {
+Command send_command() {
     auto options = std::make_shared<SendOptions>();
-    auto& command = app.add("send", "Push messages and wait until they are durable");
-    command.option("messages", &options->messages, "Messages; - means the lines of standard input").value("TEXT");
-    command.option("--file", &options->file, "Push each line of this file").value("FILE");
-    command.option("--count", &options->count, "Push everything this many times; not with - or a pipe").value("N");
-    command.option("--id", &options->id, "Client id, 1 to 64 bytes (default: a random one)").value("ID");
-    command.option("--timestamp", &options->timestamp, "Timestamp of each message (default: now, in microseconds)")
-        .value("T");
+    Command command{"send", "Push messages and wait until they are durable", [options] { return run(*options); }};
+    command.add("messages", &options->messages, "Messages; - means the lines of standard input", "TEXT");
+    command.add("--file", &options->file, "Push each line of this file", "FILE");
+    command.add("--count", &options->count, "Push everything this many times; not with - or a pipe", "N");
+    command.add("--id", &options->id, "Client id, 1 to 64 bytes (default: a random one)", "ID");
+    command.add("--timestamp", &options->timestamp, "Timestamp of each message (default: now, in microseconds)", "T");
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
-    command.option("--first-node", &options->first_node, "Which of the nodes to try first, counted from 0");
-    command
-        .option("--outbox", &options->outbox,
+    command.add("--first-node", &options->first_node, "Which of the nodes to try first, counted from 0");
+    command.add("--outbox", &options->outbox,
                 "Keep each message in this file until it is acked; the next run sends what is left, exactly once "
-                "unless the machine crashed or lost power")
-        .value("FILE");
-    command.option("--retry-for", &options->retry_for_s, "Give up after waiting this long for an ack")
-        .show_default()
-        .value("SECONDS");
-    command.flag("--json", &options->json, "Print the summary as one JSON object");
-    command.flag("--quiet", &options->quiet, "Print failures only");
-    command.footer(
+                "unless the machine crashed or lost power",
+                "FILE");
+    command.add("--retry-for", &options->retry_for_s, "Give up after waiting this long for an ack", "SECONDS")
+        .show_default = true;
+    command.add("--json", &options->json, "Print the summary as one JSON object");
+    command.add("--quiet", &options->quiet, "Print failures only");
+    command.footer =
         "Exit code: 0 all durable, 1 some refused, or the input was not read to its end (as after Ctrl-C),\n"
         "2 usage, 3 some unknown, or kept in the outbox (listed).\n\n"
-        "Examples:\n  anel send \"hello, ring\"\n  journalctl -f | anel send --id journal -");
-    command.runs([options] { return run(*options); });
+        "Examples:\n  anel send \"hello, ring\"\n  journalctl -f | anel send --id journal -";
+    return command;
 }
 
 }  // namespace anel::command

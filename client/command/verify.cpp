@@ -58,18 +58,18 @@ int run(const VerifyFlags& flags) {
 
 }  // namespace
 
-void add_verify(CommandLine& app) {
+Command verify_command() {
     auto flags = std::make_shared<VerifyFlags>();
-    auto& command = app.add("verify", "Audit the whole ledger against output.txt");
-    command.option("folder", &flags->folder, "The data folder (default: ANEL_DATA, shared_data or .)").value("FOLDER");
-    command.flag("--journal", &flags->journal, "Check only the part of output.txt that the journal still has");
-    const auto quiet = command.flag("--quiet", &flags->quiet, "Print only differences");
-    command.flag("--json", &flags->json, "Print the report as JSON").excludes(quiet);
-    command.footer(
+    Command command{"verify", "Audit the whole ledger against output.txt", [flags] { return run(*flags); }};
+    command.add("folder", &flags->folder, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
+    command.add("--journal", &flags->journal, "Check only the part of output.txt that the journal still has");
+    command.add("--quiet", &flags->quiet, "Print only differences");
+    command.add("--json", &flags->json, "Print the report as JSON").excludes = {"--quiet"};
+    command.footer =
         "Reads only; the ring may run.\n"
         "Exit code: 0 all agrees, 1 something differs, 2 there is nothing to audit.\n\n"
-        "Example:\n  anel verify shared_data");
-    command.runs([flags] { return run(*flags); });
+        "Example:\n  anel verify shared_data";
+    return command;
 }
 
 }  // namespace anel::command

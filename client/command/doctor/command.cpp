@@ -58,16 +58,15 @@ int run(const DoctorOptions& options) {
 
 }  // namespace
 
-void add_doctor(CommandLine& app) {
+Command doctor_command() {
     auto options = std::make_shared<DoctorOptions>();
-    auto& command = app.add("doctor", "Check everything that a node on this machine needs");
-    command.option("folder", &options->folder, "The data folder (default: as aneld has it)").value("FOLDER");
-    const auto pass_on = [&](const std::string& flag, const std::string& description, const std::string& type) {
-        command
-            .option(
-                flag, [options, flag](const std::string& value) { options->passed_on[flag] = value; }, description)
-            .value(type);
+    Command command{"doctor", "Check everything that a node on this machine needs",
+                    [options] { return run(*options); }};
+    const auto pass_on = [&](const std::string& flag, const std::string& help, const std::string& value_name) {
+        command.add(
+            flag, [options, flag](const std::string& value) { options->passed_on[flag] = value; }, help, value_name);
     };
+    command.add("folder", &options->folder, "The data folder (default: as aneld has it)", "FOLDER");
     pass_on("--config", "The node's file of settings (ANEL_CONFIG)", "FILE");
     pass_on("--id", "The node's number in the ring (ID)", "N");
     pass_on("--port", "Its client port (PORT)", "PORT");
@@ -75,21 +74,20 @@ void add_doctor(CommandLine& app) {
     pass_on("--http-port", "Its port of the status page (ANEL_HTTP_PORT)", "PORT");
     pass_on("--peers", "Names of all nodes, id=host:cluster_port,... (ANEL_PEERS)", "LIST");
     command
-        .option("--nodes", &options->nodes,
-                "Client ports that must answer, host:port with commas between (default: none)")
-        .variable("ANEL_NODES")
-        .value("LIST");
-    command.option("--timeout-ms", &options->timeout_ms, "How long to wait for answers").show_default().value("MS");
-    command.flag("--json", &options->json, "Print the findings as JSON");
-    command.footer(
+        .add("--nodes", &options->nodes, "Client ports that must answer, host:port with commas between (default: none)",
+             "LIST")
+        .variable = "ANEL_NODES";
+    command.add("--timeout-ms", &options->timeout_ms, "How long to wait for answers", "MS").show_default = true;
+    command.add("--json", &options->json, "Print the findings as JSON");
+    command.footer =
         "Reads the settings that aneld would have here, from flags, environment and file. Changes nothing; a trial "
         "file\n"
         "in the data folder goes at once, and each free port is bound for a moment.\n"
         "A line each: ok, warn or fail, what, where, and what to do.\n"
         "Exit code: 0 all ok, 1 warnings, 2 usage, 3 something fails.\n\n"
         "Examples:\n  anel doctor --config /etc/anel/0.toml\n"
-        "  PORT=5000 anel doctor shared_data");
-    command.runs([options] { return run(*options); });
+        "  PORT=5000 anel doctor shared_data";
+    return command;
 }
 
 }  // namespace anel::command

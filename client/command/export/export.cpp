@@ -73,25 +73,27 @@ int run(const ExportFlags& flags) {
 
 }  // namespace
 
-void add_export(CommandLine& app) {
+Command export_command() {
     auto flags = std::make_shared<ExportFlags>();
-    auto& command = app.add("export", "Turn finished pieces of the output into JSON lines or CSV");
-    command.option("folder", &flags->folder, "The data folder, or one with pieces of it").value("FOLDER").required();
-    command.option("target", &flags->target, "Folder for the new files; it is made if it is missing")
-        .value("TARGET")
-        .required();
-    command.option("--format", &flags->format, "What they are").show_default().one_of({"jsonl", "csv"});
-    command.flag("--follow", &flags->follow, "Keep exporting pieces as they are finished, until stopped");
-    command.flag("--json", &flags->json, "Print one JSON object for each exported file");
-    command.footer(
+    Command command{"export", "Turn finished pieces of the output into JSON lines or CSV",
+                    [flags] { return run(*flags); }};
+    command.add("folder", &flags->folder, "The data folder, or one with pieces of it", "FOLDER").required = true;
+    command.add("target", &flags->target, "Folder for the new files; it is made if it is missing", "TARGET").required =
+        true;
+    auto& format = command.add("--format", &flags->format, "What they are");
+    format.show_default = true;
+    format.one_of = {"jsonl", "csv"};
+    command.add("--follow", &flags->follow, "Keep exporting pieces as they are finished, until stopped");
+    command.add("--json", &flags->json, "Print one JSON object for each exported file");
+    command.footer =
         "Finished are the files output.NNNNNN.txt of FOLDER, which a ring makes that was told to go on in new files.\n"
         "Each becomes a file of its own, under its name only when it is whole and durable. What is there already "
         "stays\n"
         "as it is; what was taken away comes again while its piece is there.\n"
         "Exit code: 0 exported, 1 a piece could not be exported, or stopped early without --follow, 2 usage,\n"
         "or TARGET has rows of another output.\n\n"
-        "Example:\n  anel export shared_data /srv/rows --format csv --follow");
-    command.runs([flags] { return run(*flags); });
+        "Example:\n  anel export shared_data /srv/rows --format csv --follow";
+    return command;
 }
 
 }  // namespace anel::command

@@ -130,33 +130,27 @@ int run(const StatusOptions& options) {
 
 }  // namespace
 
-void add_status(CommandLine& app) {
+Command status_command() {
     auto options = std::make_shared<StatusOptions>();
-    auto& command = app.add("status", "Ask every node how it is");
+    Command command{"status", "Ask every node how it is", [options] { return run(*options); }};
     add_nodes_option(command, options->nodes);
-    command.flag("--json", &options->json,
-                 "Print the answers of the nodes as JSON; with --watch one line for each look");
-    const auto healthy = command.flag("--healthy", &options->healthy,
-                                      "For health checks: exit with 0 if every node asked takes messages");
-    const auto watching = command.flag("--watch", &options->watch, "Refresh until Ctrl-C");
-    watching.excludes(healthy);
-    const auto page =
-        command.flag("--page", &options->page, "Print links to the status pages, with the token they need");
-    page.excludes(healthy);
-    page.excludes(watching);
-    command.option("--data", &options->data, "--page: the data folder (default: ANEL_DATA, shared_data or .)")
-        .value("FOLDER")
-        .needs(page);
-    command.option("--interval-ms", &options->interval_ms, "With --watch: time between two looks")
-        .show_default()
-        .value("MS")
-        .needs(watching);
-    command.option("--timeout-ms", &options->timeout_ms, "How long to wait for an answer").show_default().value("MS");
-    command.footer(
+    command.add("--json", &options->json,
+                "Print the answers of the nodes as JSON; with --watch one line for each look");
+    command.add("--healthy", &options->healthy, "For health checks: exit with 0 if every node asked takes messages");
+    command.add("--watch", &options->watch, "Refresh until Ctrl-C").excludes = {"--healthy"};
+    command.add("--page", &options->page, "Print links to the status pages, with the token they need").excludes = {
+        "--healthy", "--watch"};
+    command.add("--data", &options->data, "--page: the data folder (default: ANEL_DATA, shared_data or .)", "FOLDER")
+        .needs = "--page";
+    auto& interval = command.add("--interval-ms", &options->interval_ms, "With --watch: time between two looks", "MS");
+    interval.show_default = true;
+    interval.needs = "--watch";
+    command.add("--timeout-ms", &options->timeout_ms, "How long to wait for an answer", "MS").show_default = true;
+    command.footer =
         "Exit code: 0 healthy, 1 degraded, 2 usage, 3 no ring, 4 no node answered; with --watch 0.\n"
         "Colours are for terminals; NO_COLOR=1 turns them off.\n\n"
-        "Examples:\n  anel status --nodes 127.0.0.1:5000,127.0.0.1:5001\n  anel status --watch");
-    command.runs([options] { return run(*options); });
+        "Examples:\n  anel status --nodes 127.0.0.1:5000,127.0.0.1:5001\n  anel status --watch";
+    return command;
 }
 
 }  // namespace anel::command

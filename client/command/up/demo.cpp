@@ -90,25 +90,25 @@ int run(const DemoOptions& options) {
 
 }  // namespace
 
-void add_demo(CommandLine& app) {
+Command demo_command() {
     auto options = std::make_shared<DemoOptions>();
-    auto& command = app.add("demo", "Run one client of the demonstration, which sends a message a second");
-    command.option("--client", &options->client, "The K in its messages").value("K");
+    Command command{"demo", "Run one client of the demonstration, which sends a message a second",
+                    [options] { return run(*options); }};
+    command.add("--client", &options->client, "The K in its messages", "K");
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
-    command.option("--first-node", &options->first_node, "Which of the nodes to try first, counted from 0");
-    command.option("--id", &options->id, "Client id (default: client-K, or one that the key may use)").value("ID");
-    command.option("--count", &options->count, "Stop after this many messages (default: never)").value("N");
+    command.add("--first-node", &options->first_node, "Which of the nodes to try first, counted from 0");
+    command.add("--id", &options->id, "Client id (default: client-K, or one that the key may use)", "ID");
+    command.add("--count", &options->count, "Stop after this many messages (default: never)", "N");
     command
-        .option("--interval-ms", &options->interval_ms,
-                "Time between two messages; 0: send the next as soon as the last is durable")
-        .show_default()
-        .value("MS");
-    command.footer(
+        .add("--interval-ms", &options->interval_ms,
+             "Time between two messages; 0: send the next as soon as the last is durable", "MS")
+        .show_default = true;
+    command.footer =
         "Exit code: 0 all durable, or told to stop, 1 a message was refused, 2 usage, 3 the outcome of one is "
         "unknown.\n\n"
-        "Example:\n  anel demo --client 2 --nodes 127.0.0.1:5000..5004 --count 10");
-    command.runs([options] { return run(*options); });
+        "Example:\n  anel demo --client 2 --nodes 127.0.0.1:5000..5004 --count 10";
+    return command;
 }
 
 }  // namespace anel::command

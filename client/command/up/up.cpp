@@ -176,31 +176,31 @@ private:
 
 }  // namespace
 
-void add_up(CommandLine& app) {
+Command up_command() {
     auto options = std::make_shared<UpOptions>();
-    auto& command = app.add("up", "Run a whole ring with clients on this machine, until Ctrl-C");
-    command.option("--nodes", &options->nodes, "How many nodes").show_default().value("N");
-    command.option("--clients", &options->clients, "How many demo clients").show_default().value("N");
-    command.option("--data", &options->data, "Folder of output.txt").show_default().value("DIR");
-    command.option("--base-port", &options->base_port, "Client port of node 0; the others follow").show_default();
+    Command command{"up", "Run a whole ring with clients on this machine, until Ctrl-C",
+                    [options] { return Ring{*options}.run(); }};
+    command.add("--nodes", &options->nodes, "How many nodes", "N").show_default = true;
+    command.add("--clients", &options->clients, "How many demo clients", "N").show_default = true;
+    command.add("--data", &options->data, "Folder of output.txt", "DIR").show_default = true;
+    command.add("--base-port", &options->base_port, "Client port of node 0; the others follow").show_default = true;
     command
-        .option("--http-base-port", &options->http_base_port,
-                "Status page of node 0, for a browser; the others follow; 0: none")
-        .show_default();
-    command.option("--seconds", &options->seconds, "Stop after this many seconds").value("S");
-    command
-        .option("--linger-ms", &options->linger_ms,
-                "How long a round waits for messages of other nodes (default: 1000 with clients, else 0)")
-        .value("MS");
-    command.option("--interval-ms", &options->interval_ms, "Time between two messages of a demo client").show_default();
-    command.flag("--quiet", &options->quiet, "Do not show output.txt");
-    command.flag("--json", &options->json, "Print a summary as one JSON object instead of output.txt");
-    command.footer(
+        .add("--http-base-port", &options->http_base_port,
+             "Status page of node 0, for a browser; the others follow; 0: none")
+        .show_default = true;
+    command.add("--seconds", &options->seconds, "Stop after this many seconds", "S");
+    command.add("--linger-ms", &options->linger_ms,
+                "How long a round waits for messages of other nodes (default: 1000 with clients, else 0)", "MS");
+    command.add("--interval-ms", &options->interval_ms, "Time between two messages of a demo client").show_default =
+        true;
+    command.add("--quiet", &options->quiet, "Do not show output.txt");
+    command.add("--json", &options->json, "Print a summary as one JSON object instead of output.txt");
+    command.footer =
         "Exit code: 0 it ran until it was told to stop, 1 a process could not be started or no node is left, 2 "
         "usage.\n\n"
         "Example: three nodes, three clients, for ten seconds\n"
-        "  anel up --nodes 3 --clients 3 --data /tmp/ring --seconds 10");
-    command.runs([options] { return Ring{*options}.run(); });
+        "  anel up --nodes 3 --clients 3 --data /tmp/ring --seconds 10";
+    return command;
 }
 
 }  // namespace anel::command

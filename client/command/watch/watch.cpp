@@ -85,7 +85,7 @@ int follow_file(const std::string& where, const WatchFeedOptions& options) {
     return exit_success;
 }
 
-int run(WatchOptions& options) {
+int watch(WatchOptions& options) {
     auto& feed = options.feed;
     if (feed.from != "start" && feed.from != "end" && !parse_number(feed.from)) {
         return fail("watch", fmt::format("--from {}: start, end or a number of rounds is allowed", feed.from),
@@ -101,43 +101,43 @@ int run(WatchOptions& options) {
     return watch_feed(feed);
 }
 
+int run(WatchOptions& options) {
+    const int exit_code = watch(options);
+    const bool early = exit_code == exit_success && signalled() && (options.feed.until_end || options.feed.position);
+    return early ? fail("watch", "stopped before the end", exit_incomplete) : exit_code;
+}
+
 }  // namespace
 
-void add_watch(CommandLine& app) {
+Command watch_command() {
     auto options = std::make_shared<WatchOptions>();
     auto& feed = options->feed;
-    auto& command = app.add("watch", "Follow output.txt as it grows, from the file or from the feeds of nodes");
-    command
-        .option("where", &options->where,
+    Command command{"watch", "Follow output.txt as it grows, from the file or from the feeds of nodes",
+                    [options] { return run(*options); }};
+    command.add("where", &options->where,
                 "The data folder or the file (default: ANEL_DATA, shared_data or .); or the feeds of nodes, without "
-                "the volume: where one is silent the next goes on from the same byte")
-        .value("FOLDER|FILE|tcp://HOST:PORT...");
-    const auto from = command.option("--from", &feed.from, "Begin at the start, the end, or N rounds before the end")
-                          .show_default()
-                          .value("start|end|N");
-    command.option("--offset", &feed.offset, "Begin at this byte of the output").value("BYTES").excludes(from);
-    command.option("--ledger", &feed.ledger, "With a feed: refuse any ledger but this one, to which --offset belongs")
-        .value("NAME");
+                "the volume: where one is silent the next goes on from the same byte",
+                "FOLDER|FILE|tcp://HOST:PORT...");
+    command.add("--from", &feed.from, "Begin at the start, the end, or N rounds before the end", "start|end|N")
+        .show_default = true;
+    command.add("--offset", &feed.offset, "Begin at this byte of the output", "BYTES").excludes = {"--from"};
+    command.add("--ledger", &feed.ledger, "With a feed: refuse any ledger but this one, to which --offset belongs",
+                "NAME");
     add_key_option(command, feed.key_file);
-    command.flag("--json", &feed.print.json,
-                 "Print one JSON object for each message, with its text escaped as in the file");
-    command.option("--until", &feed.print.until_rounds, "Stop after this many rounds").value("ROUNDS");
-    command.option("--count", &feed.print.count, "Stop after this many messages").value("MESSAGES");
-    command.flag("--until-end", &feed.until_end, "Stop at the current end instead of following");
-    command.flag("--position", &feed.position,
-                 "With a feed: print the ledger's name, the number of durable bytes and their last round, and stop");
-    command.footer(
+    command.add("--json", &feed.print.json,
+                "Print one JSON object for each message, with its text escaped as in the file");
+    command.add("--until", &feed.print.until_rounds, "Stop after this many rounds", "ROUNDS");
+    command.add("--count", &feed.print.count, "Stop after this many messages", "MESSAGES");
+    command.add("--until-end", &feed.until_end, "Stop at the current end instead of following");
+    command.add("--position", &feed.position,
+                "With a feed: print the ledger's name, the number of durable bytes and their last round, and stop");
+    command.footer =
         "Exit code: 0 shown, or ended by Ctrl-C, 1 another ledger, or output is missing or cannot be read,\n"
         "or Ctrl-C with --until-end or --position, 2 usage, 4 no feed answered (--until-end, --position).\n\n"
         "Examples: the last ten rounds and what follows, a line a message; the same from two nodes\n"
         "  anel watch shared_data --from 10 --json | jq -r .message\n"
-        "  anel watch tcp://127.0.0.1:7000 tcp://127.0.0.1:7001 --from 10");
-    command.runs([options] {
-        const int exit_code = run(*options);
-        const bool early =
-            exit_code == exit_success && signalled() && (options->feed.until_end || options->feed.position);
-        return early ? fail("watch", "stopped before the end", exit_incomplete) : exit_code;
-    });
+        "  anel watch tcp://127.0.0.1:7000 tcp://127.0.0.1:7001 --from 10";
+    return command;
 }
 
 }  // namespace anel::command
