@@ -31,7 +31,7 @@ add_library(anel_local_ring STATIC
 target_link_libraries(anel_local_ring PUBLIC anel_command PRIVATE anel_client anel_ask)
 
 add_executable(anel
-  command/backup.cpp command/command_line.cpp command/completion.cpp command/key.cpp command/line_reader.cpp
+  command/backup.cpp command/command_line.cpp command/completion.cpp command/key.cpp
   command/main.cpp command/repair.cpp command/send.cpp command/verify.cpp
   command/doctor/command.cpp
   command/export/export.cpp

@@ -1,18 +1,22 @@
 // `anel send`: push messages and wait until they are durable.
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <mutex>
 
 #include "client/client.hpp"
 #include "client/command/commands.hpp"
-#include "client/command/line_reader.hpp"
 #include "client/command/print_json.hpp"
 #include "client/command/tally.hpp"
 #include "common/descriptor.hpp"
+#include "common/lines.hpp"
 #include "common/try.hpp"
+#include "ring/daemon/clock.hpp"
 
 namespace anel::command {
 namespace {
@@ -51,12 +55,14 @@ public:
     bool push(std::span<const std::string_view> messages) {
         while (!messages.empty()) {
             tally_.pushing(messages);
-            const auto taken = client_.post(messages, options_.timestamp.value_or(now_us()));
+            const auto taken = client_.post(messages, options_.timestamp.value_or(moment_now().wall_us));
             const auto count = taken ? taken->count() : 0;
             tally_.take_back(messages.size() - count);
             messages = messages.subspan(count);
-            if (taken) last_push_ = steady_clock::now();
-            if (taken) continue;
+            if (taken) {
+                last_push_ = steady_clock::now();
+                continue;
+            }
             if (taken.error().code == "would_block") {
                 if (wait_for_room()) continue;
                 for (const auto message : messages) tally_.not_taken(message, {"closed", "not sent"});
@@ -86,14 +92,10 @@ public:
     void finish() {
         // Time without progress counts from the last push at the earliest.
         while (!client_.flush(100ms) && !given_up()) show_progress();
-        if (terminal_ && shown_) fmt::print(stderr, "\r\x1b[K");
+        if (last_shown_ > begun_) fmt::print(stderr, "\r\x1b[K");
     }
 
 private:
-    static Timestamp now_us() {
-        const auto now = std::chrono::system_clock::now().time_since_epoch();
-        return std::chrono::duration_cast<std::chrono::microseconds>(now).count();
-    }
     bool given_up() {
         if (signalled()) return true;
         const auto since =
@@ -104,7 +106,6 @@ private:
         const auto now = steady_clock::now();
         if (!terminal_ || now - begun_ < 500ms || now - last_shown_ < 100ms) return;
         last_shown_ = now;
-        shown_ = true;
         const auto trouble = client_.trouble();
         fmt::print(stderr, "\r\x1b[K{} durable, {} under way{}{}", tally_.durable(), client_.unsettled(),
                    trouble.empty() ? "" : ": ", trouble);
@@ -115,23 +116,38 @@ private:
     Client& client_;
     Tally& tally_;
     bool terminal_;
-    bool shown_ = false;
     steady_clock::time_point begun_ = steady_clock::now();
     steady_clock::time_point last_push_ = begun_;
-    steady_clock::time_point last_shown_{};
+    steady_clock::time_point last_shown_ = begun_;
 };
 
+/// Pushes lines as they come: all that one read brings, so that no line waits for the next.
 /// @return false: nothing more can be pushed. An error: the file could not be read to its end.
 Result<bool> push_lines(int file, std::string_view name, Sender& sender) {
-    const auto ends = [&] { return sender.has_ended(); };
-    for (LineReader reader{file, ends}; sender.wait_for_room();) {
-        const auto lines = reader.next();
-        if (reader.error()) {
+    constexpr std::size_t chunk_bytes = 64 * 1024;
+    constexpr int poll_ms = 250;
+    std::vector<char> chunk(chunk_bytes);
+    std::string text;  // read, and not pushed yet
+    std::vector<std::string_view> lines;
+    while (sender.wait_for_room() && !sender.has_ended()) {
+        pollfd readable{file, POLLIN, 0};
+        if (::poll(&readable, 1, poll_ms) <= 0) continue;
+        const auto got = ::read(file, chunk.data(), chunk.size());
+        if (got < 0 && (errno == EINTR || errno == EAGAIN)) continue;
+        if (got < 0) {
             return failure(ErrorCode::io_failed,
-                           fmt::format("{}: cannot be read to its end: {}", name, reader.error().message()));
+                           fmt::format("{}: cannot be read to its end: {}", name, std::strerror(errno)));
         }
-        if (lines.empty()) return !ends();
+        if (got == 0 && text.empty()) return !sender.has_ended();
+        // The end of the file also ends its last line.
+        const auto fresh = got == 0 ? "\n" : std::string_view{chunk.data(), static_cast<std::size_t>(got)};
+        text += fresh;
+        if (fresh.find('\n') == fresh.npos) continue;
+        const auto whole_bytes = text.rfind('\n') + 1;
+        lines.clear();
+        for (std::string_view rest{text.data(), whole_bytes}; !rest.empty();) lines.push_back(take_until('\n', rest));
         if (!sender.push(lines)) return false;
+        text.erase(0, whole_bytes);
     }
     return false;
 }

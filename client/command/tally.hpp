@@ -30,7 +30,16 @@ struct Failed {
 /// Two threads use this: one pushes, and the client's own thread tells the outcomes.
 class Tally {
 public:
-    explicit Tally(std::uint64_t restored) : restored_{restored}, texts_(restored, "(from the outbox)") {}
+    struct Result {
+        std::uint64_t durable = 0;
+        std::uint64_t restored = 0;
+        Durable last;
+        std::vector<Failed> refused;
+        std::vector<Failed> unknown;
+        std::vector<Failed> kept;  ///< the outbox keeps them for the next run
+    };
+
+    explicit Tally(std::uint64_t restored) : texts_(restored, "(from the outbox)") { result_.restored = restored; }
 
     /// Called before the messages are posted, because their outcomes may come at once.
     void pushing(std::span<const std::string_view> texts) {
@@ -44,19 +53,19 @@ public:
     }
     void not_taken(std::string_view text, const Refused& refused) {
         const std::lock_guard lock{mutex_};
-        refused_.push_back({0, std::string{text}, reason_of(refused)});
+        result_.refused.push_back({0, std::string{text}, reason_of(refused)});
     }
     void settled(const Settled& run) {
         const std::lock_guard lock{mutex_};
         for (auto ordinal = run.first.value; ordinal <= run.last.value; ++ordinal) {
             auto& text = texts_[ordinal - 1 - dropped_];
             if (const auto* refused = std::get_if<Refused>(&run.outcome)) {
-                refused_.push_back({ordinal, std::move(text), reason_of(*refused)});
+                result_.refused.push_back({ordinal, std::move(text), reason_of(*refused)});
             } else if (const auto* unknown = std::get_if<Unknown>(&run.outcome)) {
-                (unknown->kept ? kept_ : unknown_).push_back({ordinal, std::move(text), unknown->why});
+                (unknown->kept ? result_.kept : result_.unknown).push_back({ordinal, std::move(text), unknown->why});
             } else {
-                ++durable_;
-                last_ = std::get<Durable>(run.outcome);
+                ++result_.durable;
+                result_.last = std::get<Durable>(run.outcome);
             }
             text.clear();
         }
@@ -70,21 +79,13 @@ public:
         last_progress_ = std::chrono::steady_clock::now();
     }
 
-    struct Result {
-        std::uint64_t durable = 0;
-        std::uint64_t restored = 0;
-        Durable last;
-        std::vector<Failed> refused;
-        std::vector<Failed> unknown;
-        std::vector<Failed> kept;  ///< the outbox keeps them for the next run
-    };
     Result result() {
         const std::lock_guard lock{mutex_};
-        return {durable_, restored_, last_, refused_, unknown_, kept_};
+        return result_;
     }
     std::uint64_t durable() {
         const std::lock_guard lock{mutex_};
-        return durable_;
+        return result_.durable;
     }
     std::chrono::steady_clock::time_point last_progress() {
         const std::lock_guard lock{mutex_};
@@ -98,15 +99,10 @@ private:
     }
 
     std::mutex mutex_;
-    std::uint64_t restored_;
     std::deque<std::string> texts_;  ///< of the messages after the first `dropped_`
     std::uint64_t dropped_ = 0;
     std::uint64_t settled_ = 0;
-    std::uint64_t durable_ = 0;
-    Durable last_;
-    std::vector<Failed> refused_;
-    std::vector<Failed> unknown_;
-    std::vector<Failed> kept_;
+    Result result_;
     std::chrono::steady_clock::time_point last_progress_ = std::chrono::steady_clock::now();
 };
 
