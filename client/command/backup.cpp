@@ -9,13 +9,6 @@
 namespace anel::command {
 namespace {
 
-constexpr int exit_unsound = 1;
-
-int fail_to_copy(const char* command, const Error& error) {
-    const bool usage = error.code == ErrorCode::bad_configuration || error.code == ErrorCode::folder_unusable;
-    return fail(command, error.text, usage ? exit_usage : exit_unsound);
-}
-
 struct BackupFlags {
     std::string folder;
     std::string target;
@@ -44,9 +37,9 @@ void tell(const BackupReport& report, const BackupFlags& flags) {
 
 int run(const BackupFlags& flags) {
     const auto report = backup(flags.folder, flags.target);
-    if (!report) return fail_to_copy("backup", report.error());
+    if (!report) return fail("backup", report.error());
     tell(*report, flags);
-    if (!report->sound()) return fail_to_copy("backup", unsound_copy_of(flags.folder).value());
+    if (!report->sound()) return fail("backup", unsound_copy_of(flags.folder).value());
     return exit_success;
 }
 
@@ -57,7 +50,7 @@ struct MigrateFlags {
 
 int run(const MigrateFlags& flags) {
     const auto copied = migrate(flags.folder, {flags.targets.begin(), flags.targets.end()});
-    if (!copied) return fail_to_copy("migrate", copied.error());
+    if (!copied) return fail("migrate", copied.error());
     fmt::print(
         "copied and read back: {} rounds, {} messages, {} bytes of output\n"
         "Give each machine a copy, and start its node there with ANEL_LEDGER. Do not start a node on {} any more.\n",

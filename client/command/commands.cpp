@@ -41,6 +41,11 @@ int fail(const char* command, const std::string& text, int exit_code) {
     return exit_code;
 }
 
+int fail(const char* command, const Error& error) {
+    const bool usage = error.code == ErrorCode::bad_configuration || error.code == ErrorCode::folder_unusable;
+    return fail(command, error.text, usage ? exit_usage : exit_incomplete);
+}
+
 bool signalled() { return signal_seen != 0; }
 
 void catch_signals() {

@@ -39,6 +39,8 @@ void add_key_option(Command& command, std::string& key_file);
 
 /// Prints "anel COMMAND: text" to standard error, and returns `exit_code`.
 int fail(const char* command, const std::string& text, int exit_code);
+/// The same, with the exit code that fits the error: usage for a bad argument or folder, else incomplete.
+int fail(const char* command, const Error& error);
 
 /// Whether SIGINT or SIGTERM has come since catch_signals().
 [[nodiscard]] bool signalled();

@@ -16,8 +16,6 @@
 namespace anel::command {
 namespace {
 
-constexpr int exit_failed = 1;
-
 struct KeyOptions {
     std::string action;
     std::string name;
@@ -29,18 +27,13 @@ struct KeyOptions {
     bool json = false;
 };
 
-int report(const Error& error) {
-    const bool usage = error.code == ErrorCode::bad_configuration || error.code == ErrorCode::folder_unusable;
-    return fail("key", error.text, usage ? exit_usage : exit_failed);
-}
+auto refusal(std::string text) { return failure(ErrorCode::bad_configuration, std::move(text)); }
 
 /// The certificate of a new client, with both halves.
 Result<Certificate> make_certificate(const KeyOptions& options) {
     if (!is_client_name(options.name)) {
-        return failure(
-            ErrorCode::bad_configuration,
-            fmt::format("'{}' is no name for a client: 1 to 40 letters, digits, '.', '_' and '-' are allowed",
-                        options.name));
+        return refusal(fmt::format(
+            "'{}' is no name for a client: 1 to 40 letters, digits, '.', '_' and '-' are allowed", options.name));
     }
     auto pair = ANEL_TRY(new_key_pair());
     Certificate made{pair.shown, pair.secret, {}};
@@ -48,7 +41,7 @@ Result<Certificate> make_certificate(const KeyOptions& options) {
     if (!options.rights.empty()) made.metadata["rights"] = options.rights;
     if (!options.rate.empty()) made.metadata["rate"] = options.rate;
     const auto rights = rights_of(made, options.name);
-    if (!rights) return failure(ErrorCode::bad_configuration, "--" + rights.error().text);
+    if (!rights) return refusal("--" + rights.error().text);
     return made;
 }
 
@@ -58,41 +51,31 @@ Result<void> write_for_client(FileSystem& files, const std::string& path, Certif
     certificate.metadata["server"] = server.public_key;
     const Descriptor file{::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
     if (!file.valid()) {
-        return failure(ErrorCode::bad_configuration,
-                       fmt::format("cannot make {} in the present folder: {}", path, std::strerror(errno)));
+        return refusal(fmt::format("cannot make {} in the present folder: {}", path, std::strerror(errno)));
     }
     return write_all(files, file.get(), {as_bytes(text_of(certificate))}, 0, "key.client", path);
 }
 
-int make_key(FileSystem& files, const KeyOptions& options) {
-    const auto certificate = make_certificate(options);
-    if (!certificate) return report(certificate.error());
-    auto folders = open_data_folder(options.data, std::nullopt);
-    auto anel = folders ? make_key_folder(files, *folders, folders->data.get(), ledger_folder) : forward_error(folders);
-    if (!anel) return report(anel.error());
-    folders->anel = std::move(*anel);
-    auto fresh = new_key_pair();
-    const auto server =
-        fresh ? server_certificate(files, *folders, {fresh->shown, fresh->secret, {}}) : forward_error(fresh);
-    const auto others = clients_let_in(*folders);
-    if (!server || !others) return report(server ? others.error() : server.error());
+Result<int> make_key(FileSystem& files, const KeyOptions& options) {
+    const auto certificate = ANEL_TRY(make_certificate(options));
+    auto folders = ANEL_TRY(open_data_folder(options.data, std::nullopt));
+    folders.anel = ANEL_TRY(make_key_folder(files, folders, folders.data.get(), ledger_folder));
+    const auto fresh = ANEL_TRY(new_key_pair());
+    const auto server = ANEL_TRY(server_certificate(files, folders, {fresh.shown, fresh.secret, {}}));
+    const auto others = ANEL_TRY(clients_let_in(folders));
 
     const auto path = options.name + ".key_secret";
-    if (const auto written = write_for_client(files, path, *certificate, *server); !written)
-        return report(written.error());
-    const auto added = let_in(files, *folders, options.name, {certificate->public_key, {}, certificate->metadata});
-    if (!added || !*added) {
-        ::unlink(path.c_str());
-        if (!added) return report(added.error());
-        return fail("key",
-                    fmt::format("{0} has a key already: choose another name, or take that one away with anel key "
-                                "remove {0}",
-                                options.name),
-                    exit_usage);
+    ANEL_TRY(write_for_client(files, path, certificate, server));
+    const auto added = let_in(files, folders, options.name, {certificate.public_key, {}, certificate.metadata});
+    if (!added.value_or(false)) ::unlink(path.c_str());
+    if (!ANEL_TRY(added)) {
+        return refusal(
+            fmt::format("{0} has a key already: choose another name, or take that one away with anel key remove {0}",
+                        options.name));
     }
     fmt::print("{}: give this file to the client, which names it with --key or ANEL_KEY\n", path);
-    if (others->empty()) fmt::print("It is the first key: from now on the ring serves nobody without one.\n");
-    if (!is_named(folders->anel.get(), "ledger").value_or(true)) {
+    if (others.empty()) fmt::print("It is the first key: from now on the ring serves nobody without one.\n");
+    if (!is_named(folders.anel.get(), "ledger").value_or(true)) {
         fmt::print("There is no ledger in {} yet. The key counts for the ring that starts there.\n", options.data);
     }
     return exit_success;
@@ -104,7 +87,7 @@ int list_keys(const Folders& folders, const std::vector<std::string>& names, con
     for (const auto& name : names) {
         const auto client = read_client(folders, name);
         if (!client) {
-            exit_code = fail("key", fmt::format("{} is not let in: {}", name, client.error().text), exit_failed);
+            exit_code = fail("key", fmt::format("{} is not let in: {}", name, client.error().text), exit_incomplete);
             continue;
         }
         const auto& [ids, push, read, rate] = client->rights;
@@ -119,34 +102,35 @@ int list_keys(const Folders& folders, const std::vector<std::string>& names, con
     return exit_code;
 }
 
-int remove_key(FileSystem& files, const Folders& folders, const std::vector<std::string>& names,
-               const KeyOptions& options) {
+Result<int> remove_key(FileSystem& files, const Folders& folders, const std::vector<std::string>& names,
+                       const KeyOptions& options) {
     if (!options.open && names == std::vector{options.name}) {
-        return fail("key",
-                    fmt::format("{} has the last key, and without any the ring serves everybody: make another one "
-                                "first, or say --open",
-                                options.name),
-                    exit_usage);
+        return refusal(
+            fmt::format("{} has the last key, and without any the ring serves everybody: make another one "
+                        "first, or say --open",
+                        options.name));
     }
-    const auto removed = shut_out(files, folders, options.name);
-    if (!removed) return report(removed.error());
-    if (!*removed)
-        return fail("key", fmt::format("{} has no key; anel key list shows who has", options.name), exit_usage);
+    const bool removed = ANEL_TRY(shut_out(files, folders, options.name));
+    if (!removed) return refusal(fmt::format("{} has no key; anel key list shows who has", options.name));
     return exit_success;
 }
 
-int run(const KeyOptions& options) {
+/// @return the exit code
+Result<int> do_action(const KeyOptions& options) {
     FileSystem files;
     if ((options.action == "list") != options.name.empty()) {
-        return fail("key", "new and remove take the NAME of a client, and list takes none", exit_usage);
+        return refusal("new and remove take the NAME of a client, and list takes none");
     }
     if (options.action == "new") return make_key(files, options);
-    const auto folders = open_key_folders(options.data);
-    if (!folders) return report(folders.error());
-    const auto names = clients_let_in(*folders);
-    if (!names) return report(names.error());
-    return options.action == "list" ? list_keys(*folders, *names, options)
-                                    : remove_key(files, *folders, *names, options);
+    const auto folders = ANEL_TRY(open_key_folders(options.data));
+    const auto names = ANEL_TRY(clients_let_in(folders));
+    if (options.action == "list") return list_keys(folders, names, options);
+    return remove_key(files, folders, names, options);
+}
+
+int run(const KeyOptions& options) {
+    const auto exit_code = do_action(options);
+    return exit_code ? *exit_code : fail("key", exit_code.error());
 }
 
 }  // namespace

@@ -59,13 +59,10 @@ int run(const ExportFlags& flags) {
     FileWatch arrivals;
     arrivals.add(flags.folder, IN_CREATE | IN_MOVED_TO);
     const auto target = ExportFolder::open(flags.target, flags.format == "csv" ? RowFormat::csv : RowFormat::jsonl);
-    if (!target) return fail("export", target.error().text, exit_usage);
+    if (!target) return fail("export", target.error());
     for (std::uint64_t matched = 0;;) {
         const auto done = export_finished(flags, *target, matched);
-        if (!done) {
-            const bool usage = done.error().code == ErrorCode::bad_configuration;
-            return fail("export", done.error().text, usage ? exit_usage : exit_incomplete);
-        }
+        if (!done) return fail("export", done.error());
         if (!flags.follow || signalled()) return exit_success;
         arrivals.wait(look_every);
     }
