@@ -11,7 +11,7 @@ include(install.cmake)
 add_library(anel_command STATIC
   command/listening.cpp
   command/export/pieces.cpp command/export/rows.cpp
-  command/status/status_screen.cpp command/status/status_view.cpp
+  command/status/status_view.cpp
   command/watch/feed_cursor.cpp command/watch/follower.cpp command/watch/growing_file.cpp
   command/watch/last_rounds.cpp command/watch/output_reader.cpp)
 target_link_libraries(anel_command PUBLIC anel_flags common fmt::fmt nlohmann_json::nlohmann_json PRIVATE ring_inspect)

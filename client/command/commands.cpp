@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 #include <signal.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
+#include <thread>
 
 namespace anel::command {
 namespace {
@@ -54,6 +56,16 @@ void catch_signals() {
     sigemptyset(&action.sa_mask);
     sigaction(SIGINT, &action, nullptr);
     sigaction(SIGTERM, &action, nullptr);
+}
+
+void sleep_for(std::chrono::steady_clock::duration time) {
+    using std::chrono::steady_clock;
+    // It sleeps in slices, because a signal does not end the sleep of a thread.
+    constexpr steady_clock::duration slice = std::chrono::milliseconds{50};
+    const auto until = steady_clock::now() + time;
+    for (auto left = time; left.count() > 0 && !signalled(); left = until - steady_clock::now()) {
+        std::this_thread::sleep_for(std::min(left, slice));
+    }
 }
 
 }  // namespace anel::command

@@ -1,6 +1,7 @@
 // The subcommands of `anel`, and what they have in common.
 #pragma once
 
+#include <chrono>
 #include <memory>
 #include <string>
 
@@ -45,5 +46,7 @@ int fail(const char* command, const Error& error);
 /// Whether SIGINT or SIGTERM has come since catch_signals().
 [[nodiscard]] bool signalled();
 void catch_signals();
+/// Sleeps for this long, or until signalled() is true.
+void sleep_for(std::chrono::steady_clock::duration time);
 
 }  // namespace anel::command

@@ -96,7 +96,7 @@ Finding judge_client_port(const NodeAnswer& answer) {
         return {Level::warn, "clients", answer.address,
                 answer.problem + ": start the node, or correct --nodes (ANEL_NODES)"};
     }
-    const bool serves = all_serving({answer});
+    const bool serves = is_serving(answer);
     return {serves ? Level::ok : Level::warn, "clients", answer.address,
             fmt::format("node {} {}", text_of(*answer.status, "node"),
                         serves ? "takes messages"

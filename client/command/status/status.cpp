@@ -1,19 +1,20 @@
 // `anel status`: asks every node how it is, once or again and again.
 #include <fmt/chrono.h>
 #include <fmt/format.h>
-#include <poll.h>
+#include <fmt/ranges.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <utility>
 
 #include "client/command/commands.hpp"
 #include "client/command/print_json.hpp"
 #include "client/command/status/ask_nodes.hpp"
-#include "client/command/status/status_screen.hpp"
 #include "client/options.hpp"
+#include "common/lines.hpp"
 #include "ring/ledger/key_files.hpp"
 
 namespace anel::command {
@@ -48,47 +49,85 @@ std::string variable(const char* name) {
     return value == nullptr ? "" : value;
 }
 
-/// Looked up before each frame, because the size of a window may change.
-Surface surface_of_output() {
-    if (isatty(STDOUT_FILENO) != 1 || variable("TERM") == "dumb") return {};
-    Surface surface{.in_place = true, .colours = variable("NO_COLOR").empty(), .columns = 80};
-    winsize size{};
-    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0) surface.columns = size.ws_col;
-    return surface;
+/// The highest ledger sequence that any node names; none: no node names one.
+std::optional<std::uint64_t> sequence_of(const std::vector<NodeAnswer>& answers) {
+    std::optional<std::uint64_t> highest;
+    for (const auto& answer : answers) {
+        if (answer.status) highest = std::max(highest, parse_number(field_of(*answer.status, "sequence")));
+    }
+    return highest;
 }
 
-/// Waits until the next look is due or a signal has come. It waits a little at a time, because a signal that comes just
-/// before the wait would not end it.
-void wait_until(steady_clock::time_point due) {
-    while (!signalled()) {
-        const auto left = std::chrono::ceil<std::chrono::milliseconds>(due - steady_clock::now()).count();
-        if (left <= 0) return;
-        (void)::poll(nullptr, 0, static_cast<int>(std::min<std::int64_t>(left, 100)));
+/// The frames of --watch. On a terminal each is drawn over the last one; elsewhere an empty line separates them.
+class Screen {
+public:
+    void draw(const std::vector<NodeAnswer>& answers, std::time_t time) {
+        const auto health = health_of(answers);
+        const auto table = table_of(answers);
+        if (terminal_ && lines_ > 0) fmt::print("\x1b[{}A\r", lines_);
+        print_line(table.front(), nullptr);
+        for (std::size_t node = 0; node < answers.size(); ++node) {
+            print_line(table[node + 1], is_serving(answers[node]) ? nullptr : answers[node].status ? yellow : red);
+        }
+        print_line(fmt::format("ring: {}   {} messages/s   {:%H:%M:%S} UTC", name_of(health), next_rate(answers),
+                               fmt::gmtime(time)),
+                   health == Health::healthy    ? green
+                   : health == Health::degraded ? yellow
+                                                : red);
+        if (!terminal_) fmt::print("\n");
+        lines_ = table.size() + 1;
     }
-}
+
+private:
+    static constexpr const char* red = "\x1b[31m";
+    static constexpr const char* green = "\x1b[32m";
+    static constexpr const char* yellow = "\x1b[33m";
+
+    /// Messages a second since the last frame, or "-".
+    std::string next_rate(const std::vector<NodeAnswer>& answers) {
+        const auto before = std::exchange(sequence_, sequence_of(answers));
+        const auto now = steady_clock::now();
+        const std::chrono::duration<double> passed = now - std::exchange(drawn_at_, now);
+        // The sequence goes back if the nodes that knew most are silent now.
+        if (!before || sequence_ < before || passed.count() <= 0) return "-";
+        return fmt::format("{:.0f}", static_cast<double>(*sequence_ - *before) / passed.count());
+    }
+
+    void print_line(std::string line, const char* colour) const {
+        if (terminal_) {
+            // A wrapped line cannot be drawn over, so it is cut to the width that the window has now.
+            winsize size{};
+            const bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
+            line = line.substr(0, known ? size.ws_col : 80);
+            if (colour != nullptr && variable("NO_COLOR").empty()) line = colour + line + "\x1b[0m";
+            line += "\x1b[K";  // clears the rest of a longer line of the last frame
+        }
+        fmt::print("{}\n", line);
+    }
+
+    bool terminal_ = isatty(STDOUT_FILENO) == 1 && variable("TERM") != "dumb";
+    std::size_t lines_ = 0;  ///< of the last frame
+    std::optional<std::uint64_t> sequence_;
+    steady_clock::time_point drawn_at_;
+};
 
 int watch(const StatusOptions& options, const std::vector<std::string>& nodes) {
     catch_signals();
-    StatusScreen screen;
-    for (auto due = steady_clock::now(); !signalled(); wait_until(due)) {
-        due += std::chrono::milliseconds{options.interval_ms};
+    Screen screen;
+    while (!signalled()) {
+        const auto due = steady_clock::now() + std::chrono::milliseconds{options.interval_ms};
         const auto wall = std::chrono::system_clock::now();
-        Look look{.answers = ask_all(nodes, options.timeout_ms),
-                  .at_s = std::chrono::duration<double>(steady_clock::now().time_since_epoch()).count(),
-                  .clock = fmt::format("{:%H:%M:%S} UTC", fmt::gmtime(std::chrono::system_clock::to_time_t(wall)))};
+        const auto answers = ask_all(nodes, options.timeout_ms);
         if (signalled()) break;
         if (options.json) {
-            auto json = json_of(look.answers, health_of(look.answers));
+            auto json = json_of(answers, health_of(answers));
             json["time_ms"] = std::chrono::duration_cast<std::chrono::milliseconds>(wall.time_since_epoch()).count();
             print_json_line(json);
         } else {
-            const auto surface = surface_of_output();
-            // If a frame cannot be drawn over the last one, there is an empty line between them.
-            fmt::print("{}{}", screen.frame(look, surface), surface.in_place ? "" : "\n");
+            screen.draw(answers, std::chrono::system_clock::to_time_t(wall));
         }
         if (std::fflush(stdout) != 0) break;  // main() reports it
-        if (due < steady_clock::now())
-            due = steady_clock::now();  // nodes were slow; looks that were missed are left out
+        sleep_for(due - steady_clock::now());
     }
     return exit_success;
 }
@@ -121,10 +160,8 @@ int run(const StatusOptions& options) {
     if (options.page) return print_pages(options, answers);
     const auto health = health_of(answers);
     if (options.json) print_json(json_of(answers, health));
-    else fmt::print("{}ring: {}\n", table_of(answers), name_of(health));
-    if (options.healthy && all_serving(answers)) return exit_success;
-    // If an asked node does not serve, the answer is never "healthy", however the rest of the ring is.
-    if (options.healthy && health == Health::healthy) return exit_code_of(Health::degraded);
+    else fmt::print("{}\nring: {}\n", fmt::join(table_of(answers), "\n"), name_of(health));
+    if (options.healthy && std::ranges::all_of(answers, is_serving)) return exit_success;
     return exit_code_of(health);
 }
 

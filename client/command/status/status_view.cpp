@@ -5,10 +5,8 @@
 #include <algorithm>
 
 namespace anel::command {
-namespace {
 
-/// A value as text for people; "-" where the key is missing.
-std::string shown(const nlohmann::json& status, const char* key) {
+std::string field_of(const nlohmann::json& status, const char* key) {
     const auto found = status.find(key);
     if (found == status.end() || found->is_null()) return "-";
     if (found->is_string()) return found->get<std::string>();
@@ -21,17 +19,20 @@ std::string shown(const nlohmann::json& status, const char* key) {
     return found->dump();
 }
 
+namespace {
+
 std::size_t size_of(const nlohmann::json& status, const char* key) {
     const auto found = status.find(key);
     return found != status.end() && found->is_array() ? found->size() : 0;
 }
 
-bool is_operational(const nlohmann::json& status) { return shown(status, "state") == "operational"; }
-bool is_serving(const NodeAnswer& answer) {
-    return answer.status && is_operational(*answer.status) && shown(*answer.status, "taking_pushes") == "yes";
-}
+bool is_operational(const nlohmann::json& status) { return field_of(status, "state") == "operational"; }
 
 }  // namespace
+
+bool is_serving(const NodeAnswer& answer) {
+    return answer.status && is_operational(*answer.status) && field_of(*answer.status, "taking_pushes") == "yes";
+}
 
 Health health_of(const std::vector<NodeAnswer>& answers) {
     bool answered = false;
@@ -47,10 +48,6 @@ Health health_of(const std::vector<NodeAnswer>& answers) {
     if (!answered) return Health::no_answer;
     if (!ring) return Health::no_ring;
     return complete ? Health::healthy : Health::degraded;
-}
-
-bool all_serving(const std::vector<NodeAnswer>& answers) {
-    return std::all_of(answers.begin(), answers.end(), is_serving);
 }
 
 int exit_code_of(Health health) {
@@ -73,28 +70,25 @@ std::string name_of(Health health) {
     return {};
 }
 
-std::string table_of(const std::vector<NodeAnswer>& answers) {
+std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
+    constexpr std::string_view row = "{:<{}}{:>4}  {:<12}{:<8}{:>6}  {:<11}{:>9}{:>10}{:>11}  {:<7}{:>8}";
     std::size_t width = 8;
     for (const auto& answer : answers) width = std::max(width, answer.address.size() + 1);
-    auto text =
-        fmt::format("{:<{}}{:>4}  {:<12}{:<8}{:>6}  {:<11}{:>9}{:>10}{:>11}  {:<7}{:>8}\n", "ADDRESS", width, "NODE",
-                    "STATE", "PUSHES", "EPOCH", "MEMBERS", "ROUND", "DURABLE", "SEQUENCE", "HOLDER", "PENDING");
+    std::vector lines{fmt::format(row, "ADDRESS", width, "NODE", "STATE", "PUSHES", "EPOCH", "MEMBERS", "ROUND",
+                                  "DURABLE", "SEQUENCE", "HOLDER", "PENDING")};
     for (const auto& answer : answers) {
         if (!answer.status) {
-            text += fmt::format("{:<{}}{:>4}  {}\n", answer.address, width, "-", answer.problem);
+            lines.push_back(fmt::format("{:<{}}{:>4}  {}", answer.address, width, "-", answer.problem));
             continue;
         }
-        const auto& status = *answer.status;
-        auto holder = shown(status, "holder");
-        if (holder == "yes" && shown(status, "parked") == "yes") holder = "parked";
-        const auto why = shown(status, "refuses_because");
-        text += fmt::format("{:<{}}{:>4}  {:<12}{:<8}{:>6}  {:<11}{:>9}{:>10}{:>11}  {:<7}{:>8}{}\n", answer.address,
-                            width, shown(status, "node"), shown(status, "state"), shown(status, "taking_pushes"),
-                            shown(status, "epoch"), shown(status, "members"), shown(status, "round"),
-                            shown(status, "durable_round"), shown(status, "sequence"), holder,
-                            shown(status, "pending_messages"), why == "-" ? "" : "  " + why);
+        const auto field = [&](const char* key) { return field_of(*answer.status, key); };
+        const auto holder = field("holder") == "yes" && field("parked") == "yes" ? "parked" : field("holder");
+        lines.push_back(fmt::format(row, answer.address, width, field("node"), field("state"), field("taking_pushes"),
+                                    field("epoch"), field("members"), field("round"), field("durable_round"),
+                                    field("sequence"), holder, field("pending_messages")));
+        if (const auto why = field("refuses_because"); why != "-") lines.back() += "  " + why;
     }
-    return text;
+    return lines;
 }
 
 }  // namespace anel::command

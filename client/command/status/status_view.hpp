@@ -21,12 +21,14 @@ enum class Health {
     no_answer,  ///< no node answers
 };
 
+/// A value of a status as text; "-" if the key is missing.
+[[nodiscard]] std::string field_of(const nlohmann::json& status, const char* key);
+/// Whether the node is in a view and takes pushes.
+[[nodiscard]] bool is_serving(const NodeAnswer& answer);
 [[nodiscard]] Health health_of(const std::vector<NodeAnswer>& answers);
-/// For health checks: whether each asked node is in a view and takes pushes. It does not matter if other nodes are
-/// missing.
-[[nodiscard]] bool all_serving(const std::vector<NodeAnswer>& answers);
 [[nodiscard]] int exit_code_of(Health health);
 [[nodiscard]] std::string name_of(Health health);
-[[nodiscard]] std::string table_of(const std::vector<NodeAnswer>& answers);
+/// The lines of the table: its heading, then one for each answer.
+[[nodiscard]] std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers);
 
 }  // namespace anel::command

@@ -2,18 +2,17 @@
 #include <fmt/format.h>
 
 #include <random>
-#include <thread>
 
 #include "client/client.hpp"
 #include "client/command/commands.hpp"
 #include "common/random_number.hpp"
+#include "ring/daemon/clock.hpp"
 
 namespace anel::command {
 namespace {
 
 using namespace std::chrono_literals;
 using std::chrono::microseconds;
-using std::chrono::system_clock;
 
 struct DemoOptions {
     std::uint64_t client = 0;
@@ -25,18 +24,7 @@ struct DemoOptions {
     std::uint64_t interval_ms = 1000;
 };
 
-microseconds wall() { return std::chrono::duration_cast<microseconds>(system_clock::now().time_since_epoch()); }
-
-/// Sleeps until a time of the wall clock, a little at a time. So a signal ends the sleep, and so does a clock that
-/// jumps.
-void sleep_until(microseconds moment, microseconds most) {
-    const auto begun = wall();
-    while (!signalled()) {
-        const auto now = wall();
-        if (now >= moment || now < begun || now - begun > most) return;
-        std::this_thread::sleep_for(std::min<microseconds>(moment - now, 50ms));
-    }
-}
+microseconds wall() { return microseconds{moment_now().wall_us}; }
 
 /// Waits for the outcome as long as that takes. None: a signal came first.
 std::optional<client::Outcome> wait_for(std::future<client::Outcome>& outcome) {
@@ -70,8 +58,7 @@ int run(const DemoOptions& options) {
         if (interval.count() > 0) {
             // Takes a random time within the next whole interval. So five clients spread their messages over each
             // second, and need no common schedule.
-            const auto next = (wall() / interval + 1) * interval;
-            sleep_until(next + microseconds{within(random)}, 2 * interval);
+            sleep_for(interval - wall() % interval + microseconds{within(random)});
         }
         if (signalled()) break;
         const auto time = wall().count() % 1'000'000;

@@ -101,8 +101,7 @@ bool LocalRing::wait_serving(std::chrono::milliseconds most, const std::function
     const auto nodes = client::parse_nodes(addresses());
     const auto until = std::chrono::steady_clock::now() + most;
     while (!signalled() && std::chrono::steady_clock::now() < until && children_.any_running("node")) {
-        const auto answers = ask_all(*nodes, 300);
-        if (all_serving(answers) && health_of(answers) == Health::healthy) return true;
+        if (health_of(ask_all(*nodes, 300)) == Health::healthy) return true;
         std::this_thread::sleep_for(std::chrono::milliseconds{20});
         children_.reap(ended);
     }

@@ -30,9 +30,9 @@ BOOST_AUTO_TEST_CASE(the_health_of_the_ring_is_read_from_its_nodes) {
 }
 
 BOOST_AUTO_TEST_CASE(a_node_that_serves_is_healthy_though_another_is_missing) {
-    BOOST_TEST(all_serving({node("operational", true, {0, 1})}));
-    BOOST_TEST(!all_serving({node("operational", false, {0, 1})}));
-    BOOST_TEST(!all_serving({silent()}));
+    BOOST_TEST(is_serving(node("operational", true, {0, 1})));
+    BOOST_TEST(!is_serving(node("operational", false, {0, 1})));
+    BOOST_TEST(!is_serving(silent()));
 }
 
 BOOST_AUTO_TEST_CASE(missing_keys_and_wrong_types_do_no_harm) {
