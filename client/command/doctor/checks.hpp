@@ -1,23 +1,35 @@
 // The checks of `anel doctor`. None of them changes anything.
 #pragma once
 
-#include "client/command/doctor/finding.hpp"
+#include <string>
+#include <vector>
+
 #include "common/instant.hpp"
 #include "ring/daemon/settings.hpp"
 
 namespace anel::command::doctor {
 
+enum class Level {
+    ok,    ///< as it should be
+    warn,  ///< a node works with it, but somebody should have a look
+    fail,  ///< until this is corrected, a node does not start or no ring can form
+};
+
+struct Finding {
+    Level level = Level::ok;
+    std::string what;   ///< which check: "volume", "peer", ...
+    std::string where;  ///< a folder, an address
+    std::string text;   ///< what was found, and if it is not ok, what to do
+};
+using Findings = std::vector<Finding>;
+
 /// Whether the data folder of the settings can hold a ledger, and whether the ledger in it is as the ring left it.
 /// Writes a trial file there, which has a name only for a moment.
 [[nodiscard]] Findings check_volume(const Settings& settings);
 
-struct NetworkOptions {
-    std::vector<std::string> clients;  ///< client ports, host:port
-    int timeout_ms = 1000;             ///< for each answer
-};
 /// Binds each of this node's ports for a moment, unless a node of this folder has it. Asks all nodes that live on the
-/// folder, connects to their cluster ports, and asks the nodes of the options.
-[[nodiscard]] Findings check_network(const Settings& settings, const NetworkOptions& options);
+/// folder, connects to their cluster ports, and asks the nodes at `clients` (host:port).
+[[nodiscard]] Findings check_network(const Settings& settings, const std::vector<std::string>& clients, int timeout_ms);
 
 /// Whether the servers that keep the ledger of a ring on several machines do what Anel promises.
 /// @param address  as ANEL_LEDGER has it

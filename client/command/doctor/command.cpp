@@ -1,6 +1,9 @@
 // `anel doctor`: checks all that a node on this machine needs, before it is started or while it runs.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <map>
+
 #include "client/command/commands.hpp"
 #include "client/command/doctor/checks.hpp"
 #include "client/command/print_json.hpp"
@@ -29,31 +32,38 @@ Result<Settings> settings_of(const DoctorOptions& options) {
     return std::move(asked.settings);
 }
 
-/// The client ports to ask: those that were named.
-Result<std::vector<std::string>> clients_of(const DoctorOptions& options) {
-    if (options.nodes.empty()) return std::vector<std::string>{};
-    return client::parse_nodes(options.nodes);
+std::string name_of(doctor::Level level) {
+    return level == doctor::Level::ok ? "ok" : level == doctor::Level::warn ? "warn" : "fail";
+}
+
+/// Prints the findings. @return the exit code
+int report(const doctor::Findings& findings, const DoctorOptions& options) {
+    constexpr int exit_fails = 3;
+    auto worst = doctor::Level::ok;
+    auto list = nlohmann::json::array();
+    for (const auto& [level, what, where, text] : findings) {
+        worst = std::max(worst, level);
+        list.push_back({{"level", name_of(level)}, {"what", what}, {"where", where}, {"text", text}});
+        if (!options.json) fmt::print("{:<5} {:<13} {}: {}\n", name_of(level), what, where, text);
+    }
+    if (options.json) print_json({{"worst", name_of(worst)}, {"findings", list}});
+    return worst == doctor::Level::ok ? exit_success : worst == doctor::Level::warn ? exit_incomplete : exit_fails;
 }
 
 int run(const DoctorOptions& options) {
     if (options.timeout_ms <= 0) return fail("doctor", "--timeout-ms: 1 at least is allowed", exit_usage);
     const auto settings = settings_of(options);
     if (!settings) return fail("doctor", settings.error().text, exit_usage);
-    const auto clients = clients_of(options);
+    const auto clients = options.nodes.empty() ? std::vector<std::string>{} : client::parse_nodes(options.nodes);
     if (!clients) return fail("doctor", "--nodes: " + clients.error().text, exit_usage);
     const auto before = moment_now();
     auto findings = doctor::check_volume(*settings);
-    for (auto& one : doctor::check_network(*settings, {.clients = *clients, .timeout_ms = options.timeout_ms})) {
+    for (auto& one : doctor::check_network(*settings, *clients, options.timeout_ms)) {
         findings.push_back(std::move(one));
     }
     if (!settings->ledger.empty()) findings.push_back(doctor::check_ledger(settings->ledger));
     findings.push_back(doctor::check_clock(before, moment_now(), settings->data));
-    if (options.json) {
-        print_json(doctor::json_of(findings));
-    } else {
-        for (const auto& finding : findings) fmt::print("{}\n", doctor::line_of(finding));
-    }
-    return doctor::exit_code_of(doctor::worst_of(findings));
+    return report(findings, options);
 }
 
 }  // namespace

@@ -22,29 +22,11 @@
 namespace anel::command::doctor {
 namespace {
 
-/// The status documents of the living nodes, null for one that did not answer.
-using Told = std::map<NodeId, nlohmann::json>;
-
-std::string text_of(const nlohmann::json& json, const char* key) {
-    const auto found = json.find(key);
-    if (found == json.end()) return "-";
-    return found->is_string() ? found->get<std::string>() : found->dump();
-}
-
 Registrations living_on(const std::string& folder) {
     std::error_code error;
     if (!std::filesystem::exists(std::filesystem::path{folder} / ".anel" / "nodes", error)) return {};
     auto nodes = RegisterFiles::open(folder);
     return nodes ? nodes->look() : Registrations{};
-}
-
-Told ask_nodes(const Registrations& living, int timeout_ms) {
-    std::vector<std::string> addresses;
-    for (const auto& [node, at] : living) addresses.push_back(at.clients);
-    const auto answers = ask_all(addresses, timeout_ms);
-    Told told;
-    for (const auto& [node, at] : living) told[node] = answers[told.size()].status.value_or(nlohmann::json{});
-    return told;
 }
 
 /// Why nobody on this machine can connect there; empty: one can. Only nodes are heard at a cluster port, so this says
@@ -67,17 +49,17 @@ std::string connecting_problem(const std::string& numeric_address, int timeout_m
     return problem;
 }
 
-Finding judge_living(NodeId node, const Registration& at, const nlohmann::json& status, int timeout_ms) {
+Finding judge_living(NodeId node, const Registration& at, const NodeAnswer& answer, int timeout_ms) {
     const auto what = fmt::format("node {}", node.value);
     if (const auto problem = connecting_problem(at.nodes, timeout_ms); !problem.empty()) {
         return {Level::fail, what, at.nodes,
                 problem + ": it lives, but this machine cannot reach its cluster port (firewall, ANEL_BIND)"};
     }
-    if (!status.is_object()) {
+    if (!answer.status) {
         return {Level::fail, what, at.clients, "it lives, and does not answer there: it is paused, or very busy"};
     }
     return {Level::ok, what, at.nodes,
-            fmt::format("{}, version {}", text_of(status, "state"), text_of(status, "version"))};
+            fmt::format("{}, version {}", field_of(*answer.status, "state"), field_of(*answer.status, "version"))};
 }
 
 /// A node that `peers` names and that does not live on this data folder.
@@ -97,18 +79,18 @@ Finding judge_client_port(const NodeAnswer& answer) {
                 answer.problem + ": start the node, or correct --nodes (ANEL_NODES)"};
     }
     const bool serves = is_serving(answer);
-    return {serves ? Level::ok : Level::warn, "clients", answer.address,
-            fmt::format("node {} {}", text_of(*answer.status, "node"),
-                        serves ? "takes messages"
-                               : fmt::format("takes no messages now: {}", text_of(*answer.status, "refuses_because")))};
+    return {
+        serves ? Level::ok : Level::warn, "clients", answer.address,
+        fmt::format("node {} {}", field_of(*answer.status, "node"),
+                    serves ? "takes messages"
+                           : fmt::format("takes no messages now: {}", field_of(*answer.status, "refuses_because")))};
 }
 
+/// The nodes that run each version. That of this program is always there.
+using Versions = std::map<std::string, std::vector<std::uint64_t>>;
+
 /// Checks that the nodes and this program have the same version.
-Finding judge_versions(const Told& told) {
-    std::map<std::string, std::vector<std::uint64_t>> versions{{ANEL_VERSION, {}}};
-    for (const auto& [node, status] : told) {
-        if (status.is_object()) versions[text_of(status, "version")].push_back(node.value);
-    }
+Finding judge_versions(const Versions& versions) {
     if (versions.size() == 1) return {Level::ok, "versions", "all nodes", ANEL_VERSION};
     std::string list;
     for (const auto& [version, nodes] : versions) {
@@ -193,18 +175,25 @@ Findings check_ports(const Settings& settings, const Registrations& living) {
 
 }  // namespace
 
-Findings check_network(const Settings& settings, const NetworkOptions& options) {
+Findings check_network(const Settings& settings, const std::vector<std::string>& clients, int timeout_ms) {
     const auto living = living_on(settings.data);
     auto findings = check_ports(settings, living);
-    const auto told = ask_nodes(living, options.timeout_ms);
-    for (const auto& [node, at] : living) findings.push_back(judge_living(node, at, told.at(node), options.timeout_ms));
+    std::vector<std::string> addresses;
+    for (const auto& [node, at] : living) addresses.push_back(at.clients);
+    const auto answers = ask_all(addresses, timeout_ms);
+    Versions versions{{ANEL_VERSION, {}}};
+    for (std::size_t index = 0; const auto& [node, at] : living) {
+        const auto& answer = answers[index++];
+        findings.push_back(judge_living(node, at, answer, timeout_ms));
+        if (answer.status) versions[field_of(*answer.status, "version")].push_back(node.value);
+    }
     for (const auto& [node, endpoint] : settings.peers) {
         if (node != settings.id && !living.contains(node)) {
             findings.push_back(judge_missing(node, endpoint, settings.data));
         }
     }
-    if (!living.empty()) findings.push_back(judge_versions(told));
-    for (const auto& answer : ask_all(options.clients, options.timeout_ms)) {
+    if (!living.empty()) findings.push_back(judge_versions(versions));
+    for (const auto& answer : ask_all(clients, timeout_ms)) {
         findings.push_back(judge_client_port(answer));
     }
     return findings;

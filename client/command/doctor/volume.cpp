@@ -15,15 +15,10 @@
 namespace anel::command::doctor {
 namespace {
 
-/// Free space, in bytes and in files that can still be made.
-struct Room {
-    std::uint64_t bytes = 0;
-    std::uint64_t files = 0;
-};
-
 constexpr std::uint64_t mib = 1024 * 1024;
 /// With less free space than this a node may refuse to start: an epoch needs a few KiB, and a checkpoint a few files.
-constexpr Room room_least{1 * mib, 16};
+constexpr std::uint64_t free_bytes_min = 1 * mib;
+constexpr std::uint64_t free_files_min = 16;
 /// With less than this space soon runs out: a node reserves some ahead, and keeps segments until a checkpoint covers
 /// them.
 constexpr std::uint64_t segments_at_hand = 4;
@@ -57,22 +52,6 @@ Finding kind_of(const std::string& folder, const Folders& folders) {
     return {Level::ok, "volume", folder, owner};
 }
 
-Finding judge_room(const std::string& folder, Room room, std::uint64_t segment_bytes) {
-    const auto free = fmt::format("{} MiB free", room.bytes / mib);
-    if (room.bytes < room_least.bytes) {
-        return {Level::fail, "space", folder, free + ": make room; a node may refuse to start"};
-    }
-    if (room.files < room_least.files) {
-        return {Level::fail, "space", folder, fmt::format("{} files can still be made: remove some", room.files)};
-    }
-    if (room.bytes < segments_at_hand * segment_bytes) {
-        return {Level::warn, "space", folder,
-                fmt::format("{}, less than {} segments of the journal (ANEL_SEGMENT_BYTES): make room soon", free,
-                            segments_at_hand)};
-    }
-    return {Level::ok, "space", folder, free};
-}
-
 Finding room_of(const std::string& folder, FileSystem& files, const Folders& folders, const Settings& settings) {
     struct statvfs mount {};
     if (::fstatvfs(folders.data.get(), &mount) != 0) {
@@ -80,12 +59,24 @@ Finding room_of(const std::string& folder, FileSystem& files, const Folders& fol
     }
     // A quota may be used up although there is free space.
     const Descriptor trial{files.open(folders.data.get(), ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0666)};
-    if ((!trial.valid() || files.reserve(trial.get(), 0, room_least.bytes) != 0) && errno == EDQUOT) {
+    if ((!trial.valid() || files.reserve(trial.get(), 0, free_bytes_min) != 0) && errno == EDQUOT) {
         return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).text};
     }
+    const std::uint64_t bytes = mount.f_bavail * mount.f_frsize;
+    const auto free = fmt::format("{} MiB free", bytes / mib);
+    if (bytes < free_bytes_min) {
+        return {Level::fail, "space", folder, free + ": make room; a node may refuse to start"};
+    }
     // Some file systems (btrfs) make files as long as there is room, and report 0.
-    const auto inodes = mount.f_files == 0 ? std::uint64_t{UINT64_MAX} : std::uint64_t{mount.f_favail};
-    return judge_room(folder, {mount.f_bavail * mount.f_frsize, inodes}, settings.node.segment_bytes);
+    if (mount.f_files != 0 && mount.f_favail < free_files_min) {
+        return {Level::fail, "space", folder, fmt::format("{} files can still be made: remove some", mount.f_favail)};
+    }
+    if (bytes < segments_at_hand * settings.node.segment_bytes) {
+        return {Level::warn, "space", folder,
+                fmt::format("{}, less than {} segments of the journal (ANEL_SEGMENT_BYTES): make room soon", free,
+                            segments_at_hand)};
+    }
+    return {Level::ok, "space", folder, free};
 }
 
 /// Tries in the folder what a ledger needs of the file system.
