@@ -28,38 +28,17 @@ Descriptor open_file(const std::filesystem::path& path, int flags) {
     return Descriptor{::open(path.c_str(), flags | O_CLOEXEC, 0666)};
 }
 
-ssize_t read_chunk(const Descriptor& file, std::string& bytes) {
-    bytes.resize(piece_chunk_bytes);
-    const auto got = ::read(file.get(), bytes.data(), bytes.size());
-    bytes.resize(got > 0 ? static_cast<std::size_t>(got) : 0);
-    return got;
-}
-
-[[nodiscard]] bool write_whole(const Descriptor& file, std::string_view bytes) {
-    while (!bytes.empty()) {
-        const auto done = ::write(file.get(), bytes.data(), bytes.size());
-        if (done < 0 && errno != EINTR) return false;
-        if (done > 0) bytes.remove_prefix(static_cast<std::size_t>(done));
-    }
-    return true;
-}
-
 /// Gives the rows of a piece to `take`, some at a time. @return how many there are.
 Result<std::uint64_t> read_rows(const Piece& piece, RowFormat format,
                                 const std::function<Result<void>(std::string_view)>& take) {
     const auto from = open_file(piece.path, O_RDONLY);
     if (!from.valid()) return no(piece.path, "cannot be read");
-    std::string rows;
-    RowWriter writer{piece.number, format, [&](std::string_view text) { rows += text; }};
-    std::string bytes;
-    for (;;) {
-        const auto got = read_chunk(from, bytes);
+    RowWriter writer{piece.number, format};
+    std::vector<char> chunk(piece_chunk_bytes);
+    while (const auto got = ::read(from.get(), chunk.data(), chunk.size())) {
         if (got < 0 && errno == EINTR) continue;
         if (got < 0) return no(piece.path, "cannot be read");
-        if (got == 0) break;
-        writer.add(bytes);
-        ANEL_TRY(take(rows));
-        rows.clear();
+        ANEL_TRY(take(writer.add({chunk.data(), static_cast<std::size_t>(got)})));
     }
     if (!writer.whole()) {
         return failure(ErrorCode::malformed, fmt::format("{}: ends in the middle of a line or a message: it is not a "
@@ -73,8 +52,11 @@ Result<std::uint64_t> read_rows(const Piece& piece, RowFormat format,
 Result<std::uint64_t> write_rows(const Piece& piece, const std::filesystem::path& part, RowFormat format) {
     const auto to = open_file(part, O_WRONLY | O_CREAT | O_TRUNC);
     if (!to.valid()) return no(part, "cannot be made");
+    FileSystem files;
+    std::uint64_t end = 0;
     auto rows = read_rows(piece, format, [&](std::string_view text) {
-        return write_whole(to, text) ? Result<void>{} : no(part, "cannot be written");
+        end += text.size();
+        return write_all(files, to.get(), {as_bytes(text)}, end - text.size(), "export.write", part.native());
     });
     if (rows && ::fsync(to.get()) != 0) return no(part, "cannot be made durable");
     return rows;

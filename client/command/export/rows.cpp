@@ -1,7 +1,11 @@
 #include "client/command/export/rows.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <array>
 #include <nlohmann/json.hpp>
+#include <span>
 
 namespace anel::command {
 namespace {
@@ -24,55 +28,41 @@ std::string cell_of(const Json& value) {
     return quoted + "\"";
 }
 
-template <std::size_t N>
-std::string csv_line(const std::array<const char*, N>& columns, const std::function<std::string(const char*)>& cell) {
-    std::string line;
-    for (const char* column : columns) line += (line.empty() ? "" : ",") + cell(column);
-    return line + "\n";
-}
-
 /// One row. Before the first one come the names of the columns.
-template <std::size_t N>
-std::string csv_of(const std::array<const char*, N>& columns, const Json& object, bool first) {
-    const auto row = csv_line(
-        columns, [&](const char* column) { return object.contains(column) ? cell_of(object[column]) : std::string{}; });
-    return first ? csv_line(columns, [](const char* column) { return std::string{column}; }) + row : row;
+std::string csv_of(std::span<const char* const> columns, const Json& object, bool first) {
+    std::vector<std::string> cells;
+    for (const char* column : columns) cells.push_back(object.contains(column) ? cell_of(object[column]) : "");
+    const auto row = fmt::format("{}\n", fmt::join(cells, ","));
+    return first ? fmt::format("{}\n{}", fmt::join(columns, ","), row) : row;
 }
 
 }  // namespace
 
-void RowWriter::add(std::string_view bytes) {
-    if (bytes.empty()) return;
-    cutter_.add(bytes, [this](std::string_view text) { line(text); });
-    inside_line_ = bytes.back() != '\n';
+std::string RowWriter::add(std::string_view bytes) {
+    std::string text;
+    cutter_.add(bytes, [&](std::string_view line) {
+        const auto shown = reader_.line(line);
+        inside_message_ = !shown;
+        if (!shown) return;
+        if (const auto* message = std::get_if<ShownMessage>(&*shown)) text += row(*message);
+        else if (std::holds_alternative<RoundEnded>(*shown)) ++round_;
+    });
+    return text;
 }
 
-void RowWriter::line(std::string_view text) {
-    const auto shown = reader_.line(text);
-    inside_message_ = !shown;
-    if (!shown) return;
-    if (const auto* message = std::get_if<ShownMessage>(&*shown)) row(*message);
-    else if (std::holds_alternative<RoundEnded>(*shown)) ++round_;
-}
-
-void RowWriter::row(const ShownMessage& message) {
-    ++rows_;
-    const bool first = rows_ == 1;
+std::string RowWriter::row(const ShownMessage& message) {
+    const bool first = ++rows_ == 1;
     if (!message.json_line.empty()) {
-        if (format_ == RowFormat::jsonl) write_(message.json_line + "\n");
-        else write_(csv_of(jsonl_columns, Json::parse(message.json_line), first));
-        return;
+        if (format_ == RowFormat::csv) return csv_of(jsonl_columns, Json::parse(message.json_line), first);
+        return message.json_line + "\n";
     }
     const Json object{{"piece", piece_},
                       {"row", rows_},
                       {"round", round_},
                       {"container", message.container},
                       {"message", message.text}};
-    if (format_ == RowFormat::jsonl) {
-        write_(object.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n");
-    } else {
-        write_(csv_of(classic_columns, object, first));
-    }
+    if (format_ == RowFormat::csv) return csv_of(classic_columns, object, first);
+    return object.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
 }  // namespace anel::command

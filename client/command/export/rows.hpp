@@ -2,9 +2,8 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
+#include <string>
 #include <string_view>
-#include <utility>
 
 #include "client/command/watch/output_reader.hpp"
 
@@ -21,27 +20,23 @@ enum class RowFormat {
 /// The message is the text that the piece has, with its escapes.
 class RowWriter {
 public:
-    /// @param write  is called with the text of whole rows
-    RowWriter(std::uint64_t piece, RowFormat format, std::function<void(std::string_view)> write)
-        : piece_{piece}, format_{format}, write_{std::move(write)} {}
+    RowWriter(std::uint64_t piece, RowFormat format) : piece_{piece}, format_{format} {}
 
-    void add(std::string_view bytes);
+    /// @return the rows that these bytes complete
+    [[nodiscard]] std::string add(std::string_view bytes);
     [[nodiscard]] std::uint64_t rows() const { return rows_; }
     /// Whether all bytes so far are whole lines and whole messages.
-    [[nodiscard]] bool whole() const { return !inside_line_ && !inside_message_; }
+    [[nodiscard]] bool whole() const { return !cutter_.inside_line() && !inside_message_; }
 
 private:
-    void line(std::string_view text);
-    void row(const ShownMessage& message);
+    [[nodiscard]] std::string row(const ShownMessage& message);
 
     std::uint64_t piece_;
     RowFormat format_;
-    std::function<void(std::string_view)> write_;
     LineCutter cutter_;
     OutputReader reader_;
     std::uint64_t rows_ = 0;
     std::uint64_t round_ = 1;
-    bool inside_line_ = false;
     bool inside_message_ = false;
 };
 

@@ -30,8 +30,10 @@ struct Told {
 /// @param step  so many bytes at a time.
 Told rows_of(const std::string& bytes, RowFormat format, std::size_t step = 1'000'000) {
     Told told;
-    RowWriter writer{7, format, [&](std::string_view text) { told.text += text; }};
-    for (std::size_t at = 0; at < bytes.size(); at += step) writer.add(std::string_view{bytes}.substr(at, step));
+    RowWriter writer{7, format};
+    for (std::size_t at = 0; at < bytes.size(); at += step) {
+        told.text += writer.add(std::string_view{bytes}.substr(at, step));
+    }
     told.rows = writer.rows();
     told.whole = writer.whole();
     return told;
