@@ -64,7 +64,7 @@ std::string Children::start(const Spec& spec) {
     if (pid == 0) become(argument_pointers.data(), environment_pointers.data(), log, parent);
     ::close(log);
     if (pid < 0) return fmt::format("{} cannot be started: {}", spec.name, std::strerror(errno));
-    children_.push_back({spec.name, pid, true, {}, -1});
+    children_.push_back({spec.name, spec.log, pid});
     return {};
 }
 
@@ -93,18 +93,11 @@ void Children::stop(const std::string& name_prefix, std::chrono::milliseconds mo
             if (child.running && child.name.starts_with(name_prefix)) ::kill(child.pid, signal);
         }
     };
-    const auto quiet = [](const Child&) {};
     signal_all(SIGTERM);
-    const auto until = std::chrono::steady_clock::now() + most;
-    reap(quiet);
-    while (any_running(name_prefix) && std::chrono::steady_clock::now() < until) {
-        std::this_thread::sleep_for(std::chrono::milliseconds{10});
-        reap(quiet);
-    }
-    signal_all(SIGKILL);
-    while (any_running(name_prefix)) {
-        reap(quiet);
-        std::this_thread::sleep_for(std::chrono::milliseconds{2});
+    for (const auto until = std::chrono::steady_clock::now() + most; any_running(name_prefix);) {
+        if (std::chrono::steady_clock::now() >= until) signal_all(SIGKILL);
+        std::this_thread::sleep_for(std::chrono::milliseconds{5});
+        reap([](const Child&) {});
     }
 }
 

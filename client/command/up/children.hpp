@@ -22,13 +22,14 @@ public:
     };
     struct Child {
         std::string name;
+        std::filesystem::path log;
         pid_t pid = 0;
-        bool running = false;
-        std::string ending;  ///< "exit code 0" or "signal 9", after it has ended
-        int exit_code = -1;  ///< -1: it did not end by exit()
+        bool running = true;
+        std::string ending{};  ///< "exit code 0" or "signal 9", after it has ended
+        int exit_code = -1;    ///< -1: it did not end by exit()
     };
 
-    ~Children() { stop_all(std::chrono::milliseconds{0}); }
+    ~Children() { stop("", std::chrono::milliseconds{0}); }
 
     /// @return an error for people; empty: the child runs.
     [[nodiscard]] std::string start(const Spec& spec);
@@ -36,7 +37,6 @@ public:
     void reap(const std::function<void(const Child&)>& each);
     /// Sends SIGTERM to the children whose names begin so, and SIGKILL to those that still run after `most`.
     void stop(const std::string& name_prefix, std::chrono::milliseconds most);
-    void stop_all(std::chrono::milliseconds most) { stop({}, most); }
     [[nodiscard]] const std::vector<Child>& all() const { return children_; }
     [[nodiscard]] bool any_running(const std::string& name_prefix) const;
 

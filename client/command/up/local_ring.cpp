@@ -13,41 +13,18 @@
 namespace anel::command {
 namespace {
 
-/// A row of ports, one for each node.
-struct Ports {
-    std::string_view flag;
-    std::uint64_t first = 0;
-};
-
-std::vector<Ports> ports_of(const LocalRing::Options& options) {
-    std::vector<Ports> all{{"--base-port", options.base_port}};
-    if (options.http_base_port != 0) all.push_back({"--http-base-port", options.http_base_port});
-    return all;
-}
-
-std::string problem_of(const Ports& ports, std::uint64_t nodes) {
+/// What is wrong with the range of ports, one for each node, that `flag` begins at `first`; empty: nothing.
+std::string ports_problem(std::string_view flag, std::uint64_t first, std::uint64_t nodes) {
     constexpr std::uint64_t port_end = 65536;
-    if (ports.first == 0 || ports.first > port_end - nodes) {
-        return fmt::format("{} {}: {} ports in a row from 1 to 65535 are allowed", ports.flag, ports.first, nodes);
+    if (first == 0 || first > port_end - nodes) {
+        return fmt::format("{} {}: {} ports in a row from 1 to 65535 are allowed", flag, first, nodes);
     }
     for (std::uint64_t node = 0; node < nodes; ++node) {
-        const auto port = static_cast<std::uint16_t>(ports.first + node);
+        const auto port = static_cast<std::uint16_t>(first + node);
         const auto problem = listening_problem("localhost", port);
         if (problem.empty()) continue;
-        return fmt::format("{} {}: node {} cannot have port {}: {}; ss -ltnp shows who has it", ports.flag, ports.first,
-                           node, port, problem);
-    }
-    return {};
-}
-
-/// What is wrong if two rows of ports overlap; empty: they do not.
-std::string overlap_of(const std::vector<Ports>& all, std::uint64_t nodes) {
-    for (const auto& one : all) {
-        for (const auto& other : all) {
-            if (one.flag == other.flag || other.first < one.first || other.first >= one.first + nodes) continue;
-            return fmt::format("{} {}: {} {} has ports of it; leave {} between them", other.flag, other.first, one.flag,
-                               one.first, nodes);
-        }
+        return fmt::format("{} {}: node {} cannot have port {}: {}; ss -ltnp shows who has it", flag, first, node, port,
+                           problem);
     }
     return {};
 }
@@ -63,24 +40,15 @@ std::string LocalRing::problem_of(const Options& options) {
     if (options.nodes == 0 || options.nodes > limits::nodes_max) {
         return fmt::format("--nodes {}: 1 to {} are allowed", options.nodes, limits::nodes_max);
     }
-    const auto all = ports_of(options);
-    for (const auto& ports : all) {
-        if (auto problem = command::problem_of(ports, options.nodes); !problem.empty()) return problem;
+    const auto clients = options.base_port;
+    const auto http = options.http_base_port;
+    auto problem = ports_problem("--base-port", clients, options.nodes);
+    if (!problem.empty() || http == 0) return problem;
+    if (http < clients + options.nodes && clients < http + options.nodes) {
+        return fmt::format("--http-base-port {}: --base-port {} has ports of it; leave {} between them", http, clients,
+                           options.nodes);
     }
-    return overlap_of(all, options.nodes);
-}
-
-std::map<std::string, std::string> LocalRing::environment_of(std::uint64_t node) const {
-    std::map<std::string, std::string> all{
-        {"ID", std::to_string(node)},
-        {"PORT", std::to_string(options_.base_port + node)},
-        {"CLUSTER_PORT", ""},  // any free one, whatever the environment of this program says
-        {"ANEL_PEERS", ""},
-        {"ANEL_DATA", options_.data.string()},
-        {"ANEL_HTTP_PORT", std::to_string(options_.http_base_port == 0 ? 0 : options_.http_base_port + node)},
-        {"ANEL_LINGER_MS", std::to_string(options_.linger_ms)}};
-    if (options_.output_bytes != 0) all["ANEL_OUTPUT_BYTES"] = std::to_string(options_.output_bytes);
-    return all;
+    return ports_problem("--http-base-port", http, options.nodes);
 }
 
 std::string LocalRing::start() {
@@ -91,9 +59,18 @@ std::string LocalRing::start() {
 }
 
 std::string LocalRing::start_node(std::uint64_t node) {
+    std::map<std::string, std::string> environment{
+        {"ID", std::to_string(node)},
+        {"PORT", std::to_string(options_.base_port + node)},
+        {"CLUSTER_PORT", ""},  // any free one, whatever the environment of this program says
+        {"ANEL_PEERS", ""},
+        {"ANEL_DATA", options_.data.string()},
+        {"ANEL_HTTP_PORT", std::to_string(options_.http_base_port == 0 ? 0 : options_.http_base_port + node)},
+        {"ANEL_LINGER_MS", std::to_string(options_.linger_ms)}};
+    if (options_.output_bytes != 0) environment["ANEL_OUTPUT_BYTES"] = std::to_string(options_.output_bytes);
     return children_.start({fmt::format("node {}", node),
                             {(program_folder() / "aneld").string()},
-                            environment_of(node),
+                            environment,
                             options_.logs / fmt::format("node_{}.log", node)});
 }
 

@@ -39,8 +39,6 @@ public:
     [[nodiscard]] std::string addresses() const;
 
 private:
-    [[nodiscard]] std::map<std::string, std::string> environment_of(std::uint64_t node) const;
-
     Options options_;
     Children& children_;
 };
