@@ -12,9 +12,9 @@ add_library(anel_command STATIC
   command/listening.cpp
   command/export/pieces.cpp command/export/rows.cpp
   command/status/status_view.cpp
-  command/watch/feed_cursor.cpp command/watch/follower.cpp command/watch/growing_file.cpp
+  command/watch/feed_cursor.cpp command/watch/follower.cpp
   command/watch/last_rounds.cpp command/watch/output_reader.cpp)
-target_link_libraries(anel_command PUBLIC anel_flags common fmt::fmt nlohmann_json::nlohmann_json PRIVATE ring_inspect)
+target_link_libraries(anel_command PUBLIC anel_flags common ring_inspect fmt::fmt nlohmann_json::nlohmann_json)
 
 # Asking nodes for their status: `anel status` and `anel doctor` do it.
 add_library(anel_ask STATIC command/status/ask_nodes.cpp)

@@ -12,8 +12,9 @@ namespace anel::command {
 /// Reads `size` bytes from `begin` on. None: they cannot be read.
 using ReadBack = std::function<std::optional<std::string>(std::uint64_t begin, std::size_t size)>;
 
-/// The offset at which the last `rounds` rounds begin; 0: there are not that many. None: `read` gave nothing.
-[[nodiscard]] std::optional<std::uint64_t> offset_of_last_rounds(std::uint64_t end, std::uint64_t rounds,
-                                                                 const ReadBack& read);
+/// The offset at which the last `rounds` rounds begin; `first` if bytes [first, end) have fewer.
+/// None: `read` failed.
+[[nodiscard]] std::optional<std::uint64_t> offset_of_last_rounds(std::uint64_t first, std::uint64_t end,
+                                                                 std::uint64_t rounds, const ReadBack& read);
 
 }  // namespace anel::command

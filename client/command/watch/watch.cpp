@@ -1,4 +1,5 @@
 // `anel watch`: shows output.txt as it grows, from a file here, or from the feeds of nodes (watch_feed.cpp).
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -6,8 +7,6 @@
 
 #include "client/command/commands.hpp"
 #include "client/command/watch/follower.hpp"
-#include "client/command/watch/growing_file.hpp"
-#include "client/command/watch/last_rounds.hpp"
 #include "client/command/watch/watch_feed.hpp"
 #include "common/lines.hpp"
 #include "ring/inspect/durable_end.hpp"
@@ -21,7 +20,7 @@ struct WatchOptions {
 };
 
 /// @param whole  a folder was named, so "start" means the start of its oldest file
-std::optional<std::uint64_t> start_of(const WatchFeedOptions& options, bool whole, const Follower& follower) {
+std::optional<std::uint64_t> start_of(const WatchFeedOptions& options, bool whole, Follower& follower) {
     if (options.offset) return options.offset;
     if (options.from == "start") return whole ? follower.begin() : follower.newest();
     return follower.offset_of_last_rounds(parse_number(options.from).value_or(0));
@@ -59,7 +58,7 @@ int follow_file(const std::string& where, const WatchFeedOptions& options) {
         // A file that is created later is shown from its start or from --offset, whatever --from says.
         follower.seek(options.offset.value_or(0));
     }
-    if (is_mounted_alone(path)) {
+    if (is_mount(AT_FDCWD, path.string())) {
         fmt::print(stderr,
                    "anel watch: {} is a mount of its own, which stays with this file when the output goes on in a "
                    "new one: mount the whole folder\n",

@@ -83,11 +83,10 @@ private:
     }
 
     bool go_back(std::uint64_t rounds) {
-        const auto first = cursor_.begin();  // only what is still there counts
         const auto begin =
-            offset_of_last_rounds(cursor_.end() - first, rounds,
-                                  [&](std::uint64_t from, std::size_t bytes) { return read(first + from, bytes); });
-        if (begin) cursor_.seek(first + *begin);
+            offset_of_last_rounds(cursor_.begin(), cursor_.end(), rounds,
+                                  [&](std::uint64_t from, std::size_t bytes) { return read(from, bytes); });
+        if (begin) cursor_.seek(*begin);
         return begin.has_value();
     }
 

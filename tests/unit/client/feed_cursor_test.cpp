@@ -108,11 +108,12 @@ BOOST_AUTO_TEST_CASE(the_last_rounds_are_found_across_the_edges_of_blocks) {
     }
     const auto read = [&](std::uint64_t begin, std::size_t size) { return std::optional{text.substr(begin, size)}; };
     for (std::size_t rounds = 1; rounds < begins.size(); ++rounds) {
-        BOOST_TEST((offset_of_last_rounds(text.size(), rounds, read) == begins[begins.size() - rounds]));
+        BOOST_TEST((offset_of_last_rounds(0, text.size(), rounds, read) == begins[begins.size() - rounds]));
     }
-    BOOST_TEST((offset_of_last_rounds(text.size(), 0, read) == text.size()));
-    BOOST_TEST((offset_of_last_rounds(text.size(), 1000, read) == 0U));
-    BOOST_TEST((!offset_of_last_rounds(text.size(), 1, [](auto, auto) { return std::optional<std::string>{}; })));
+    BOOST_TEST((offset_of_last_rounds(0, text.size(), 0, read) == text.size()));
+    BOOST_TEST((offset_of_last_rounds(0, text.size(), 1000, read) == 0U));
+    BOOST_TEST((offset_of_last_rounds(begins[3], text.size(), 1000, read) == begins[3]));
+    BOOST_TEST((!offset_of_last_rounds(0, text.size(), 1, [](auto, auto) { return std::optional<std::string>{}; })));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
