@@ -37,6 +37,6 @@ add_executable(anel
   command/export/export.cpp
   command/status/status.cpp
   command/up/demo.cpp command/up/up.cpp
-  command/watch/feed_link.cpp command/watch/watch.cpp command/watch/watch_feed.cpp command/watch/watch_printer.cpp)
+  command/watch/watch.cpp command/watch/watch_feed.cpp command/watch/watch_printer.cpp)
 target_link_libraries(anel PRIVATE
   anel_client anel_local_ring anel_ask anel_doctor ring_inspect CLI11::CLI11 PkgConfig::zmq nlohmann_json::nlohmann_json)

@@ -7,20 +7,15 @@
 
 #include "client/command/commands.hpp"
 #include "client/command/watch/follower.hpp"
-#include "client/command/watch/watch_feed.hpp"
+#include "client/command/watch/watch.hpp"
 #include "common/lines.hpp"
 #include "ring/inspect/durable_end.hpp"
 
 namespace anel::command {
 namespace {
 
-struct WatchOptions {
-    std::vector<std::string> where;
-    WatchFeedOptions feed;  ///< its options are those for a file, too, except the ones that only a feed has
-};
-
 /// @param whole  a folder was named, so "start" means the start of its oldest file
-std::optional<std::uint64_t> start_of(const WatchFeedOptions& options, bool whole, Follower& follower) {
+std::optional<std::uint64_t> start_of(const WatchOptions& options, bool whole, Follower& follower) {
     if (options.offset) return options.offset;
     if (options.from == "start") return whole ? follower.begin() : follower.newest();
     return follower.offset_of_last_rounds(parse_number(options.from).value_or(0));
@@ -35,7 +30,7 @@ bool round_ends_at(std::uint64_t end, const std::filesystem::path& path) {
     return !mark || mark->offset == end;
 }
 
-int follow_file(const std::string& where, const WatchFeedOptions& options) {
+int follow_file(const std::string& where, const WatchOptions& options) {
     std::filesystem::path path = where.empty() ? default_data_folder() : where;
     std::error_code ignored;
     const bool whole = std::filesystem::is_directory(path, ignored);
@@ -84,25 +79,18 @@ int follow_file(const std::string& where, const WatchFeedOptions& options) {
     return exit_success;
 }
 
-int watch(WatchOptions& options) {
-    auto& feed = options.feed;
-    if (feed.from != "start" && feed.from != "end" && !parse_number(feed.from)) {
-        return fail("watch", fmt::format("--from {}: start, end or a number of rounds is allowed", feed.from),
+int run(const WatchOptions& options) {
+    if (options.from != "start" && options.from != "end" && !parse_number(options.from)) {
+        return fail("watch", fmt::format("--from {}: start, end or a number of rounds is allowed", options.from),
                     exit_usage);
     }
-    if (options.where.size() <= 1 && (options.where.empty() || !is_feed_address(options.where.front()))) {
-        if (!feed.ledger.empty() || feed.position) {
-            return fail("watch", "--ledger and --position: allowed with tcp://host:port of a feed", exit_usage);
-        }
-        return follow_file(options.where.empty() ? "" : options.where.front(), feed);
+    const auto where = options.where.empty() ? "" : options.where.front();
+    const bool from_feeds = options.where.size() > 1 || where.starts_with(feed_scheme);
+    if (!from_feeds && (!options.ledger.empty() || options.position)) {
+        return fail("watch", "--ledger and --position: allowed with tcp://host:port of a feed", exit_usage);
     }
-    feed.addresses = options.where;
-    return watch_feed(feed);
-}
-
-int run(WatchOptions& options) {
-    const int exit_code = watch(options);
-    const bool early = exit_code == exit_success && signalled() && (options.feed.until_end || options.feed.position);
+    const int exit_code = from_feeds ? watch_feed(options) : follow_file(where, options);
+    const bool early = exit_code == exit_success && signalled() && (options.until_end || options.position);
     return early ? fail("watch", "stopped before the end", exit_incomplete) : exit_code;
 }
 
@@ -110,25 +98,24 @@ int run(WatchOptions& options) {
 
 Command watch_command() {
     auto options = std::make_shared<WatchOptions>();
-    auto& feed = options->feed;
     Command command{"watch", "Follow output.txt as it grows, from the file or from the feeds of nodes",
                     [options] { return run(*options); }};
     command.add("where", &options->where,
                 "The data folder or the file (default: ANEL_DATA, shared_data or .); or the feeds of nodes, without "
                 "the volume: where one is silent the next goes on from the same byte",
                 "FOLDER|FILE|tcp://HOST:PORT...");
-    command.add("--from", &feed.from, "Begin at the start, the end, or N rounds before the end", "start|end|N")
+    command.add("--from", &options->from, "Begin at the start, the end, or N rounds before the end", "start|end|N")
         .show_default = true;
-    command.add("--offset", &feed.offset, "Begin at this byte of the output", "BYTES").excludes = {"--from"};
-    command.add("--ledger", &feed.ledger, "With a feed: refuse any ledger but this one, to which --offset belongs",
+    command.add("--offset", &options->offset, "Begin at this byte of the output", "BYTES").excludes = {"--from"};
+    command.add("--ledger", &options->ledger, "With a feed: refuse any ledger but this one, to which --offset belongs",
                 "NAME");
-    add_key_option(command, feed.key_file);
-    command.add("--json", &feed.print.json,
+    add_key_option(command, options->key_file);
+    command.add("--json", &options->print.json,
                 "Print one JSON object for each message, with its text escaped as in the file");
-    command.add("--until", &feed.print.until_rounds, "Stop after this many rounds", "ROUNDS");
-    command.add("--count", &feed.print.count, "Stop after this many messages", "MESSAGES");
-    command.add("--until-end", &feed.until_end, "Stop at the current end instead of following");
-    command.add("--position", &feed.position,
+    command.add("--until", &options->print.until_rounds, "Stop after this many rounds", "ROUNDS");
+    command.add("--count", &options->print.count, "Stop after this many messages", "MESSAGES");
+    command.add("--until-end", &options->until_end, "Stop at the current end instead of following");
+    command.add("--position", &options->position,
                 "With a feed: print the ledger's name, the number of durable bytes and their last round, and stop");
     command.footer =
         "Exit code: 0 shown, or ended by Ctrl-C, 1 another ledger, or output is missing or cannot be read,\n"

@@ -1,4 +1,4 @@
-// `anel watch tcp://...`: shows the output from the feeds of nodes, without the volume.
+// What the two halves of `anel watch` share: one reads a file, the other the feeds of nodes.
 #pragma once
 
 #include <optional>
@@ -9,10 +9,12 @@
 
 namespace anel::command {
 
-struct WatchFeedOptions {
-    std::vector<std::string> addresses;   ///< tcp://host:port, tried in this order
+inline constexpr std::string_view feed_scheme = "tcp://";
+
+struct WatchOptions {
+    std::vector<std::string> where;       ///< a folder or a file; or tcp://host:port of feeds, tried in this order
     std::string key_file;                 ///< empty: none
-    std::string from = "end";             ///< start, end, or a number of rounds; was checked
+    std::string from = "end";             ///< start, end, or a number of rounds
     std::optional<std::uint64_t> offset;  ///< instead of `from`
     std::string ledger;                   ///< the ledger to which the offset belongs; empty: any
     bool until_end = false;
@@ -20,8 +22,7 @@ struct WatchFeedOptions {
     PrintOptions print;
 };
 
-[[nodiscard]] bool is_feed_address(const std::string& text);
-/// @return the exit code.
-int watch_feed(const WatchFeedOptions& options);
+/// @return the exit code
+int watch_feed(const WatchOptions& options);
 
 }  // namespace anel::command
