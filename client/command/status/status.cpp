@@ -33,7 +33,7 @@ struct StatusOptions {
     int interval_ms = 1000;
 };
 
-nlohmann::json json_of(const std::vector<NodeAnswer>& answers, Health health) {
+nlohmann::json answers_as_json(const std::vector<NodeAnswer>& answers, Health health) {
     auto nodes = nlohmann::json::array();
     for (const auto& answer : answers) {
         nlohmann::json one{{"address", answer.address}, {"answered", answer.status.has_value()}};
@@ -120,7 +120,7 @@ int watch(const StatusOptions& options, const std::vector<std::string>& nodes) {
         const auto answers = ask_all(nodes, options.timeout_ms);
         if (signalled()) break;
         if (options.json) {
-            auto json = json_of(answers, health_of(answers));
+            auto json = answers_as_json(answers, health_of(answers));
             json["time_ms"] = std::chrono::duration_cast<std::chrono::milliseconds>(wall.time_since_epoch()).count();
             print_json_line(json);
         } else {
@@ -159,7 +159,7 @@ int run(const StatusOptions& options) {
     const auto answers = ask_all(*nodes, options.timeout_ms);
     if (options.page) return print_pages(options, answers);
     const auto health = health_of(answers);
-    if (options.json) print_json(json_of(answers, health));
+    if (options.json) print_json(answers_as_json(answers, health));
     else fmt::print("{}\nring: {}\n", fmt::join(table_of(answers), "\n"), name_of(health));
     if (options.healthy && std::ranges::all_of(answers, is_serving)) return exit_success;
     return exit_code_of(health);
