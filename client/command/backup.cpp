@@ -1,4 +1,4 @@
-// `anel backup`: copies a whole ledger. Its ring may run meanwhile.
+// `anel backup`: copies a whole ledger. The ring may keep running.
 // `anel migrate`: makes such copies of a ring that has stopped, one for each machine that it moves to.
 #include <fmt/format.h>
 
@@ -15,7 +15,7 @@ struct BackupFlags {
     bool json = false;
 };
 
-void tell(const BackupReport& report, const BackupFlags& flags) {
+void print_report(const BackupReport& report, const BackupFlags& flags) {
     if (flags.json) {
         print_json({{"sound", report.sound()},
                     {"last_round", report.last_round.value},
@@ -38,7 +38,7 @@ void tell(const BackupReport& report, const BackupFlags& flags) {
 int run(const BackupFlags& flags) {
     const auto report = backup(flags.folder, flags.target);
     if (!report) return fail("backup", report.error());
-    tell(*report, flags);
+    print_report(*report, flags);
     if (!report->sound()) return fail("backup", unsound_copy_of(flags.folder).value());
     return exit_success;
 }
@@ -62,13 +62,13 @@ int run(const MigrateFlags& flags) {
 
 Command backup_command() {
     auto flags = std::make_shared<BackupFlags>();
-    Command command{"backup", "Copy a whole ledger, also while the ring runs", [flags] { return run(*flags); }};
+    Command command{"backup", "Copy a whole ledger, even while the ring runs", [flags] { return run(*flags); }};
     command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
-    command.add("target", &flags->target, "An empty folder, or a new one", "TARGET").required = true;
+    command.add("target", &flags->target, "An empty or new folder", "TARGET").required = true;
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
-        "The copy has all that was decided when the command began, and is read back.\n"
-        "Exit code: 0 copied, 1 it could not be copied whole, 2 usage: no ledger there, or TARGET is not empty.\n\n"
+        "The copy has everything that was decided when the command began. It is read back and checked.\n"
+        "Exit code: 0 copied, 1 the copy is incomplete, 2 usage: there is no ledger, or TARGET is not empty.\n\n"
         "Example:\n  anel backup shared_data /backups/monday\n"
         "  anel repair --adopt /backups/monday    # makes the copy a ledger of its own; then start a ring on it";
     return command;
@@ -81,8 +81,8 @@ Command migrate_command() {
     command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
     command.add("targets", &flags->targets, "An empty or new folder for each machine", "TARGET").required = true;
     command.footer =
-        "No node may run, so every copy has all that was ever acked. Sequences, sessions and keys go on.\n"
-        "Exit code: 0 copied, 1 it could not be copied whole, 2 usage: a node runs, or a TARGET is not empty.\n\n"
+        "All nodes must be stopped, so that each copy has every acked message. Sequences, sessions and keys are kept.\n"
+        "Exit code: 0 copied, 1 a copy is incomplete, 2 usage: a node is running, or a TARGET is not empty.\n\n"
         "Example:\n  anel migrate shared_data for-a for-b for-c";
     return command;
 }

@@ -33,8 +33,8 @@ int run_command_line(const std::vector<Command>& commands, int argc, char** argv
     app.require_subcommand(1);
     app.footer(
         "Examples:\n  anel up                         a ring of five nodes and five clients on this machine\n"
-        "  anel send \"hello, ring\"         push a message, wait until it is durable\n"
-        "  anel COMMAND --help             more, with an example each");
+        "  anel send \"hello, ring\"         push a message and wait until it is durable\n"
+        "  anel COMMAND --help             the options of a command, with an example");
     for (const auto& command : commands) {
         auto* subcommand = app.add_subcommand(command.name, command.summary)->footer(command.footer);
         for (const auto& option : command.options) add_option(*subcommand, option);

@@ -21,14 +21,13 @@ void remember(int) { signal_seen = 1; }
 void add_nodes_option(Command& command, std::string& nodes) {
     nodes = "127.0.0.1:5000..5004";
     auto& option =
-        command.add("--nodes", &nodes, "Nodes, host:port with commas between; host:5000..5004 stands for five", "LIST");
+        command.add("--nodes", &nodes, "Comma-separated list of host:port; host:5000..5004 means five ports", "LIST");
     option.variable = "ANEL_NODES";
     option.show_default = true;
 }
 
 void add_key_option(Command& command, std::string& key_file) {
-    command
-        .add("--key", &key_file, "The file that anel key new made for this client; the address stays the same", "FILE")
+    command.add("--key", &key_file, "This client's key file from anel key new; the addresses stay the same", "FILE")
         .variable = "ANEL_KEY";
 }
 

@@ -10,7 +10,7 @@
 
 namespace anel::command {
 
-// Exit codes that all commands have (docs/OPERATIONS.md, section 8). The other ones are in the file of their command.
+// Exit codes that all commands have (docs/OPERATIONS.md, section 8). The others are defined with their command.
 inline constexpr int exit_success = 0;
 inline constexpr int exit_incomplete = 1;
 inline constexpr int exit_usage = 2;
@@ -35,7 +35,7 @@ Command key_command();
 void add_nodes_option(Command& command, std::string& nodes);
 /// Adds `--key`. Its default is ANEL_KEY.
 void add_key_option(Command& command, std::string& key_file);
-/// The folder of output.txt if none is named: ANEL_DATA, else ./shared_data, else the present folder.
+/// The folder of output.txt if none is named: ANEL_DATA, else ./shared_data, else the current folder.
 [[nodiscard]] std::string default_data_folder();
 
 /// Prints "anel COMMAND: text" to standard error, and returns `exit_code`.

@@ -1,5 +1,5 @@
-// `anel completion`: prints a script with which a shell completes this command line. It is made from the command line
-// itself, so it always knows what that knows.
+// `anel completion`: prints a completion script for a shell. It is generated from the definition of the command line,
+// so it is always up to date.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -18,7 +18,7 @@ struct Offer {
     bool paths = false;
 };
 
-/// The name of the value tells: "start|end|N" offers `start` and `end`, and "FILE" offers paths.
+/// The name of the value decides: "start|end|N" offers `start` and `end`, and "FILE" offers paths.
 Offer offer_for(const Option& option) {
     Offer offer{option.one_of};
     for (std::string_view rest = option.value_name; !rest.empty();) {

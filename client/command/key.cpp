@@ -1,4 +1,4 @@
-// `anel key`: gives keys to clients, and takes them away.
+// `anel key`: creates, lists and revokes the keys of clients.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -32,8 +32,8 @@ auto refusal(std::string text) { return failure(ErrorCode::bad_configuration, st
 /// The certificate of a new client, with both halves.
 Result<Certificate> make_certificate(const KeyOptions& options) {
     if (!is_client_name(options.name)) {
-        return refusal(fmt::format(
-            "'{}' is no name for a client: 1 to 40 letters, digits, '.', '_' and '-' are allowed", options.name));
+        return refusal(fmt::format("'{}' is not a valid client name: use 1 to 40 letters, digits, '.', '_' and '-'",
+                                   options.name));
     }
     auto pair = ANEL_TRY(new_key_pair());
     Certificate made{pair.shown, pair.secret, {}};
@@ -51,7 +51,7 @@ Result<void> write_for_client(FileSystem& files, const std::string& path, Certif
     certificate.metadata["server"] = server.public_key;
     const Descriptor file{::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
     if (!file.valid()) {
-        return refusal(fmt::format("cannot make {} in the present folder: {}", path, std::strerror(errno)));
+        return refusal(fmt::format("cannot make {} in the current folder: {}", path, std::strerror(errno)));
     }
     return write_all(files, file.get(), {as_bytes(text_of(certificate))}, 0, "key.client", path);
 }
@@ -69,14 +69,13 @@ Result<int> make_key(FileSystem& files, const KeyOptions& options) {
     const auto added = let_in(files, folders, options.name, {certificate.public_key, {}, certificate.metadata});
     if (!added.value_or(false)) ::unlink(path.c_str());
     if (!ANEL_TRY(added)) {
-        return refusal(
-            fmt::format("{0} has a key already: choose another name, or take that one away with anel key remove {0}",
-                        options.name));
+        return refusal(fmt::format(
+            "{0} has a key already: choose another name, or revoke that key with anel key remove {0}", options.name));
     }
-    fmt::print("{}: give this file to the client, which names it with --key or ANEL_KEY\n", path);
-    if (others.empty()) fmt::print("It is the first key: from now on the ring serves nobody without one.\n");
+    fmt::print("{}: give this file to the client, which passes it with --key or ANEL_KEY\n", path);
+    if (others.empty()) fmt::print("This is the first key: from now on the ring serves only clients with a key.\n");
     if (!is_named(folders.anel.get(), "ledger").value_or(true)) {
-        fmt::print("There is no ledger in {} yet. The key counts for the ring that starts there.\n", options.data);
+        fmt::print("There is no ledger in {} yet. The key will apply to the ring that starts there.\n", options.data);
     }
     return exit_success;
 }
@@ -92,7 +91,7 @@ int list_keys(const Folders& folders, const std::vector<std::string>& names, con
         }
         const auto& [ids, push, read, rate] = client->rights;
         const auto* may = !push ? "read" : read ? "push, read" : "push";
-        const auto limit = rate == 0 ? "" : fmt::format("; {} bytes a second at each node", rate);
+        const auto limit = rate == 0 ? "" : fmt::format("; {} bytes per second at each node", rate);
         if (!options.json) fmt::print("{}: may {} as {}{}\n", name, may, fmt::join(ids, ", "), limit);
         list.push_back({{"name", name}, {"ids", ids}, {"push", push}, {"read", read}});
         if (rate != 0) list.back()["rate"] = rate;
@@ -107,11 +106,12 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const std::vec
     if (!options.open && names == std::vector{options.name}) {
         return refusal(
             fmt::format("{} has the last key, and without any the ring serves everybody: make another one "
-                        "first, or say --open",
+                        "first, or pass --open",
                         options.name));
     }
     const bool removed = ANEL_TRY(shut_out(files, folders, options.name));
-    if (!removed) return refusal(fmt::format("{} has no key; anel key list shows who has", options.name));
+    if (!removed)
+        return refusal(fmt::format("{} has no key; anel key list lists the clients that have one", options.name));
     return exit_success;
 }
 
@@ -137,26 +137,25 @@ int run(const KeyOptions& options) {
 
 Command key_command() {
     auto options = std::make_shared<KeyOptions>();
-    Command command{"key", "Give keys to clients, list them, take them away", [options] { return run(*options); }};
+    Command command{"key", "Create, list and revoke the keys of clients", [options] { return run(*options); }};
     auto& action = command.add("action", &options->action, "What to do");
     action.required = true;
     action.one_of = {"new", "list", "remove"};
     command.add("name", &options->name, "The client: letters, digits, '.', '_' and '-'", "NAME");
     command.add("--data", &options->data, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
     command.add("--ids", &options->ids,
-                "new: client ids that it may use, with commas between; a * may end one (default: NAME, NAME/*)",
-                "LIST");
-    command.add("--rights", &options->rights, "new: push, or read for the output (default: both)", "LIST");
-    command.add("--rate", &options->rate, "new: bytes a second that it may push at each node (default: no limit)",
+                "new: comma-separated client ids that it may use; each may end in * (default: NAME, NAME/*)", "LIST");
+    command.add("--rights", &options->rights, "new: push (messages), read (the output), or both (the default)", "LIST");
+    command.add("--rate", &options->rate, "new: bytes per second that it may push at each node (default: no limit)",
                 "BYTES");
-    command.add("--open", &options->open, "remove: also the last key, after which the ring serves everybody");
+    command.add("--open", &options->open, "remove: allow removing the last key, after which the ring serves everybody");
     command.add("--json", &options->json, "list: print JSON");
     command.footer =
-        "As soon as one client has a key, nodes serve nobody without one. `new` writes NAME.key_secret into the "
-        "present\n"
-        "folder: all that the client needs. Nodes need no restart.\n"
-        "Exit code: 0 done, 1 a file cannot be read or written, 2 usage; nothing was done.\n\n"
-        "Example:\n  anel key new alice --data shared_data\n  anel send --key alice.key_secret \"hello, ring\"";
+        "Once any client has a key, nodes serve only clients with a key. Nodes need no restart.\n"
+        "`new` writes NAME.key_secret into the current folder; that file is all the client needs.\n"
+        "Exit code: 0 done, 1 a file cannot be read or written, 2 usage (nothing was done).\n\n"
+        "Example:\n  anel key new alice --data shared_data\n"
+        "  anel send --key alice.key_secret \"hello, ring\"";
     return command;
 }
 

@@ -10,7 +10,7 @@
 
 namespace anel::command {
 
-/// Does nothing if the folder is there. Its parent has to exist.
+/// Does nothing if the folder exists. Its parent has to exist.
 [[nodiscard]] inline std::error_code make_lasting_folder(const std::filesystem::path& path) {
     std::error_code error;
     if (!std::filesystem::create_directory(path, error)) return error;

@@ -1,4 +1,4 @@
-// Tells whether a program can listen at a port of this machine.
+// Checks whether a program can listen on a port of this machine.
 #pragma once
 
 #include <cstdint>
@@ -6,8 +6,8 @@
 
 namespace anel::command {
 
-/// Why no program can listen there, in the words of the system; empty: one can.
-/// @param host  as a node is told: a number, "localhost", or "*"
+/// The system's reason why no program can listen there; empty: the port is free.
+/// @param host  as in a node's settings: a numeric address, "localhost", or "*"
 [[nodiscard]] std::string listening_problem(const std::string& host, std::uint16_t port);
 
 }  // namespace anel::command

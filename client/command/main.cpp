@@ -1,4 +1,4 @@
-// `anel`: the command that people use for a ring.
+// `anel`: the command-line tool for a ring.
 #include <algorithm>
 #include <csignal>
 #include <cstdio>

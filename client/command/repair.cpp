@@ -66,12 +66,11 @@ Command repair_command() {
     command.add("--dry-run", &flags->dry_run, "Only print what would be done; the nodes may be running");
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
-        "All nodes must be stopped. Writes into output.txt what the journal still has where it differs.\n"
-        "Exit code: 0 repaired, adopted or nothing to do, 1 something cannot be restored, 2 nothing to repair there, "
-        "or "
-        "a node runs.\n\n"
-        "Examples:\n  anel repair --dry-run shared_data\n  anel repair --adopt shared_data    # after restoring a "
-        "backup";
+        "Rewrites the parts of output.txt that differ from the journal. All nodes must be stopped.\n"
+        "Exit code: 0 repaired, adopted or nothing to do, 1 something cannot be restored,\n"
+        "2 the folder has nothing to repair, or a node is running.\n\n"
+        "Examples:\n  anel repair --dry-run shared_data\n"
+        "  anel repair --adopt shared_data    # after restoring a backup";
     return command;
 }
 

@@ -1,4 +1,4 @@
-// `anel send`: push messages and wait until they are durable.
+// `anel send`: pushes messages and waits until they are durable.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
@@ -193,7 +193,7 @@ void print_list(const char* what, const std::vector<Failed>& list) {
     }
 }
 
-/// Says what to do about messages that are not durable. Each advice is printed once.
+/// Prints what to do about messages that are not durable. Each hint is printed once.
 void print_advice(const SendOptions& options, const Client& client, const Tally::Result& result) {
     const auto any_begins_with = [&](std::string_view code) {
         const auto begins = [&](const Failed& one) { return one.why.starts_with(code); };
@@ -204,27 +204,25 @@ void print_advice(const SendOptions& options, const Client& client, const Tally:
     const auto advise = [](bool applies, std::string_view text) {
         if (applies) fmt::print(stderr, "what to do: {}\n", text);
     };
-    advise(
-        any_begins_with("conflict"),
-        fmt::format("another process pushes under client id '{}'. Let one run at a time, or give each an --id and an "
-                    "--outbox of its own",
-                    client.client_id()));
-    advise(
-        any_begins_with("session_retired"),
-        fmt::format("the ring has forgotten client id '{}', which was idle for long. Send again", client.client_id()));
+    advise(any_begins_with("conflict"), fmt::format("another process is pushing under client id '{}'. Run one at a "
+                                                    "time, or give each its own --id and --outbox",
+                                                    client.client_id()));
+    advise(any_begins_with("session_retired"),
+           fmt::format("the ring has forgotten client id '{}', which was idle for too long. Send again",
+                       client.client_id()));
     advise(any_begins_with("too_many_sessions"), "wait, or raise ANEL_SESSIONS on all nodes");
     advise(any_begins_with("no_ring") || any_begins_with("shutting_down"),
-           "anel status and anel doctor say what keeps the nodes from each other");
-    advise(any_begins_with("disk_full"), "make room on the disk of the data folder; the ring goes on by itself");
-    advise(any_begins_with("ledger_away"), "look at the servers that ANEL_LEDGER names; the ring goes on by itself");
-    advise(any_begins_with("wrong_name"), "leave --id out, or take one that the key is for; anel key list shows them");
-    advise(any_begins_with("key_needed"), "name your key with --key; anel key new makes one");
+           "anel status and anel doctor show why the nodes cannot form a ring");
+    advise(any_begins_with("disk_full"), "make room on the disk of the data folder; the ring resumes by itself");
+    advise(any_begins_with("ledger_away"), "check the servers in ANEL_LEDGER; the ring resumes by itself");
+    advise(any_begins_with("wrong_name"), "leave --id out, or use one that the key allows; anel key list shows them");
+    advise(any_begins_with("key_needed"), "pass your key with --key; anel key new makes one");
     advise(any_begins_with("busy"),
-           "the ring has more than it can write now, or your key has a rate; try again with a longer --retry-for");
+           "the ring is overloaded, or your key has a rate limit; try again with a longer --retry-for");
     advise(!result.unknown.empty(),
-           "look in output.txt which messages of unknown outcome stand there, and send the others again");
+           "check which messages of unknown outcome are in output.txt, and send the others again");
     if (!result.unknown.empty() && !options.outbox.empty()) {
-        fmt::print(stderr, "{}.unknown has all of them, one a line\n", options.outbox);
+        fmt::print(stderr, "{}.unknown has all of them, one per line\n", options.outbox);
     }
     advise(!result.kept.empty(),
            fmt::format("run anel send --outbox {} again: it sends what is kept, exactly once", options.outbox));
@@ -259,7 +257,7 @@ int report(const SendOptions& options, const Client& client, const Tally::Result
 
 int run(const SendOptions& options) {
     if (options.messages.empty() && options.file.empty() && options.outbox.empty()) {
-        return fail("send", "nothing to send; messages as arguments, - for lines of standard input, or --file",
+        return fail("send", "nothing to send; give messages as arguments, - for lines of standard input, or --file",
                     exit_usage);
     }
     const Descriptor file{options.file.empty() ? -1 : ::open(options.file.c_str(), O_RDONLY | O_CLOEXEC)};
@@ -317,7 +315,7 @@ Command send_command() {
     command.add("--timestamp", &options->timestamp, "Timestamp of each message (default: now, in microseconds)", "T");
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
-    command.add("--first-node", &options->first_node, "Which of the nodes to try first, counted from 0");
+    command.add("--first-node", &options->first_node, "Which node to try first, counted from 0");
     command.add("--outbox", &options->outbox,
                 "Keep each message in this file until it is acked; the next run sends what is left, exactly once "
                 "unless the machine crashed or lost power",
@@ -327,9 +325,10 @@ Command send_command() {
     command.add("--json", &options->json, "Print the summary as one JSON object");
     command.add("--quiet", &options->quiet, "Print failures only");
     command.footer =
-        "Exit code: 0 all durable, 1 some refused, or the input was not read to its end (as after Ctrl-C),\n"
-        "2 usage, 3 some unknown, or kept in the outbox (listed).\n\n"
-        "Examples:\n  anel send \"hello, ring\"\n  journalctl -f | anel send --id journal -";
+        "Exit code: 0 all durable, 1 some were refused, or the input was not read to its end (as after Ctrl-C),\n"
+        "2 usage, 3 some have an unknown outcome or are kept in the outbox (they are listed).\n\n"
+        "Examples:\n  anel send \"hello, ring\"\n"
+        "  journalctl -f | anel send --id journal -";
     return command;
 }
 

@@ -27,7 +27,7 @@ struct Failed {
     std::string why;
 };
 
-/// Two threads use this: one pushes, and the client's own thread tells the outcomes.
+/// Two threads use this: one pushes, and the client's own thread reports the outcomes.
 class Tally {
 public:
     struct Result {
@@ -99,7 +99,7 @@ private:
     }
 
     std::mutex mutex_;
-    std::deque<std::string> texts_;  ///< of the messages after the first `dropped_`
+    std::deque<std::string> texts_;  ///< the messages after the first `dropped_`
     std::uint64_t dropped_ = 0;
     std::uint64_t settled_ = 0;
     Result result_;

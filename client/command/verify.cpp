@@ -66,8 +66,8 @@ Command verify_command() {
     command.add("--quiet", &flags->quiet, "Print only differences");
     command.add("--json", &flags->json, "Print the report as JSON").excludes = {"--quiet"};
     command.footer =
-        "Reads only; the ring may run.\n"
-        "Exit code: 0 all agrees, 1 something differs, 2 there is nothing to audit.\n\n"
+        "It only reads, so the ring may be running.\n"
+        "Exit code: 0 everything matches, 1 something differs, 2 there is nothing to audit.\n\n"
         "Example:\n  anel verify shared_data";
     return command;
 }

@@ -208,7 +208,7 @@ class Keys(unittest.TestCase):
     def test_bad_input_gets_one_line(self):
         self.anel("key", "new", "alice")
         pathlib.Path(self.path("empty")).write_text("")
-        for arguments, why in [(["key", "new", "../alice"], "no name for a client"),
+        for arguments, why in [(["key", "new", "../alice"], "not a valid client name"),
                                (["key", "new", "bob", "--ids", "a*b"], "ids 'a*b'"),
                                (["key", "new", "bob", "--rights", "write"], "rights 'write'"),
                                (["key", "new"], "the NAME of a client"),

@@ -132,7 +132,7 @@ class Clients(unittest.TestCase):
                 first.wait()
             self.assertIn(first.returncode, (1, 3), said + complaint)
             self.assertIn("conflict", complaint)
-            self.assertIn("what to do: another process pushes under client id 'twin'", complaint)
+            self.assertIn("what to do: another process is pushing under client id 'twin'", complaint)
             self.assertIn("--id", complaint)
             self.assertEqual(ring.output().messages, [b"of the first", b"of the second"])
 
@@ -193,7 +193,7 @@ class Clients(unittest.TestCase):
             self.assertEqual(first.wait(60), 3)  # though more lines could come
             complaint = first.stderr.read()
             self.assertIn("kept: message 2: 'too late': conflict: ", complaint)
-            self.assertIn("what to do: another process pushes under client id", complaint)
+            self.assertIn("what to do: another process is pushing under client id", complaint)
             self.assertNotIn("unknown", complaint)
             self.assertEqual(second.communicate("more\n", timeout=60)[1], "")
             self.assertEqual(second.returncode, 0)

@@ -66,7 +66,7 @@ class Doctor(unittest.TestCase):
                              [f"node {node} takes messages" for node in range(3)])
             self.assertEqual(code, 0)
             _, found, _ = self.ask(ANEL_BIND="*", **environment)
-            self.assert_finding(found["client keys"], "warn", "whoever reaches the client port may push")
+            self.assert_finding(found["client keys"], "warn", "anyone who can reach the client port may push")
             ring.nodes[2].kill()
             ring.nodes[0].pause()
             code, found, _ = self.ask("--timeout-ms", "500", **environment)
@@ -82,7 +82,7 @@ class Doctor(unittest.TestCase):
 
     def test_a_named_node_that_does_not_live_on_this_folder(self):
         code, found, _ = self.ask(ANEL_PEERS=f"0=127.0.0.1:{self.ports[1]},1=127.0.0.1:{self.ports[2]}")
-        self.assert_finding(found["node 1"], "warn", "no such node lives", "another data folder")
+        self.assert_finding(found["node 1"], "warn", "no such node is running", "another data folder")
         self.assertEqual(code, 1)
 
     def test_a_name_that_leads_nowhere(self):

@@ -68,7 +68,7 @@ class Export(unittest.TestCase):
         wait_until(lambda: os.path.exists(self.path("output.000001.jsonl")), 20, "the first piece is exported")
         busy = self.export(code=2)
         self.assertEqual(len(busy.splitlines()), 1)
-        self.assertIn("another anel export is at work", busy)
+        self.assertIn("another anel export is using", busy)
         self.piece(2, ["two"])
         wait_until(lambda: os.path.exists(self.path("output.000002.jsonl")), 20, "the second piece is exported")
         process.send_signal(signal.SIGTERM)

@@ -137,7 +137,7 @@ class Keys(unittest.TestCase):
         with RingWithKeys(nodes=1) as ring:
             ring.anel_key("new", "alice", "--rate", "500000")
             self.assertEqual(ring.anel("key", "list", "--data", ring.data).stdout,
-                             "alice: may push, read as alice, alice/*; 500000 bytes a second at each node\n")
+                             "alice: may push, read as alice, alice/*; 500000 bytes per second at each node\n")
             lines = [f"{number:01000}" for number in range(2000)]
             begun = time.monotonic()
             done = ring.anel("send", "--quiet", "--key", ring.key("alice"), "-", input="\n".join(lines) + "\n")

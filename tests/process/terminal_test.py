@@ -175,9 +175,9 @@ class Scripts(unittest.TestCase):
             taken.bind(("127.0.0.1", rows[1] + 1))
             taken.listen()
             overlapping = [rows[0], rows[0] + 1]
-            for ports, told in ((rows, rf"http-base-port {rows[1]}: node 1 cannot have port {rows[1] + 1}: Address already"),
-                                ([rows[0], 65535], "http-base-port 65535: 2 ports in a row from 1 to 65535 are allowed"),
-                                (overlapping, rf"http-base-port {rows[0] + 1}: --base-port {rows[0]} has ports of it")):
+            for ports, told in ((rows, rf"http-base-port {rows[1]}: node 1 cannot use port {rows[1] + 1}: Address already"),
+                                ([rows[0], 65535], "http-base-port 65535: 2 consecutive ports between 1 and 65535 are needed"),
+                                (overlapping, rf"http-base-port {rows[0] + 1}: its ports overlap those of --base-port {rows[0]}")):
                 arguments = [word for flag, port in zip(flags, ports) for word in (flag, str(port))]
                 done = subprocess.run([ANEL, "up", "--nodes", "2", "--data", f"{folder}/ring", *arguments],
                                       capture_output=True, text=True, timeout=60, check=False)

@@ -11,7 +11,7 @@ namespace anel::command::doctor {
 
 enum class Level {
     ok,    ///< as it should be
-    warn,  ///< a node works with it, but somebody should have a look
+    warn,  ///< a node works with it, but somebody should check it
     fail,  ///< until this is corrected, a node does not start or no ring can form
 };
 
@@ -23,19 +23,19 @@ struct Finding {
 };
 using Findings = std::vector<Finding>;
 
-/// Whether the data folder of the settings can hold a ledger, and whether the ledger in it is as the ring left it.
-/// Writes a trial file there, which has a name only for a moment.
+/// Checks that the data folder can hold a ledger, and that the ledger in it is as the ring left it. It writes a test
+/// file there and removes it at once.
 [[nodiscard]] Findings check_volume(const Settings& settings);
 
 /// Binds each of this node's ports for a moment, unless a node of this folder has it. Asks all nodes that live on the
 /// folder, connects to their cluster ports, and asks the nodes at `clients` (host:port).
 [[nodiscard]] Findings check_network(const Settings& settings, const std::vector<std::string>& clients, int timeout_ms);
 
-/// Whether the servers that keep the ledger of a ring on several machines do what Anel promises.
-/// @param address  as ANEL_LEDGER has it
+/// Checks that the servers which keep the ledger of a ring on several machines can keep Anel's promises.
+/// @param address  the value of ANEL_LEDGER
 [[nodiscard]] Finding check_ledger(const std::string& address);
 
-/// Whether this machine's clock goes evenly, and is not behind the last change of output.txt in this data folder.
+/// Checks that this machine's clock runs steadily, and is not behind the last change of output.txt in this data folder.
 /// @param before  read when the command began
 [[nodiscard]] Finding check_clock(const Moment& before, const Moment& after, const std::string& folder);
 

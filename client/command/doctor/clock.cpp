@@ -10,8 +10,7 @@ namespace anel::command::doctor {
 namespace {
 
 constexpr const char* this_machine = "this machine";
-/// A larger jump between two looks was no slow correction: a daemon that corrects a clock turns it by far less in a
-/// second or two.
+/// A larger jump between two readings is a step: a daemon that slews the clock moves it far less in a second or two.
 constexpr std::int64_t step_us = 100'000;
 /// A file may seem this much newer than the clock says, because file systems use the time of the kernel's last tick.
 constexpr std::int64_t behind_us = 1'000'000;
@@ -34,19 +33,19 @@ Finding check_clock(const Moment& before, const Moment& after, const std::string
     const auto step = (after.wall_us - before.wall_us) - (after.steady - before.steady).count();
     if (std::abs(step) > step_us) {
         return {Level::warn, "clock", this_machine,
-                fmt::format("jumped by {} ms while this command ran: something sets it by steps; let one service turn "
-                            "it slowly (timedatectl)",
+                fmt::format("jumped by {} ms while this command ran: something sets it in steps; let a single service "
+                            "adjust it gradually (timedatectl)",
                             step / 1000)};
     }
     const auto written_us = last_written_us(folder);
     if (written_us && *written_us - after.wall_us > behind_us) {
         return {Level::warn, "clock", this_machine,
-                fmt::format("is {} s behind the last change of output.txt: it was set back; no promise needs it, but "
-                            "timestamps of plain text and ages of sessions do: set it (timedatectl)",
+                fmt::format("is {} s behind the last change of output.txt: it was set back; no promise depends on it, "
+                            "but the timestamps of plain text and the ages of sessions do: set it (timedatectl)",
                             (*written_us - after.wall_us) / 1'000'000)};
     }
     return {Level::ok, "clock", this_machine,
-            synchronised() ? "steady, synchronised" : "steady; not synchronised, which no promise needs"};
+            synchronised() ? "steady, synchronised" : "steady; not synchronised, but no promise depends on that"};
 }
 
 }  // namespace anel::command::doctor

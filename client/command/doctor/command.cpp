@@ -1,4 +1,4 @@
-// `anel doctor`: checks all that a node on this machine needs, before it is started or while it runs.
+// `anel doctor`: checks everything that a node on this machine needs, before it is started or while it runs.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -23,7 +23,7 @@ struct DoctorOptions {
     bool json = false;
 };
 
-/// The settings that the node would have: flags come before the environment, and that before the file.
+/// The settings that the node would have: flags override the environment, which overrides the file.
 Result<Settings> settings_of(const DoctorOptions& options) {
     std::vector<std::string> arguments;
     for (const auto& [flag, value] : options.passed_on) arguments.insert(arguments.end(), {flag, value});
@@ -51,7 +51,7 @@ int report(const doctor::Findings& findings, const DoctorOptions& options) {
 }
 
 int run(const DoctorOptions& options) {
-    if (options.timeout_ms <= 0) return fail("doctor", "--timeout-ms: 1 at least is allowed", exit_usage);
+    if (options.timeout_ms <= 0) return fail("doctor", "--timeout-ms: the smallest allowed value is 1", exit_usage);
     const auto settings = settings_of(options);
     if (!settings) return fail("doctor", settings.error().text, exit_usage);
     const auto clients = options.nodes.empty() ? std::vector<std::string>{} : client::parse_nodes(options.nodes);
@@ -76,25 +76,24 @@ Command doctor_command() {
         command.add(
             flag, [options, flag](const std::string& value) { options->passed_on[flag] = value; }, help, value_name);
     };
-    command.add("folder", &options->folder, "The data folder (default: as aneld has it)", "FOLDER");
-    pass_on("--config", "The node's file of settings (ANEL_CONFIG)", "FILE");
+    command.add("folder", &options->folder, "The data folder (default: the one that aneld would use)", "FOLDER");
+    pass_on("--config", "The node's settings file (ANEL_CONFIG)", "FILE");
     pass_on("--id", "The node's number in the ring (ID)", "N");
     pass_on("--port", "Its client port (PORT)", "PORT");
     pass_on("--cluster-port", "Its port for other nodes (CLUSTER_PORT)", "PORT");
-    pass_on("--http-port", "Its port of the status page (ANEL_HTTP_PORT)", "PORT");
+    pass_on("--http-port", "Its port for the status page (ANEL_HTTP_PORT)", "PORT");
     pass_on("--peers", "Names of all nodes, id=host:cluster_port,... (ANEL_PEERS)", "LIST");
     command
-        .add("--nodes", &options->nodes, "Client ports that must answer, host:port with commas between (default: none)",
-             "LIST")
+        .add("--nodes", &options->nodes,
+             "Client ports that must answer, as a comma-separated list of host:port (default: none)", "LIST")
         .variable = "ANEL_NODES";
     command.add("--timeout-ms", &options->timeout_ms, "How long to wait for answers", "MS").show_default = true;
     command.add("--json", &options->json, "Print the findings as JSON");
     command.footer =
-        "Reads the settings that aneld would have here, from flags, environment and file. Changes nothing; a trial "
-        "file\n"
-        "in the data folder goes at once, and each free port is bound for a moment.\n"
-        "A line each: ok, warn or fail, what, where, and what to do.\n"
-        "Exit code: 0 all ok, 1 warnings, 2 usage, 3 something fails.\n\n"
+        "Reads the settings that aneld would use here, from flags, environment and file. It changes nothing:\n"
+        "a test file in the data folder is removed at once, and each free port is bound only for a moment.\n"
+        "Each line shows ok, warn or fail, what was checked, where, and what to do.\n"
+        "Exit code: 0 all ok, 1 warnings, 2 usage, 3 a check failed.\n\n"
         "Examples:\n  anel doctor --config /etc/anel/0.toml\n"
         "  PORT=5000 anel doctor shared_data";
     return command;

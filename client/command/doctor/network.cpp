@@ -29,8 +29,8 @@ Registrations living_on(const std::string& folder) {
     return nodes ? nodes->look() : Registrations{};
 }
 
-/// Why nobody on this machine can connect there; empty: one can. Only nodes are heard at a cluster port, so this says
-/// nothing there.
+/// Why this machine cannot connect there; empty: it can. It sends nothing, because a cluster port only listens to
+/// nodes.
 std::string connecting_problem(const std::string& numeric_address, int timeout_ms) {
     const auto endpoint = parse_endpoint(numeric_address);
     addrinfo hints{};
@@ -41,8 +41,8 @@ std::string connecting_problem(const std::string& numeric_address, int timeout_m
         return "no address";
     }
     const Descriptor socket{::socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-    const timeval patience{timeout_ms / 1000, timeout_ms % 1000 * 1000};
-    (void)::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+    const timeval timeout{timeout_ms / 1000, timeout_ms % 1000 * 1000};
+    (void)::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
     const bool connected = ::connect(socket.get(), at->ai_addr, at->ai_addrlen) == 0;
     const auto problem = connected ? "" : errno == EINPROGRESS ? "no answer" : std::strerror(errno);
     freeaddrinfo(at);
@@ -53,10 +53,10 @@ Finding judge_living(NodeId node, const Registration& at, const NodeAnswer& answ
     const auto what = fmt::format("node {}", node.value);
     if (const auto problem = connecting_problem(at.nodes, timeout_ms); !problem.empty()) {
         return {Level::fail, what, at.nodes,
-                problem + ": it lives, but this machine cannot reach its cluster port (firewall, ANEL_BIND)"};
+                problem + ": it is running, but this machine cannot reach its cluster port (firewall, ANEL_BIND)"};
     }
     if (!answer.status) {
-        return {Level::fail, what, at.clients, "it lives, and does not answer there: it is paused, or very busy"};
+        return {Level::fail, what, at.clients, "it is running, but does not answer there: it is paused, or very busy"};
     }
     return {Level::ok, what, at.nodes,
             fmt::format("{}, version {}", field_of(*answer.status, "state"), field_of(*answer.status, "version"))};
@@ -67,10 +67,11 @@ Finding judge_missing(NodeId node, const Endpoint& endpoint, const std::string& 
     const auto what = fmt::format("node {}", node.value);
     if (const auto host = resolve_host(endpoint.host); !host) {
         return {Level::fail, what, to_text(endpoint),
-                host.error().text + ": correct peers (ANEL_PEERS), or make the name known"};
+                host.error().text + ": correct peers (ANEL_PEERS), or make the name resolvable"};
     }
-    return {Level::warn, what, to_text(endpoint),
-            fmt::format("no such node lives on {}: start it; if it runs, it has another data folder", folder)};
+    return {
+        Level::warn, what, to_text(endpoint),
+        fmt::format("no such node is running on {}: start it; if it is running, it has another data folder", folder)};
 }
 
 Finding judge_client_port(const NodeAnswer& answer) {
@@ -100,9 +101,9 @@ Finding judge_versions(const Versions& versions) {
     return {Level::warn, "versions", "all nodes", list + ": finish the upgrade"};
 }
 
-/// The least number of link ports that is enough. That is more than a ring uses at one time, because old links are
+/// The smallest sufficient number of link ports. It is more than a ring uses at one time, because old links are
 /// closed a little later.
-constexpr unsigned link_ports_least = 8;
+constexpr unsigned link_ports_min = 8;
 
 /// The address by which others know this node. It matters only where `bind` does not say where the node listens.
 Result<std::string> own_host_of(const Settings& settings) {
@@ -120,7 +121,8 @@ std::optional<NodeId> running_of(const Settings& settings, const Registrations& 
     return found == living.end() ? std::nullopt : std::optional{found->first};
 }
 
-/// Whom the client port serves. None: there is no ledger yet, or its folders cannot be read, which is told elsewhere.
+/// Reports which clients are served. None: there is no ledger yet, or its folders cannot be read, which another check
+/// reports.
 std::optional<Finding> judge_keys(const std::string& data, const std::string& listens_at) {
     auto folders = open_folder_to_read(data);
     if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
@@ -132,7 +134,7 @@ std::optional<Finding> judge_keys(const std::string& data, const std::string& li
     }
     const bool reached_by_others = listens_at != "localhost" && !is_loopback(listens_at);
     return Finding{reached_by_others ? Level::warn : Level::ok, "client keys", data,
-                   reached_by_others ? "none: whoever reaches the client port may push; anel key new makes a key"
+                   reached_by_others ? "none: anyone who can reach the client port may push; anel key new makes a key"
                                      : "none are needed: only this machine reaches the client port"};
 }
 
@@ -141,7 +143,7 @@ Findings check_ports(const Settings& settings, const Registrations& living) {
     const auto host = own_host_of(settings);
     if (!host) {
         return {{Level::fail, "own name", to_text(settings.peers.at(*settings.id)),
-                 host.error().text + ": correct this node's entry of peers (ANEL_PEERS), or make the name known"}};
+                 host.error().text + ": correct this node's entry in peers (ANEL_PEERS), or make the name resolvable"}};
     }
     Findings findings;
     const auto running = running_of(settings, living);
@@ -152,11 +154,12 @@ Findings check_ports(const Settings& settings, const Registrations& living) {
         if (problem.empty()) {
             findings.push_back({Level::ok, what, where, "free"});
         } else if (running) {
-            findings.push_back({Level::ok, what, where, fmt::format("node {} runs and has it", running->value)});
+            findings.push_back({Level::ok, what, where, fmt::format("node {} runs and uses it", running->value)});
         } else {
             findings.push_back(
                 {Level::fail, what, where,
-                 fmt::format("{}: end who has it (ss -ltnp shows the program), or choose another port", problem)});
+                 fmt::format("{}: stop the program that uses it (ss -ltnp shows which), or choose another port",
+                             problem)});
         }
     };
     const auto listens_at = bind_host_of(settings, *host);
@@ -165,10 +168,10 @@ Findings check_ports(const Settings& settings, const Registrations& living) {
     check("http port", settings.http_bind, settings.http_port);
     if (auto keys = judge_keys(settings.data, listens_at)) findings.push_back(std::move(*keys));
     const auto& links = settings.link_ports;
-    if (links.first != 0 && links.last - links.first + 1U < link_ports_least) {
+    if (links.first != 0 && links.last - links.first + 1U < link_ports_min) {
         findings.push_back(
             {Level::warn, "link ports", fmt::format("{}-{}", links.first, links.last),
-             fmt::format("fewer than {}: old links stay open for a moment; widen ANEL_LINK_PORTS", link_ports_least)});
+             fmt::format("fewer than {}: old links stay open for a moment; widen ANEL_LINK_PORTS", link_ports_min)});
     }
     return findings;
 }

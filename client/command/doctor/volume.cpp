@@ -19,9 +19,10 @@ constexpr std::uint64_t mib = 1024 * 1024;
 /// With less free space than this a node may refuse to start: an epoch needs a few KiB, and a checkpoint a few files.
 constexpr std::uint64_t free_bytes_min = 1 * mib;
 constexpr std::uint64_t free_files_min = 16;
-/// With less than this space soon runs out: a node reserves some ahead, and keeps segments until a checkpoint covers
+/// With room for fewer segments, space soon runs out: a node reserves some ahead, and keeps segments until a checkpoint
+/// covers
 /// them.
-constexpr std::uint64_t segments_at_hand = 4;
+constexpr std::uint64_t free_segments_min = 4;
 
 /// From linux/magic.h. File systems that a ledger cannot use are named by the ledger's own check.
 std::string file_system_named(long magic) {
@@ -41,13 +42,13 @@ Finding kind_of(const std::string& folder, const Folders& folders) {
     struct statfs system {};
     struct stat status {};
     if (::fstatfs(folders.data.get(), &system) != 0 || ::fstat(folders.data.get(), &status) != 0) {
-        return {Level::fail, "volume", folder, fmt::format("cannot be looked at: {}", std::strerror(errno))};
+        return {Level::fail, "volume", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
     }
     const auto kind = file_system_named(static_cast<long>(system.f_type));
     const auto owner = fmt::format("{}, owner uid {}, mode {:o}", kind, status.st_uid, status.st_mode & 07777U);
     if (kind == "tmpfs") {
         return {Level::warn, "volume", folder,
-                owner + ": it is memory, and what was acked is gone after a reboot: put it on a disk"};
+                owner + ": it is in memory, so acked messages are lost at a reboot: put it on a disk"};
     }
     return {Level::ok, "volume", folder, owner};
 }
@@ -55,7 +56,7 @@ Finding kind_of(const std::string& folder, const Folders& folders) {
 Finding room_of(const std::string& folder, FileSystem& files, const Folders& folders, const Settings& settings) {
     struct statvfs mount {};
     if (::fstatvfs(folders.data.get(), &mount) != 0) {
-        return {Level::fail, "space", folder, fmt::format("cannot be looked at: {}", std::strerror(errno))};
+        return {Level::fail, "space", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
     }
     // A quota may be used up although there is free space.
     const Descriptor trial{files.open(folders.data.get(), ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0666)};
@@ -69,25 +70,25 @@ Finding room_of(const std::string& folder, FileSystem& files, const Folders& fol
     }
     // Some file systems (btrfs) make files as long as there is room, and report 0.
     if (mount.f_files != 0 && mount.f_favail < free_files_min) {
-        return {Level::fail, "space", folder, fmt::format("{} files can still be made: remove some", mount.f_favail)};
+        return {Level::fail, "space", folder,
+                fmt::format("only {} more files can be made: remove some", mount.f_favail)};
     }
-    if (bytes < segments_at_hand * settings.node.segment_bytes) {
+    if (bytes < free_segments_min * settings.node.segment_bytes) {
         return {Level::warn, "space", folder,
                 fmt::format("{}, less than {} segments of the journal (ANEL_SEGMENT_BYTES): make room soon", free,
-                            segments_at_hand)};
+                            free_segments_min)};
     }
     return {Level::ok, "space", folder, free};
 }
 
-/// Tries in the folder what a ledger needs of the file system.
+/// Tests the features of the file system that a ledger needs.
 Finding trial_in(const std::string& folder, FileSystem& files, const Folders& folders) {
     Folders beside{.path = folders.path, .data = {}, .anel = {}, .journal = {}, .checkpoint = {}};
     beside.anel = Descriptor{::openat(folders.data.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (const auto fit = try_file_system(files, beside); !fit) {
         return {Level::fail, "file system", folder, fit.error().text};
     }
-    return {Level::ok, "file system", folder,
-            "makes files without a name and links them, reserves space, shares maps, syncs"};
+    return {Level::ok, "file system", folder, "supports unnamed files, links, reserving space, shared maps and syncs"};
 }
 
 Finding without_ledger(const std::string& folder, FileSystem& files, const Folders& folders, bool adopt) {
@@ -111,8 +112,7 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
                                 check_start(files, opened->folders, opened->file, opened->mark, opened->output)}) {
         if (!checked) return {Level::fail, "ledger", folder, checked.error().text};
     }
-    return {Level::ok, "ledger", folder,
-            "untouched by others where a node looks at its start (anel verify reads it all)"};
+    return {Level::ok, "ledger", folder, "untouched, as far as a starting node checks (anel verify reads all of it)"};
 }
 
 }  // namespace

@@ -15,8 +15,8 @@
 namespace anel::command {
 namespace {
 
-/// Some file systems do not report what others do, so it looks again after this time.
-constexpr std::chrono::milliseconds look_every{2000};
+/// Some file systems do not report changes, so the folder is checked again after this time.
+constexpr std::chrono::milliseconds check_interval{2000};
 
 struct ExportFlags {
     std::string folder;
@@ -64,7 +64,7 @@ int run(const ExportFlags& flags) {
         const auto done = export_finished(flags, *target, matched);
         if (!done) return fail("export", done.error());
         if (!flags.follow || signalled()) return exit_success;
-        arrivals.wait(look_every);
+        arrivals.wait(check_interval);
     }
 }
 
@@ -74,19 +74,19 @@ Command export_command() {
     auto flags = std::make_shared<ExportFlags>();
     Command command{"export", "Turn finished pieces of the output into JSON lines or CSV",
                     [flags] { return run(*flags); }};
-    command.add("folder", &flags->folder, "The data folder, or one with pieces of it", "FOLDER").required = true;
+    command.add("folder", &flags->folder, "The data folder, or a folder with pieces of the output", "FOLDER").required =
+        true;
     command.add("target", &flags->target, "Folder for the new files; it is made if it is missing", "TARGET").required =
         true;
-    auto& format = command.add("--format", &flags->format, "What they are");
+    auto& format = command.add("--format", &flags->format, "Format of the new files");
     format.show_default = true;
     format.one_of = {"jsonl", "csv"};
     command.add("--follow", &flags->follow, "Keep exporting pieces as they are finished, until stopped");
     command.add("--json", &flags->json, "Print one JSON object for each exported file");
     command.footer =
-        "Finished are the files output.NNNNNN.txt of FOLDER, which a ring makes that was told to go on in new files.\n"
-        "Each becomes a file of its own, under its name only when it is whole and durable. What is there already "
-        "stays\n"
-        "as it is; what was taken away comes again while its piece is there.\n"
+        "The finished pieces are the files output.NNNNNN.txt, which a ring makes if it is set to rotate its output.\n"
+        "Each becomes one file in TARGET, which gets its name only when it is complete and durable.\n"
+        "Existing files are left alone. A file that was removed is exported again as long as its piece exists.\n"
         "Exit code: 0 exported, 1 a piece could not be exported, or stopped early without --follow, 2 usage,\n"
         "or TARGET has rows of another output.\n\n"
         "Example:\n  anel export shared_data /srv/rows --format csv --follow";

@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::size_t piece_chunk_bytes = 256 * 1024;
 
-tl::unexpected<Error> no(const std::filesystem::path& path, const char* what) {
+tl::unexpected<Error> failed(const std::filesystem::path& path, const char* what) {
     return failure(ErrorCode::io_failed, fmt::format("{}: {}: {}", path.string(), what, std::strerror(errno)));
 }
 
@@ -32,12 +32,12 @@ Descriptor open_file(const std::filesystem::path& path, int flags) {
 Result<std::uint64_t> read_rows(const Piece& piece, RowFormat format,
                                 const std::function<Result<void>(std::string_view)>& take) {
     const auto from = open_file(piece.path, O_RDONLY);
-    if (!from.valid()) return no(piece.path, "cannot be read");
+    if (!from.valid()) return failed(piece.path, "cannot be read");
     RowWriter writer{piece.number, format};
     std::vector<char> chunk(piece_chunk_bytes);
     while (const auto got = ::read(from.get(), chunk.data(), chunk.size())) {
         if (got < 0 && errno == EINTR) continue;
-        if (got < 0) return no(piece.path, "cannot be read");
+        if (got < 0) return failed(piece.path, "cannot be read");
         ANEL_TRY(take(writer.add({chunk.data(), static_cast<std::size_t>(got)})));
     }
     if (!writer.whole()) {
@@ -51,18 +51,18 @@ Result<std::uint64_t> read_rows(const Piece& piece, RowFormat format,
 /// Writes the rows of a piece to `part` and makes them durable. @return how many there are.
 Result<std::uint64_t> write_rows(const Piece& piece, const std::filesystem::path& part, RowFormat format) {
     const auto to = open_file(part, O_WRONLY | O_CREAT | O_TRUNC);
-    if (!to.valid()) return no(part, "cannot be made");
+    if (!to.valid()) return failed(part, "cannot be made");
     FileSystem files;
     std::uint64_t end = 0;
     auto rows = read_rows(piece, format, [&](std::string_view text) {
         end += text.size();
         return write_all(files, to.get(), {as_bytes(text)}, end - text.size(), "export.write", part.native());
     });
-    if (rows && ::fsync(to.get()) != 0) return no(part, "cannot be made durable");
+    if (rows && ::fsync(to.get()) != 0) return failed(part, "cannot be made durable");
     return rows;
 }
 
-/// Of these pieces, those that the ledger knows to be durable.
+/// Selects the pieces that the ledger knows to be durable.
 Result<Pieces> certain_of(const std::filesystem::path& folder, std::vector<Piece> pieces) {
     FileSystem files;
     auto opened = open_to_look(files, folder);
@@ -75,7 +75,7 @@ Result<Pieces> certain_of(const std::filesystem::path& folder, std::vector<Piece
     const auto& output = opened->output;
     Pieces found;
     for (auto& piece : pieces) {
-        if (piece.number >= output.newest().number) break;  // it is still output.txt, too, for a moment
+        if (piece.number >= output.newest().number) break;  // for a moment it is also still output.txt
         if (output.end_of(piece.number) > end.offset) {
             found.uncertain = std::move(piece);
             break;
@@ -109,7 +109,7 @@ Result<ExportFolder> ExportFolder::open(const std::filesystem::path& path, RowFo
     if (!descriptor.valid()) return refuse(std::strerror(errno));
     if (not_made) return refuse(not_made.message().c_str());
     if (::flock(descriptor.get(), LOCK_EX | LOCK_NB) != 0) {
-        return refuse("another anel export is at work in this folder");
+        return refuse("another anel export is using this folder");
     }
     return ExportFolder{path, std::move(descriptor), format};
 }
@@ -126,7 +126,7 @@ bool ExportFolder::has(const Piece& piece) const {
 Result<void> ExportFolder::compare(const Piece& piece) const {
     const auto name = path_ / name_of(piece);
     std::ifstream file{name};
-    if (!file) return no(name, "cannot be read");
+    if (!file) return failed(name, "cannot be read");
     const auto differs = failure(ErrorCode::bad_configuration,
                                  fmt::format("{}: has other rows than {}: name a new folder for this output",
                                              name.string(), piece.path.string()));
@@ -145,8 +145,8 @@ Result<std::uint64_t> ExportFolder::add(const Piece& piece) const {
         ::unlink(part.c_str());
         return rows;
     }
-    if (::rename(part.c_str(), name.c_str()) != 0) return no(name, "cannot be given its name");
-    if (::fsync(descriptor_.get()) != 0) return no(path_, "cannot be made durable");
+    if (::rename(part.c_str(), name.c_str()) != 0) return failed(name, "cannot be created");
+    if (::fsync(descriptor_.get()) != 0) return failed(path_, "cannot be made durable");
     return rows;
 }
 

@@ -1,4 +1,4 @@
-// Which pieces of the output are finished, and how one is exported: as a file that is there whole or not at all.
+// Finds the finished pieces of the output, and exports each as a file that appears complete or not at all.
 #pragma once
 
 #include <cstdint>
@@ -26,8 +26,7 @@ struct Pieces {
 };
 
 /// The numbered files of the folder. A file gets its number when it is whole. If there is a ledger beside them, only
-/// those that it knows to be durable: after a restart of the machine a ring has to form first, which writes again what
-/// was torn.
+/// those that it knows to be durable: after a reboot a ring has to form first and rewrite what was torn.
 [[nodiscard]] Result<Pieces> finished_pieces(const std::filesystem::path& folder);
 
 /// The folder for exported files. One process at a time may use it.
@@ -39,7 +38,7 @@ public:
 
     [[nodiscard]] std::string name_of(const Piece& piece) const;
     [[nodiscard]] bool has(const Piece& piece) const;
-    /// `bad_configuration`: the file that is there for this piece has other rows, as those of another output.
+    /// `bad_configuration`: the existing file for this piece has other rows, for example those of another output.
     [[nodiscard]] Result<void> compare(const Piece& piece) const;
     /// Writes NAME.part, makes it durable, and then gives it its name. So a program that sees the name reads the whole
     /// file, even after a power cut. @return the number of rows.

@@ -15,7 +15,7 @@ enum class RowFormat {
 };
 
 /// The columns depend on the format of the piece. For classic: piece, row and round (both counted from 1 in this
-/// piece), container, message. Piece and row together name a message for ever. For jsonl: what its objects have.
+/// piece), container, message. Piece and row together identify a message. For jsonl: the keys of its objects.
 ///
 /// The message is the text that the piece has, with its escapes.
 class RowWriter {

@@ -30,12 +30,12 @@ NodeAnswer ask(zmq::context_t& context, const std::string& address, int timeout_
         const auto reply = decode_reply({frame.data<std::byte>(), frame.size()});
         const auto* status = reply && *reply ? std::get_if<StatusReply>(&**reply) : nullptr;
         if (status == nullptr) {
-            answer.problem = reply ? "an answer that is no status" : reply.error().text;
+            answer.problem = reply ? "its answer is not a status" : reply.error().text;
             return answer;
         }
         auto json = nlohmann::json::parse(status->json, nullptr, false);
         if (json.is_object()) answer.status = std::move(json);
-        else answer.problem = "a status that is no JSON object";
+        else answer.problem = "its status is not a JSON object";
     } catch (const zmq::error_t& error) {
         answer.problem = error.what();
     }

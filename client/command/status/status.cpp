@@ -1,4 +1,4 @@
-// `anel status`: asks every node how it is, once or again and again.
+// `anel status`: asks every node for its status, once or repeatedly.
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -153,8 +153,8 @@ int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& ans
 int run(const StatusOptions& options) {
     const auto nodes = client::parse_nodes(options.nodes);
     if (!nodes) return fail("status", "--nodes: " + nodes.error().text, exit_usage);
-    if (options.timeout_ms <= 0) return fail("status", "--timeout-ms: 1 at least is allowed", exit_usage);
-    if (options.interval_ms <= 0) return fail("status", "--interval-ms: 1 at least is allowed", exit_usage);
+    if (options.timeout_ms <= 0) return fail("status", "--timeout-ms: the smallest allowed value is 1", exit_usage);
+    if (options.interval_ms <= 0) return fail("status", "--interval-ms: the smallest allowed value is 1", exit_usage);
     if (options.watch) return watch(options, *nodes);
     const auto answers = ask_all(*nodes, options.timeout_ms);
     if (options.page) return print_pages(options, answers);
@@ -169,17 +169,17 @@ int run(const StatusOptions& options) {
 
 Command status_command() {
     auto options = std::make_shared<StatusOptions>();
-    Command command{"status", "Ask every node how it is", [options] { return run(*options); }};
+    Command command{"status", "Show the status of every node", [options] { return run(*options); }};
     add_nodes_option(command, options->nodes);
-    command.add("--json", &options->json,
-                "Print the answers of the nodes as JSON; with --watch one line for each look");
+    command.add("--json", &options->json, "Print the answers of the nodes as JSON; with --watch, one line per refresh");
     command.add("--healthy", &options->healthy, "For health checks: exit with 0 if every node asked takes messages");
     command.add("--watch", &options->watch, "Refresh until Ctrl-C").excludes = {"--healthy"};
     command.add("--page", &options->page, "Print links to the status pages, with the token they need").excludes = {
         "--healthy", "--watch"};
-    command.add("--data", &options->data, "--page: the data folder (default: ANEL_DATA, shared_data or .)", "FOLDER")
+    command
+        .add("--data", &options->data, "With --page: the data folder (default: ANEL_DATA, shared_data or .)", "FOLDER")
         .needs = "--page";
-    auto& interval = command.add("--interval-ms", &options->interval_ms, "With --watch: time between two looks", "MS");
+    auto& interval = command.add("--interval-ms", &options->interval_ms, "With --watch: time between refreshes", "MS");
     interval.show_default = true;
     interval.needs = "--watch";
     command.add("--timeout-ms", &options->timeout_ms, "How long to wait for an answer", "MS").show_default = true;

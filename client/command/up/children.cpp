@@ -14,7 +14,7 @@
 namespace anel::command {
 namespace {
 
-[[noreturn]] void become(char* const* arguments, char* const* environment, int log, pid_t parent) {
+[[noreturn]] void exec_child(char* const* arguments, char* const* environment, int log, pid_t parent) {
     // The child has a process group of its own. So Ctrl-C reaches only the parent, which stops all children in order.
     ::setpgid(0, 0);
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
@@ -61,7 +61,7 @@ std::string Children::start(const Spec& spec) {
     const auto environment_pointers = pointers(environment);
     const auto parent = ::getpid();
     const auto pid = ::fork();
-    if (pid == 0) become(argument_pointers.data(), environment_pointers.data(), log, parent);
+    if (pid == 0) exec_child(argument_pointers.data(), environment_pointers.data(), log, parent);
     ::close(log);
     if (pid < 0) return fmt::format("{} cannot be started: {}", spec.name, std::strerror(errno));
     children_.push_back({spec.name, spec.log, pid});
@@ -87,14 +87,14 @@ bool Children::any_running(const std::string& name_prefix) const {
     return false;
 }
 
-void Children::stop(const std::string& name_prefix, std::chrono::milliseconds most) {
+void Children::stop(const std::string& name_prefix, std::chrono::milliseconds timeout) {
     const auto signal_all = [&](int signal) {
         for (const auto& child : children_) {
             if (child.running && child.name.starts_with(name_prefix)) ::kill(child.pid, signal);
         }
     };
     signal_all(SIGTERM);
-    for (const auto until = std::chrono::steady_clock::now() + most; any_running(name_prefix);) {
+    for (const auto until = std::chrono::steady_clock::now() + timeout; any_running(name_prefix);) {
         if (std::chrono::steady_clock::now() >= until) signal_all(SIGKILL);
         std::this_thread::sleep_for(std::chrono::milliseconds{5});
         reap([](const Child&) {});

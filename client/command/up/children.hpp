@@ -33,10 +33,10 @@ public:
 
     /// @return an error for people; empty: the child runs.
     [[nodiscard]] std::string start(const Spec& spec);
-    /// Looks which children have ended, and calls `each` for every one of them.
+    /// Checks which children have ended, and calls `each` for every one of them.
     void reap(const std::function<void(const Child&)>& each);
-    /// Sends SIGTERM to the children whose names begin so, and SIGKILL to those that still run after `most`.
-    void stop(const std::string& name_prefix, std::chrono::milliseconds most);
+    /// Sends SIGTERM to the children whose names have this prefix, and SIGKILL to those still running after `timeout`.
+    void stop(const std::string& name_prefix, std::chrono::milliseconds timeout);
     [[nodiscard]] const std::vector<Child>& all() const { return children_; }
     [[nodiscard]] bool any_running(const std::string& name_prefix) const;
 

@@ -30,7 +30,7 @@ microseconds wall() { return microseconds{moment_now().wall_us}; }
 std::optional<client::Outcome> wait_for(std::future<client::Outcome>& outcome) {
     while (outcome.wait_for(50ms) != std::future_status::ready) {
         if (signalled()) {
-            // The ring may be ending, too, and the ack may be on its way: waits for it for a moment.
+            // The ring may be ending, too, and the ack may be on its way, so it waits a moment longer.
             if (outcome.wait_for(500ms) == std::future_status::ready) break;
             return std::nullopt;
         }
@@ -79,12 +79,12 @@ int run(const DemoOptions& options) {
 
 Command demo_command() {
     auto options = std::make_shared<DemoOptions>();
-    Command command{"demo", "Run one client of the demonstration, which sends a message a second",
+    Command command{"demo", "Run one client of the demonstration, which sends one message per second",
                     [options] { return run(*options); }};
-    command.add("--client", &options->client, "The K in its messages", "K");
+    command.add("--client", &options->client, "The client number that its messages show", "K");
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
-    command.add("--first-node", &options->first_node, "Which of the nodes to try first, counted from 0");
+    command.add("--first-node", &options->first_node, "Which node to try first, counted from 0");
     command.add("--id", &options->id, "Client id (default: client-K, or one that the key may use)", "ID");
     command.add("--count", &options->count, "Stop after this many messages (default: never)", "N");
     command
@@ -92,8 +92,7 @@ Command demo_command() {
              "Time between two messages; 0: send the next as soon as the last is durable", "MS")
         .show_default = true;
     command.footer =
-        "Exit code: 0 all durable, or told to stop, 1 a message was refused, 2 usage, 3 the outcome of one is "
-        "unknown.\n\n"
+        "Exit code: 0 all durable, or told to stop, 1 a message was refused, 2 usage, 3 an outcome is unknown.\n\n"
         "Example:\n  anel demo --client 2 --nodes 127.0.0.1:5000..5004 --count 10";
     return command;
 }

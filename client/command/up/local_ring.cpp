@@ -17,14 +17,14 @@ namespace {
 std::string ports_problem(std::string_view flag, std::uint64_t first, std::uint64_t nodes) {
     constexpr std::uint64_t port_end = 65536;
     if (first == 0 || first > port_end - nodes) {
-        return fmt::format("{} {}: {} ports in a row from 1 to 65535 are allowed", flag, first, nodes);
+        return fmt::format("{} {}: {} consecutive ports between 1 and 65535 are needed", flag, first, nodes);
     }
     for (std::uint64_t node = 0; node < nodes; ++node) {
         const auto port = static_cast<std::uint16_t>(first + node);
         const auto problem = listening_problem("localhost", port);
         if (problem.empty()) continue;
-        return fmt::format("{} {}: node {} cannot have port {}: {}; ss -ltnp shows who has it", flag, first, node, port,
-                           problem);
+        return fmt::format("{} {}: node {} cannot use port {}: {}; ss -ltnp shows which program has it", flag, first,
+                           node, port, problem);
     }
     return {};
 }
@@ -45,8 +45,9 @@ std::string LocalRing::problem_of(const Options& options) {
     auto problem = ports_problem("--base-port", clients, options.nodes);
     if (!problem.empty() || http == 0) return problem;
     if (http < clients + options.nodes && clients < http + options.nodes) {
-        return fmt::format("--http-base-port {}: --base-port {} has ports of it; leave {} between them", http, clients,
-                           options.nodes);
+        return fmt::format(
+            "--http-base-port {}: its ports overlap those of --base-port {}; keep the two at least {} apart", http,
+            clients, options.nodes);
     }
     return ports_problem("--http-base-port", http, options.nodes);
 }
@@ -74,9 +75,10 @@ std::string LocalRing::start_node(std::uint64_t node) {
                             options_.logs / fmt::format("node_{}.log", node)});
 }
 
-bool LocalRing::wait_serving(std::chrono::milliseconds most, const std::function<void(const Children::Child&)>& ended) {
+bool LocalRing::wait_serving(std::chrono::milliseconds timeout,
+                             const std::function<void(const Children::Child&)>& ended) {
     const auto nodes = client::parse_nodes(addresses());
-    const auto until = std::chrono::steady_clock::now() + most;
+    const auto until = std::chrono::steady_clock::now() + timeout;
     while (!signalled() && std::chrono::steady_clock::now() < until && children_.any_running("node")) {
         if (health_of(ask_all(*nodes, 300)) == Health::healthy) return true;
         std::this_thread::sleep_for(std::chrono::milliseconds{20});

@@ -26,15 +26,14 @@ public:
     };
     LocalRing(Options options, Children& children) : options_{std::move(options)}, children_{children} {}
 
-    /// What is wrong with the options, for people; empty: nothing. It is wrong, too, if another program has one of the
-    /// ports.
+    /// What is wrong with the options, for people; empty: nothing. This includes a port that another program uses.
     [[nodiscard]] static std::string problem_of(const Options& options);
     /// @return an error for people; empty: all nodes were started.
     [[nodiscard]] std::string start();
     [[nodiscard]] std::string start_node(std::uint64_t node);
-    /// Waits until every node takes pushes, a signal comes, no node is left, or the time is over. Calls `ended` for
+    /// Waits until every node takes pushes, a signal comes, no node is left, or the time is up. Calls `ended` for
     /// each child that ends meanwhile. @return whether all nodes take pushes.
-    bool wait_serving(std::chrono::milliseconds most, const std::function<void(const Children::Child&)>& ended);
+    bool wait_serving(std::chrono::milliseconds timeout, const std::function<void(const Children::Child&)>& ended);
     /// "127.0.0.1:5000..5004"
     [[nodiscard]] std::string addresses() const;
 

@@ -34,9 +34,9 @@ struct UpOptions {
     bool json = false;
 };
 
-constexpr auto client_stop_most = 3s;
-constexpr auto node_stop_most = 10s;
-constexpr auto form_most = 10s;
+constexpr auto client_stop_timeout = 3s;
+constexpr auto node_stop_timeout = 10s;
+constexpr auto form_timeout = 10s;
 
 /// Completes the options of the ring: checks them, and makes the data folder and one for the logs.
 /// @return an error for people; empty: none.
@@ -58,7 +58,7 @@ std::string prepare(UpOptions& options) {
 }
 
 void report_end(const Children::Child& child) {
-    fmt::print(stderr, "anel up: {} ended with {}; going on without it (log: {})\n", child.name, child.ending,
+    fmt::print(stderr, "anel up: {} ended with {}; continuing without it (log: {})\n", child.name, child.ending,
                child.log.string());
 }
 
@@ -70,8 +70,8 @@ public:
         catch_signals();
         if (follower_.open()) follower_.seek(follower_.size());  // only new text is shown
         if (const auto problem = ring_.start(); !problem.empty()) return fail("up", problem, exit_incomplete);
-        // Waits so that each client finds its own node. But a ring works without one of its nodes, too.
-        (void)ring_.wait_serving(form_most, report_end);
+        // Waits, so that each client finds its own node. If a node is late, the ring works without it.
+        (void)ring_.wait_serving(form_timeout, report_end);
         if (const auto problem = start_clients(); !problem.empty()) return fail("up", problem, exit_incomplete);
         while (!signalled() && (options_.seconds <= 0 || seconds() < options_.seconds) &&
                children_.any_running("node")) {
@@ -82,8 +82,8 @@ public:
         const double took = seconds();
         const bool all_died = !children_.any_running("node");
         if (all_died) fmt::print(stderr, "anel up: no node is left\n");
-        children_.stop("client", client_stop_most);
-        children_.stop("node", node_stop_most);
+        children_.stop("client", client_stop_timeout);
+        children_.stop("node", node_stop_timeout);
         show();
         summary(took);
         return all_died ? exit_incomplete : exit_success;
@@ -179,18 +179,17 @@ Command up_command() {
         true;
     command
         .add("--http-base-port", &options->ring.http_base_port,
-             "Status page of node 0, for a browser; the others follow; 0: none")
+             "Port of node 0's status page; the others follow; 0: none")
         .show_default = true;
     command.add("--seconds", &options->seconds, "Stop after this many seconds", "S");
     command.add("--linger-ms", &options->linger_ms,
-                "How long a round waits for messages of other nodes (default: 1000 with clients, else 0)", "MS");
+                "How long a round waits for messages from other nodes (default: 1000 with clients, else 0)", "MS");
     command.add("--interval-ms", &options->interval_ms, "Time between two messages of a demo client").show_default =
         true;
     command.add("--quiet", &options->quiet, "Do not show output.txt");
     command.add("--json", &options->json, "Print a summary as one JSON object instead of output.txt");
     command.footer =
-        "Exit code: 0 it ran until it was told to stop, 1 a process could not be started or no node is left, 2 "
-        "usage.\n\n"
+        "Exit code: 0 it ran until told to stop, 1 a process could not be started or no node is left, 2 usage.\n\n"
         "Example: three nodes, three clients, for ten seconds\n"
         "  anel up --nodes 3 --clients 3 --data /tmp/ring --seconds 10";
     return command;

@@ -17,13 +17,13 @@ FeedCursor::Verdict FeedCursor::judge(const FeedAnswer& answer) {
     }
     const auto& output = std::get<FeedOutput>(answer);
     if (!ledger_.empty() && output.ledger != ledger_) {
-        return GiveUp{fmt::format("other_ledger: the output of ledger {} was read, and this node has that of {}",
+        return GiveUp{fmt::format("other_ledger: the output so far came from ledger {}, but this node has ledger {}",
                                   ledger_, output.ledger)};
     }
     const bool first = !offset_;
     if (!first && output.offset != *offset_) {
         return GoElsewhere{
-            fmt::format("offset {} was asked for, and the node answers with {}", *offset_, output.offset)};
+            fmt::format("offset {} was requested, but the node answered with {}", *offset_, output.offset)};
     }
     ledger_ = output.ledger;
     end_ = output.end;

@@ -1,6 +1,7 @@
-// How far a reader of feeds has come, and what an answer means for it. Pure: answers go in, a verdict comes out.
+// The position of a feed reader, and what an answer means for it. Pure: answers go in, a verdict comes out.
 //
-// The place is an offset in the output of one ledger. Only bytes that begin exactly there move it. So no byte is shown
+// The position is an offset in the output of one ledger. Only bytes that begin exactly there move it. So no byte is
+// shown
 // twice and none is left out, whichever node it comes from.
 #pragma once
 
@@ -22,15 +23,15 @@ public:
 
     [[nodiscard]] FeedRead request() const;
 
-    /// The next bytes of the output; empty: none came, but the node lives.
+    /// The next bytes of the output; empty: none came, but the node is alive.
     struct GoOn {
         std::string_view bytes;
     };
-    /// This node cannot help now. Another one may go on at the same place.
+    /// This node cannot help now. Another one may continue at the same position.
     struct GoElsewhere {
         std::string why;
     };
-    /// No node can go on from here.
+    /// No node can continue from here.
     struct GiveUp {
         std::string why;
     };

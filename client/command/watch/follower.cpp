@@ -104,9 +104,9 @@ Result<Follower::Change> Follower::read(const std::function<bool(std::string_vie
     }
 }
 
-void Follower::wait(std::chrono::milliseconds most) {
+void Follower::wait(std::chrono::milliseconds timeout) {
     // Some file systems do not report what others write, so no wait may be long.
-    watch_.wait(std::min(most, std::chrono::milliseconds{500}));
+    watch_.wait(std::min(timeout, std::chrono::milliseconds{500}));
 }
 
 }  // namespace anel::command

@@ -36,14 +36,14 @@ public:
     /// What has happened to the file, apart from growing.
     enum class Change {
         none,
-        replaced,   ///< another file has the name: read on from its start
-        shortened,  ///< by another program: read on from its start
+        replaced,   ///< another file has the name: reading continues at its start
+        shortened,  ///< by another program: reading continues at its start
     };
-    /// Calls `each` with all that there is to read, until it returns false.
+    /// Calls `each` with everything there is to read, until it returns false.
     /// An error: a file cannot be read, or text is missing between two files.
     Result<Change> read(const std::function<bool(std::string_view)>& each);
     /// Waits until something may have changed; a signal ends the wait.
-    void wait(std::chrono::milliseconds most);
+    void wait(std::chrono::milliseconds timeout);
 
     /// How many bytes were removed with their files before they could be read, since the last call.
     [[nodiscard]] std::uint64_t take_missed() { return std::exchange(missed_, 0); }

@@ -14,7 +14,7 @@ std::optional<std::uint64_t> offset_of_last_rounds(std::uint64_t first, std::uin
     if (rounds == 0) return end;
     OutputReader reader;  // it gets the lines backwards, so a round of jsonl "begins" with its last line
     std::uint64_t found = 0;
-    std::string text;  // what was read and not yet looked at
+    std::string text;  // what was read and not yet examined
     while (end > first) {
         const auto begin = end - first > search_bytes ? end - search_bytes : first;
         const auto chunk = read(begin, static_cast<std::size_t>(end - begin));

@@ -1,4 +1,4 @@
-// `anel watch`: shows output.txt as it grows, from a file here, or from the feeds of nodes (watch_feed.cpp).
+// `anel watch`: shows output.txt as it grows, from a local file or from the feeds of nodes (watch_feed.cpp).
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
@@ -55,8 +55,8 @@ int follow_file(const std::string& where, const WatchOptions& options) {
     }
     if (is_mount(AT_FDCWD, path.string())) {
         fmt::print(stderr,
-                   "anel watch: {} is a mount of its own, which stays with this file when the output goes on in a "
-                   "new one: mount the whole folder\n",
+                   "anel watch: {} is a mount of its own, so it will not follow when the output continues in a new "
+                   "file: mount the whole folder\n",
                    path.string());
     }
     Printer printer{options.print};
@@ -81,13 +81,13 @@ int follow_file(const std::string& where, const WatchOptions& options) {
 
 int run(const WatchOptions& options) {
     if (options.from != "start" && options.from != "end" && !parse_number(options.from)) {
-        return fail("watch", fmt::format("--from {}: start, end or a number of rounds is allowed", options.from),
+        return fail("watch", fmt::format("--from {}: it must be start, end or a number of rounds", options.from),
                     exit_usage);
     }
     const auto where = options.where.empty() ? "" : options.where.front();
     const bool from_feeds = options.where.size() > 1 || where.starts_with(feed_scheme);
     if (!from_feeds && (!options.ledger.empty() || options.position)) {
-        return fail("watch", "--ledger and --position: allowed with tcp://host:port of a feed", exit_usage);
+        return fail("watch", "--ledger and --position: allowed only with a feed (tcp://host:port)", exit_usage);
     }
     const int exit_code = from_feeds ? watch_feed(options) : follow_file(where, options);
     const bool early = exit_code == exit_success && signalled() && (options.until_end || options.position);
@@ -101,8 +101,8 @@ Command watch_command() {
     Command command{"watch", "Follow output.txt as it grows, from the file or from the feeds of nodes",
                     [options] { return run(*options); }};
     command.add("where", &options->where,
-                "The data folder or the file (default: ANEL_DATA, shared_data or .); or the feeds of nodes, without "
-                "the volume: where one is silent the next goes on from the same byte",
+                "The data folder or the file (default: ANEL_DATA, shared_data or .); or the feeds of nodes: if one "
+                "stops answering, the next continues at the same byte",
                 "FOLDER|FILE|tcp://HOST:PORT...");
     command.add("--from", &options->from, "Begin at the start, the end, or N rounds before the end", "start|end|N")
         .show_default = true;
@@ -118,9 +118,9 @@ Command watch_command() {
     command.add("--position", &options->position,
                 "With a feed: print the ledger's name, the number of durable bytes and their last round, and stop");
     command.footer =
-        "Exit code: 0 shown, or ended by Ctrl-C, 1 another ledger, or output is missing or cannot be read,\n"
-        "or Ctrl-C with --until-end or --position, 2 usage, 4 no feed answered (--until-end, --position).\n\n"
-        "Examples: the last ten rounds and what follows, a line a message; the same from two nodes\n"
+        "Exit code: 0 shown, or ended by Ctrl-C, 1 the ledger is a different one, output is missing or unreadable,\n"
+        "or Ctrl-C came with --until-end or --position, 2 usage, 4 no feed answered (--until-end, --position).\n\n"
+        "Examples: the last ten rounds and what follows, one line per message; the same from two nodes\n"
         "  anel watch shared_data --from 10 --json | jq -r .message\n"
         "  anel watch tcp://127.0.0.1:7000 tcp://127.0.0.1:7001 --from 10";
     return command;

@@ -177,8 +177,7 @@ int watch_feed(const WatchOptions& options) {
     for (const auto& text : options.where) {
         auto address = client::parse_address(text.starts_with(feed_scheme) ? text.substr(feed_scheme.size()) : "");
         if (!address) {
-            return fail("watch",
-                        fmt::format("{}: one folder or file, or tcp://host:port of each feed, is allowed", text),
+            return fail("watch", fmt::format("{}: allowed: one folder or file, or tcp://host:port of each feed", text),
                         exit_usage);
         }
         addresses.push_back(std::move(*address));

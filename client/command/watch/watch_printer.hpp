@@ -14,7 +14,7 @@ struct PrintOptions {
     std::uint64_t count = 0;         ///< of messages; 0: no limit
 };
 
-/// Prints lines as they are, or a JSON object for each message, until as much was shown as was asked for.
+/// Prints lines as they are, or a JSON object for each message, until the requested amount has been shown.
 class Printer {
 public:
     explicit Printer(const PrintOptions& options) : options_{options} {}
