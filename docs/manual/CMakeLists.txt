@@ -1,5 +1,5 @@
-# What people find beside the programs: man pages and completions.
-# Pages and completions are what the built programs say of themselves, so they cannot be of another version.
+# The man pages and shell completions.
+# They are generated from the output of the built programs, so they always match their version.
 find_program(GZIP gzip REQUIRED)
 set(pages)
 foreach(page anel.1 aneld.8)
@@ -26,7 +26,7 @@ add_custom_target(manuals ALL DEPENDS ${pages} completion/anel completion/_anel)
 
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/completion/anel
         DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT programs)
-# Debian's zsh looks into vendor-completions, one that was built by hand into site-functions.
+# Debian's zsh looks in vendor-completions; a zsh built from source looks in site-functions.
 if(CMAKE_INSTALL_PREFIX STREQUAL "/usr")
   set(zsh_folder ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
 else()

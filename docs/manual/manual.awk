@@ -1,5 +1,5 @@
-# One --help of CLI11 as man page source. PART: "usage" (the line of arguments), "options" or "footer"; all, without one.
-# HEADING: what stands above, a .SS with the usage line; none: nothing does.
+# Turns one --help of CLI11 into man page source.
+# If HEADING is set, it begins with a .SS that has the usage line.
 function safe(text) {
     gsub(/\\/, "\\e", text)
     gsub(/-/, "\\-", text)
@@ -30,7 +30,7 @@ NR == 1 { description = $0 }
 }
 section != "" && section != "footer" && /^$/ { end_option(); blank = 1; next }
 section != "" && section != "footer" && !/^  / { end_option(); section = "footer" }
-# A flag or an argument begins at the second column, what it means at the thirtieth; a long one has a line of its own.
+# A flag or an argument begins at column 2 and its description at column 30; a long one has a line of its own.
 section != "" && section != "footer" && section != "Subcommands:" {
     if ($0 ~ /^  [^ ]/) {
         end_option()
