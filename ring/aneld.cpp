@@ -152,7 +152,6 @@ LedgerOptions ledger_options_of(const Settings& settings, SharedHistogram& sync_
     options.folder = settings.data;
     options.format = settings.node.format;
     options.rotation = settings.rotation;
-    options.adopt = settings.adopt;
     options.sync_took = [&](std::chrono::microseconds took) {
         sync_us.observe(static_cast<std::uint64_t>(took.count()));
     };

@@ -3,6 +3,7 @@
 
 #include "client/command/commands.hpp"
 #include "client/command/report_json.hpp"
+#include "ring/daemon/settings.hpp"
 #include "ring/inspect/repair.hpp"
 
 namespace anel::command {
@@ -42,6 +43,11 @@ int run(const RepairFlags& flags) {
     options.folder = flags.folder.empty() ? default_data_folder() : flags.folder;
     options.mode = flags.adopt ? RepairMode::adopt : RepairMode::rewrite;
     options.dry_run = flags.dry_run;
+    if (const auto environment = values_of_environment(); environment.contains("format")) {
+        const auto settings = resolve_settings({{"ANEL_FORMAT", {{"format", environment.at("format")}}}});
+        if (!settings) return fail("repair", settings.error().text, exit_usage);
+        options.format = settings->node.format;
+    }
     const auto report = repair(options);
     if (!report) {
         return fail("repair", report.error().text,
@@ -62,11 +68,13 @@ Command repair_command() {
     Command command{"repair", "Repair a data folder that was changed by something other than the ring",
                     [flags] { return run(*flags); }};
     command.add("folder", &flags->folder, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
-    command.add("--adopt", &flags->adopt, "Accept what the journal cannot restore, and a copied or restored folder");
+    command.add("--adopt", &flags->adopt,
+                "Accept what the journal cannot restore, a copied folder, or text without a ledger");
     command.add("--dry-run", &flags->dry_run, "Only print what would be done; the nodes may be running");
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
         "Rewrites the parts of output.txt that differ from the journal. All nodes must be stopped.\n"
+        "If there is no ledger, --adopt makes one in the format of ANEL_FORMAT, or else of the text.\n"
         "Exit code: 0 repaired, adopted or nothing to do, 1 something cannot be restored,\n"
         "2 the folder has nothing to repair, or a node is running.\n\n"
         "Examples:\n  anel repair --dry-run shared_data\n"

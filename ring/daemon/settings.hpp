@@ -34,7 +34,6 @@ struct Settings {
     std::string log_level = "info";
     std::uint64_t memory_bytes = std::uint64_t{384} * 1024 * 1024;  ///< for what clients sent and is not yet written
     OutputRotation rotation{.seconds_min = 10};
-    bool adopt = false;  ///< a new ledger may start after the text of an existing output.txt
 
     // These cannot be set: resolve_settings() computes them from `memory_bytes`.
     std::size_t connections = 0;     ///< of clients, at the same time

@@ -12,6 +12,7 @@
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
+#include "ring/ledger/file_ledger.hpp"
 
 namespace anel {
 namespace {
@@ -269,6 +270,29 @@ Result<std::optional<Output>> open_output(FileSystem& files, const Folders& fold
     return Output::open(files, folders, true);
 }
 
+/// Makes the first ledger of a folder whose output.txt has text already.
+Result<RepairReport> adopt_without_ledger(FileSystem& files, Folders& folders, const RepairOptions& options) {
+    const auto output = ANEL_TRY(Output::open(files, folders, false));
+    const auto size = output ? ANEL_TRY(output->size()) : 0;
+    if (size == 0 || options.mode != RepairMode::adopt) {
+        return unusable(fmt::format("there is no ledger in {}: nothing to repair{}", options.folder.string(),
+                                    size == 0 ? "" : "; with --adopt a new one begins after the text of output.txt"));
+    }
+    ANEL_TRY(check_no_finished_files(folders));
+    Bytes first(1);
+    ANEL_TRY(output->read(first, 0));
+    LedgerOptions ledger;
+    ledger.format = options.format.value_or(as_text(first) == "{" ? OutputFormat::jsonl : OutputFormat::classic);
+    ledger.adopt = true;
+    if (!options.dry_run) ANEL_TRY(FileLedger::make(files, folders, ledger));
+    RepairReport report;
+    report.unchecked = {{0, size}};
+    report.journal_from = report.output_end = size;
+    report.adopted = true;
+    report.first_ledger = ledger.format;
+    return report;
+}
+
 }  // namespace
 
 Result<RepairReport> repair(const RepairOptions& options) {
@@ -284,7 +308,7 @@ Result<RepairReport> repair(const RepairOptions& options) {
     const auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, !options.dry_run)) : std::nullopt;
     if (!file) {
         ANEL_TRY(check_no_remains(files, folders));
-        return unusable(fmt::format("there is no ledger in {}: nothing to repair", options.folder.string()));
+        return adopt_without_ledger(files, folders, options);
     }
     if (!options.dry_run) ANEL_TRY(take_folder_lock_alone(file->fd(), folders));
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());

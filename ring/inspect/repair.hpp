@@ -8,6 +8,7 @@
 
 #include <filesystem>
 
+#include "ring/core/config.hpp"
 #include "ring/core/ledger.hpp"
 #include "ring/ledger/disk/byte_range.hpp"
 #include "ring/ledger/journal/segment.hpp"
@@ -24,6 +25,8 @@ struct RepairOptions {
     RepairMode mode = RepairMode::rewrite;
     bool dry_run = false;  ///< only check; nodes may be running
     bool keep_id = false;  ///< the folder is a copy of a replicated ledger, which continues (ring/replicated)
+    /// Of the ledger that is made if the folder has text and no ledger. None: `jsonl` if the text begins with a brace.
+    std::optional<OutputFormat> format{};
 
     // For tests.
     FileSystem* files = nullptr;  ///< none: the real one
@@ -47,6 +50,7 @@ struct RepairReport {
     Sequence last_sequence;
     bool adopted = false;                   ///< a new ledger was made (would be, in a dry run)
     std::optional<std::string> old_ledger;  ///< the folder that now has the old one
+    std::optional<OutputFormat> first_ledger;  ///< there was no old one, and the new one has this format
 
     [[nodiscard]] bool restored() const { return ledger_copied || output_replaced; }
     /// A plain repair writes only to the ledger's own file, and never after a hole, which the next check would miss.

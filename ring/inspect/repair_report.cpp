@@ -54,6 +54,10 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
             "as it is: {}",
             report.journal_from, accept);
     }
+    if (report.first_ledger) {
+        return fmt::format("{}adopted: a new ledger with output format {} begins after that text",
+                           options.dry_run ? "would be " : "", name_of(*report.first_ledger));
+    }
     if (report.adopted) {
         const std::string after =
             fmt::format("after round {}, sequence {}", report.last_round.value, report.last_sequence.value);

@@ -101,6 +101,17 @@ Result<void> check_start(FileSystem& files, const Folders& folders, const Ledger
     return {};
 }
 
+Result<void> check_no_finished_files(const Folders& folders) {
+    auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
+    for (const auto& name : names) {
+        const auto number = finished_number(name);
+        if (!number || name != finished_name(*number)) continue;
+        return unusable(fmt::format("{} is a finished file of an earlier ledger: move all of those to another folder",
+                                    (folders.path / name).string()));
+    }
+    return {};
+}
+
 Result<void> check_format(const std::filesystem::path& folder, const LedgerIdentity& identity, OutputFormat format) {
     if (identity.format != format) {
         return unusable(

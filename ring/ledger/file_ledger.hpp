@@ -38,6 +38,8 @@ public:
     /// Opens the ledger of a folder, or makes one. Several nodes may do so at once. `folder_unusable`,
     /// `modified_externally`, `ledger_damaged`, each with one line that says what is wrong, where, and what to do.
     [[nodiscard]] static Result<std::unique_ptr<FileLedger>> open(const LedgerOptions& options);
+    /// Only makes the ledger of a folder that has none. The caller holds the folder's lock.
+    [[nodiscard]] static Result<void> make(FileSystem& files, Folders& folders, const LedgerOptions& options);
 
     [[nodiscard]] LedgerId id() const override { return file_.identity().id; }
     [[nodiscard]] Result<History> read(Round applied) override;

@@ -11,18 +11,6 @@
 namespace anel {
 namespace {
 
-/// Checks that there are no finished files of an earlier ledger: this ledger will need their names for its own files.
-Result<void> check_no_finished_files(const Folders& folders) {
-    auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
-    for (const auto& name : names) {
-        const auto number = finished_number(name);
-        if (!number || name != finished_name(*number)) continue;
-        return unusable(fmt::format("{} is a finished file of an earlier ledger: move all of those to another folder",
-                                    (folders.path / name).string()));
-    }
-    return {};
-}
-
 /// Looks at the text that is in output.txt before the ledger is made. Without `adopt` there may be none.
 Result<void> look_at_output(FileSystem& files, const Folders& folders, bool adopt, LedgerIdentity& identity) {
     auto output = ANEL_TRY(Output::open(files, folders, false));
@@ -31,9 +19,8 @@ Result<void> look_at_output(FileSystem& files, const Folders& folders, bool adop
     if (size == 0) return {};
     if (!adopt) {
         return unusable(
-            fmt::format("{} is not empty ({} bytes), and no ledger stands beside it: if its .anel was removed, put "
-                        "that back; else move it away, or start once with ANEL_ADOPT=true to go on after it",
-                        (folders.path / Output::name).string(), size));
+            fmt::format("{} is not empty ({} bytes), and there is no ledger beside it: if its .anel was removed, put that back; otherwise move the file away, or continue after it with anel repair --adopt {}",
+                        (folders.path / Output::name).string(), size, folders.path.string()));
     }
     auto whole = ANEL_TRY(output->ends_with_line_feed());
     identity.adopted_bytes = size;
@@ -41,7 +28,30 @@ Result<void> look_at_output(FileSystem& files, const Folders& folders, bool adop
     return {};
 }
 
-Result<void> make_ledger(FileSystem& files, Folders& folders, const LedgerOptions& options) {
+Result<LedgerFile> open_or_make_ledger(FileSystem& files, Folders& folders, const LedgerOptions& options) {
+    const bool inner = ANEL_TRY(open_inner_folders(folders));
+    auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, true)) : std::nullopt;
+    if (file) {
+        ANEL_TRY(try_file_system(files, folders));
+    } else {
+        ANEL_TRY(FileLedger::make(files, folders, options));
+        file = ANEL_TRY(LedgerFile::open(files, folders, true));
+    }
+    if (!file) return modified_externally(".anel/ledger was removed while it was opened");
+    return std::move(*file);
+}
+
+/// Explains the error if the folder is full, read-only or belongs to another user.
+Error as_of_folder(const Folders& folders, Error error) {
+    for (const int known : {EACCES, EDQUOT}) {
+        if (error.text.ends_with(std::strerror(known))) return explain(folders, std::move(error), known);
+    }
+    return error.code == ErrorCode::disk_full ? explain(folders, std::move(error), ENOSPC) : error;
+}
+
+}  // namespace
+
+Result<void> FileLedger::make(FileSystem& files, Folders& folders, const LedgerOptions& options) {
     LedgerIdentity identity{.id = {}, .format = options.format, .output = {}, .file = {}};
     ANEL_TRY(check_no_remains(files, folders));
     auto looked = check_no_finished_files(folders).and_then(
@@ -61,29 +71,6 @@ Result<void> make_ledger(FileSystem& files, Folders& folders, const LedgerOption
     ANEL_TRY(LedgerFile::create(files, folders, identity));
     return {};
 }
-
-Result<LedgerFile> open_or_make_ledger(FileSystem& files, Folders& folders, const LedgerOptions& options) {
-    const bool inner = ANEL_TRY(open_inner_folders(folders));
-    auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, true)) : std::nullopt;
-    if (file) {
-        ANEL_TRY(try_file_system(files, folders));
-    } else {
-        ANEL_TRY(make_ledger(files, folders, options));
-        file = ANEL_TRY(LedgerFile::open(files, folders, true));
-    }
-    if (!file) return modified_externally(".anel/ledger was removed while it was opened");
-    return std::move(*file);
-}
-
-/// Explains the error if the folder is full, read-only or belongs to another user.
-Error as_of_folder(const Folders& folders, Error error) {
-    for (const int known : {EACCES, EDQUOT}) {
-        if (error.text.ends_with(std::strerror(known))) return explain(folders, std::move(error), known);
-    }
-    return error.code == ErrorCode::disk_full ? explain(folders, std::move(error), ENOSPC) : error;
-}
-
-}  // namespace
 
 Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& options) {
     static FileSystem real;

@@ -108,6 +108,12 @@ class Configuration(unittest.TestCase):
         client, control = free_ports(2)
         return self.run_aneld(PORT=str(client), CLUSTER_PORT=str(control), ANEL_DATA=folder, **more)
 
+    def repair(self, *arguments, expected=0, **environment):
+        done = subprocess.run([os.path.join(BINARIES, "anel"), "repair", *arguments, self.folder.name], text=True,
+                              capture_output=True, env=environment, timeout=60, check=False)
+        self.assertEqual(done.returncode, expected, done)
+        return done.stdout + done.stderr
+
     def test_a_folder_that_is_not_there_or_is_a_file(self):
         self.assert_refused(self.start_in("/nowhere/at/all"), 12, "/nowhere/at/all")
         path = os.path.join(self.folder.name, "file")
@@ -119,13 +125,26 @@ class Configuration(unittest.TestCase):
         path = os.path.join(self.folder.name, "output.txt")
         with open(path, "w", encoding="ascii") as file:
             file.write("somebody else's\n")
-        self.assert_refused(self.start_in(self.folder.name), 12, "output.txt")
-        with Ring(BINARIES, nodes=1, settings={"ANEL_DATA": self.folder.name, "ANEL_ADOPT": "true"}) as ring:
+        self.assert_refused(self.start_in(self.folder.name), 12, "output.txt", "anel repair --adopt")
+        self.assert_refused(self.start_in(self.folder.name, ANEL_ADOPT="true"), 2, "removed", "anel repair --adopt")
+        self.assertIn("with --adopt a new one begins", self.repair(expected=2))
+        self.assertIn("would be adopted", self.repair("--adopt", "--dry-run"))
+        self.assertEqual(os.listdir(self.folder.name), ["output.txt"])
+        self.assertIn("adopted: a new ledger with output format classic", self.repair("--adopt"))
+        with Ring(BINARIES, nodes=1, settings={"ANEL_DATA": self.folder.name}) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "ours")
             ring.stop()
         with open(path, "rb") as file:
             self.assertTrue(file.read().startswith(b"somebody else's\nContainer 0 \n"))
+
+    def test_adopted_text_gets_the_format_that_it_has_unless_another_one_is_set(self):
+        with open(os.path.join(self.folder.name, "output.txt"), "w", encoding="ascii") as file:
+            file.write('{"sequence":1}\n')
+        self.assertIn("format classic", self.repair("--adopt", "--dry-run", ANEL_FORMAT="classic"))
+        self.assertIn("ANEL_FORMAT", self.repair("--adopt", expected=2, ANEL_FORMAT="xml"))
+        self.assertIn("format jsonl", self.repair("--adopt"))
+        self.assert_refused(self.start_in(self.folder.name), 12, "has output format jsonl")
 
     def test_a_ledger_of_another_format(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_DATA": self.folder.name}) as ring:

@@ -97,8 +97,9 @@ class Doctor(unittest.TestCase):
         with open(output, "w", encoding="ascii") as file:
             file.write("mine\n")
         _, found, _ = self.ask()
-        self.assert_finding(found["ledger"], "fail", "5 bytes", "ANEL_ADOPT")
-        _, found, _ = self.ask(ANEL_ADOPT="true")
+        self.assert_finding(found["ledger"], "fail", "5 bytes", "anel repair --adopt")
+        subprocess.run([ANEL, "repair", "--adopt", self.folder.name], capture_output=True, timeout=60, check=True)
+        _, found, _ = self.ask()
         self.assert_finding(found["ledger"], "ok")
 
     def test_a_ledger_that_was_touched(self):

@@ -308,7 +308,7 @@ class Outside(unittest.TestCase):
             ("output.txt", cut(3), 12, "output.txt has 3 bytes", "anel repair /"),
             ("output.txt", edit_start, 12, "output.txt was changed somewhere in the", "anel repair /"),
             ("output.txt", replace, 12, "output.txt was replaced by another file", "--adopt"),
-            (".anel", shutil.rmtree, 12, "no ledger stands beside it", "put that back"),
+            (".anel", shutil.rmtree, 12, "there is no ledger beside it", "put that back"),
             (".anel/ledger", os.remove, 11, ".anel/ledger is missing", "a copy of that file will do"),
             (".anel/journal", shutil.rmtree, 11, ".anel/journal is missing", "put it back"),
             (newest_segment, os.remove, 11, "is missing", "put it back"),

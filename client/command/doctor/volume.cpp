@@ -91,15 +91,15 @@ Finding trial_in(const std::string& folder, FileSystem& files, const Folders& fo
     return {Level::ok, "file system", folder, "supports unnamed files, links, reserving space, shared maps and syncs"};
 }
 
-Finding without_ledger(const std::string& folder, FileSystem& files, const Folders& folders, bool adopt) {
+Finding without_ledger(const std::string& folder, FileSystem& files, const Folders& folders) {
     const auto output = Output::open(files, folders, false);
     const auto size = output && *output ? (*output)->size() : Result<std::uint64_t>{0};
     if (!output || !size) return {Level::fail, "ledger", folder, (output ? size.error() : output.error()).text};
-    if (*size > 0 && !adopt) {
+    if (*size > 0) {
         return {Level::fail, "ledger", folder,
-                fmt::format("none, and {} has {} bytes: if .anel was removed, put it back; else move the file away, or "
-                            "start once with ANEL_ADOPT=true to go on behind it",
-                            Output::name, *size)};
+                fmt::format("none, and {} has {} bytes: if .anel was removed, put it back; otherwise move the file "
+                            "away, or continue after it with anel repair --adopt {}",
+                            Output::name, *size, folder)};
     }
     return {Level::ok, "ledger", folder, "none yet; the first node makes it"};
 }
@@ -126,7 +126,7 @@ Findings check_volume(const Settings& settings) {
                       trial_in(folder, files, *folders)};
     const auto inner = open_inner_folders(*folders);
     if (!inner) findings.push_back({Level::fail, "ledger", folder, inner.error().text});
-    else if (!*inner) findings.push_back(without_ledger(folder, files, *folders, settings.adopt));
+    else if (!*inner) findings.push_back(without_ledger(folder, files, *folders));
     else findings.push_back(ledger_in(folder, files, settings));
     return findings;
 }

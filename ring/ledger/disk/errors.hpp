@@ -39,7 +39,7 @@ inline std::string cut_off(const std::filesystem::path& folder, std::uint64_t by
 /// For a lost part of the ledger of which there is no second copy.
 inline std::string put_back(const std::filesystem::path& folder) {
     return fmt::format(
-        "stop all nodes and put it back; without it, move {}/.anel away and start once with ANEL_ADOPT=true: "
+        "stop all nodes and put it back; without it, move {0}/.anel away and run anel repair --adopt {0}: "
         "a new ledger begins after the text of the old output.txt",
         folder.string());
 }

@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(between_runs_are_noticed_and_named_and_nothing_is_lost_by_t
              fs::rename(at / "other", at / "output.txt");
          },
          ErrorCode::modified_externally, "was replaced by another file", "anel repair --adopt /"},
-        {".anel removed", remove(".anel"), ErrorCode::folder_unusable, "no ledger stands beside it",
+        {".anel removed", remove(".anel"), ErrorCode::folder_unusable, "there is no ledger beside it",
          "if its .anel was removed, put that back"},
         {"ledger removed", remove(".anel/ledger"), damaged, ".anel/ledger is missing", "a copy of that file will do"},
         {"journal removed", remove(".anel/journal"), damaged, ".anel/journal is missing", "put it back"},
