@@ -86,6 +86,8 @@ TransportOptions transport_options(const Settings& settings, Incarnation incarna
 Result<void> fit_connections(Settings& settings) {
     auto most = connections_that_fit();
     if (!most) return tl::unexpected{most.error()};
+    // Where clients have keys, the plain ports keep some connections beside those of the encrypted ones.
+    *most = *most / (limits::strangers_part + 1) * limits::strangers_part;
     if (settings.feed_port != 0) *most = *most / (readers_part + 1) * readers_part;
     if (settings.connections > *most) {
         spdlog::warn(
@@ -141,7 +143,7 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options)
 }
 
 /// Batches and bids of several megabytes come and go all the time. glibc would give each back to the system, which then
-/// has to clear new pages for the next one. ClientGuard gives them back when memory is short.
+/// has to clear new pages for the next one. The guard gives them back when memory is short.
 void keep_freed_memory() {
     mallopt(M_MMAP_THRESHOLD, 32 * 1024 * 1024);  // the largest that glibc accepts
     mallopt(M_TRIM_THRESHOLD, 64 * 1024 * 1024);
@@ -211,7 +213,8 @@ Result<Ending> run(Settings settings) {
                                                            .now = steady_now,
                                                            .connections = settings.connections / readers_part,
                                                            .keys_needed = clients.read().needed,
-                                                           .figures = feed_figures}));
+                                                           .figures = feed_figures,
+                                                           .guard = transport->guard()}));
     }
 
     FileSystem files;

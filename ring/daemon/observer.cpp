@@ -151,15 +151,22 @@ void Observer::look_at(const Token& token) {
 }
 
 void Observer::saw(const TransportCounters& counters, Instant now) {
-    const auto& [links, control, clients, guard] = counters;
+    const auto& [links, control, clients, guard, connections] = counters;
     const auto refused = guard.refused - logged_.guard.refused;
     const auto cut = guard.cut - logged_.guard.cut;
     if (refused + cut > 0 && guard_log_.may_log(now)) {
         if (refused > 0)
-            spdlog::warn("too many clients: {} are connected, {} were turned away", guard.connections, refused);
+            spdlog::warn("too many clients: {} are connected, and {} connections were closed", connections, refused);
         if (cut > 0)
             spdlog::warn("too much memory: cut off {} clients that send too fast or do not read their answers", cut);
         logged_.guard = guard;
+    }
+    if (guard.strangers() != logged_strangers_ && strangers_log_.may_log(guard.last_stranger, now)) {
+        spdlog::warn(
+            "refused {} times, the last time from {}: a stranger. In all, {} connections had the wrong kind of "
+            "security or the key of another ring, and {} requests to the feed came without a key",
+            guard.strangers() - std::exchange(logged_strangers_, guard.strangers()), guard.last_stranger,
+            guard.bad_handshakes, guard.keyless_readers);
     }
     const auto for_keys = clients.without_key + clients.unknown_key + clients.wrong_name;
     if (for_keys != logged_for_keys_ && keys_log_.may_log(clients.last_refused, now)) {

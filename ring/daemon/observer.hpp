@@ -128,6 +128,8 @@ private:
     LogLimit guard_log_;
     LogLimit dropped_log_;
     LogLimitPerAddress keys_log_;
+    LogLimitPerAddress strangers_log_;
+    std::uint64_t logged_strangers_ = 0;
     LogLimitPerAddress no_nodes_log_;
     LogLimit refused_log_;
     std::string reason_ = "start";  ///< the latest event that can end a view

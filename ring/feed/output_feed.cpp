@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <set>
 #include <thread>
 
 #include "common/file_watch.hpp"
@@ -13,6 +12,7 @@
 #include "ring/feed/waiting_readers.hpp"
 #include "ring/inspect/durable_end.hpp"
 #include "ring/transport/frames.hpp"
+#include "ring/transport/guard/guarded_port.hpp"
 #include "ring/transport/guard/known_connections.hpp"
 #include "ring/transport/mailbox.hpp"
 
@@ -46,28 +46,26 @@ Blob counted(Bytes bytes, const BytesInFlight& in_flight) {
 
 /// A port for readers: a plain one for readers without keys, or an encrypted one for readers with keys.
 struct FeedPort {
-    FeedPort(zmq::context_t& context, const Endpoint& at, const std::optional<KeyPair>& own)
+    FeedPort(zmq::context_t& context, const Endpoint& at, const std::optional<KeyPair>& own, const FeedOptions& options)
         : has_keys{own.has_value()},
           socket{open_socket(context, SocketKind::feed_port, limits::feed_frame_bytes_max, {},
                              {own.value_or(KeyPair{}), {}})},
           number{listen_at(socket, at)},
           known{number, &ClientRights::read},
-          monitor{context, socket.raw()} {}
+          guarded{options.guard, context, socket.raw(), options.connections, &options.figures.connections} {}
 
     bool has_keys;
     Socket socket;
     std::uint16_t number;
     KnownConnections known;
-    Monitor monitor;              // destroyed before the socket
-    std::set<int> connections{};  ///< their descriptors
+    GuardedPort guarded;  // destroyed before the socket
     bool ready = false;
-    bool connected = false;
 };
 
 Result<std::unique_ptr<FeedPort>> open_port(zmq::context_t& context, const Endpoint& at,
-                                            const std::optional<KeyPair>& own) {
+                                            const std::optional<KeyPair>& own, const FeedOptions& options) {
     try {
-        return std::make_unique<FeedPort>(context, at, own);
+        return std::make_unique<FeedPort>(context, at, own, options);
     } catch (const zmq::error_t& error) {
         return cannot_listen("feed port " + to_text(at), error);
     }
@@ -77,10 +75,8 @@ class Feeder final : public OutputFeed {
 public:
     Feeder(zmq::context_t& context, OpenedLedger opened, std::unique_ptr<FeedPort> port, const FeedOptions& options)
         : context_{context},
-          at_{options.at},
-          now_{options.now},
+          options_{options},
           figures_{options.figures},
-          connections_max_{options.connections},
           opened_{std::move(opened)},
           ledger_{fmt::format("{:016x}", opened_.file.identity().id.value)},
           end_{files_, opened_},
@@ -98,8 +94,8 @@ public:
         News news{keys, {}};
         Result<void> opened;
         if (keys.own && !listens_for_keys_) {
-            const auto at = encrypted(at_);
-            auto port = at ? open_port(context_, *at, keys.own) : tl::unexpected{at.error()};
+            const auto at = encrypted(options_.at);
+            auto port = at ? open_port(context_, *at, keys.own, options_) : tl::unexpected{at.error()};
             listens_for_keys_ = port.has_value();
             if (port) news.port = std::move(*port);
             else opened = tl::unexpected{port.error()};
@@ -119,8 +115,9 @@ private:
         writes_.add(opened_.folders.path, IN_MODIFY);
         while (wait()) {
             for (auto& port : ports_) receive_from(*port);
-            if (readers_.waiting() > 0 && now_() >= look_at_) look();
-            answer(readers_.due({.begin = std::min(mark_.begin, mark_.offset), .end = mark_.offset}, room(), now_()));
+            if (readers_.waiting() > 0 && options_.now() >= look_at_) look();
+            answer(readers_.due({.begin = std::min(mark_.begin, mark_.offset), .end = mark_.offset}, room(),
+                                options_.now()));
             opened_.output.forget_finished();  // a removed file takes space as long as somebody has it open
             figures_.waiting = readers_.waiting();
         }
@@ -137,26 +134,22 @@ private:
         bool written = false;
         bool news = false;
         polled_.clear();
-        for (auto& port : ports_) {
-            polled_.add(port->socket, port->ready);
-            polled_.add(port->monitor.socket(), port->connected);
-        }
+        for (auto& port : ports_) polled_.add(port->socket, port->ready);
         polled_.add(news_.descriptor(), news);
         polled_.add(stop_.descriptor(), stop);
         auto wakeup = readers_.next_wakeup();
         if (wakeup) {
             // All that is written is durable, and there is room for another answer: the next write to output.txt is the
             // next news. In all other cases nothing would wake this thread, so it checks again by itself.
-            const bool told = mark_.all && room() >= limits::feed_answer_bytes_max && now_() >= look_at_;
+            const bool told = mark_.all && room() >= limits::feed_answer_bytes_max && options_.now() >= look_at_;
             if (!told) wakeup = std::min(*wakeup, look_at_);
             else if (writes_.descriptor() >= 0) polled_.add(writes_.descriptor(), written);
         }
         std::optional<milliseconds> at_most;
-        if (wakeup) at_most = std::max(milliseconds{0}, std::chrono::ceil<milliseconds>(*wakeup - now_()));
+        if (wakeup) at_most = std::max(milliseconds{0}, std::chrono::ceil<milliseconds>(*wakeup - options_.now()));
         polled_.wait(at_most);
         if (written) writes_.clear();
         if (news) take_news();
-        count_connections();
         return !stop;
     }
 
@@ -167,31 +160,19 @@ private:
             // Until now nobody had a key, so the waiting readers have none.
             if (news.keys.needed && !keys_needed_) answer(readers_.refuse_all(FeedRefusal::key_needed, key_needed));
             keys_needed_ = news.keys.needed;
+            // Readers without a key must not use up the descriptors of readers that have one.
+            ports_.front()->guarded.limit_connections(keys_needed_ ? limits::strangers_part : 1);
         }
-    }
-
-    void count_connections() {
-        std::size_t connections = 0;
-        for (auto& port : ports_) {
-            while (const auto event = port->monitor.next()) {
-                if (event->event == ConnectionEvent::closed) port->connections.erase(event->descriptor);
-                if (event->event != ConnectionEvent::opened) continue;
-                port->connections.insert(event->descriptor);
-                // Readers without a key must not crowd out readers that have one.
-                const auto part = keys_needed_ && !port->has_keys ? limits::strangers_part : 1;
-                if (port->connections.size() > connections_max_ / part) cut_connection(event->descriptor, port->number);
-            }
-            connections += port->connections.size();
-        }
-        figures_.connections = connections;
     }
 
     void receive_from(FeedPort& port) {
         for (int count = 0; count < requests_per_turn; ++count) {
             auto received = receive_from_peer(port.socket, limits::feed_frame_bytes_max, port.has_keys);
             if (!received) return;
+            const int descriptor = received->descriptor;
+            options_.guard.count_read(descriptor, received->wire_bytes, received->key);
             if (is_probe(*received)) continue;
-            if (port.has_keys && port.known.speaker(received->descriptor, received->key) == nullptr) continue;
+            if (port.has_keys && port.known.speaker(descriptor, received->key) == nullptr) continue;
             auto request = request_of(std::move(*received));
             if (!request) {
                 ++figures_.malformed;
@@ -199,10 +180,11 @@ private:
             }
             request->connection.has_key = port.has_keys;
             if (keys_needed_ && !port.has_keys) {
+                options_.guard.count_stranger(&GuardCounters::keyless_readers, peer_address(descriptor));
                 send(Refusal{request->connection, {FeedRefusal::key_needed, key_needed}});
                 continue;
             }
-            if (auto refused = readers_.add_request(request->connection, request->frame.bytes(), now_()))
+            if (auto refused = readers_.add_request(request->connection, request->frame.bytes(), options_.now()))
                 send(*refused);
         }
     }
@@ -211,14 +193,14 @@ private:
         const auto before = mark_;
         auto mark = end_.look();
         if (!mark) {
-            look_at_ = now_() + look_slowly;
+            look_at_ = options_.now() + look_slowly;
             return answer(readers_.refuse_all(FeedRefusal::unreadable, mark.error().text));
         }
         mark_ = *mark;
         figures_.round = mark_.round.value;
         const bool grew = mark_.offset != before.offset || mark_.all;
         look_after_ = grew ? look_every : std::min(look_slowly, 2 * look_after_);
-        look_at_ = now_() + look_after_;
+        look_at_ = options_.now() + look_after_;
     }
 
     [[nodiscard]] std::size_t room() const {
@@ -264,12 +246,10 @@ private:
     }
 
     zmq::context_t& context_;
-    Endpoint at_;
+    FeedOptions options_;
     bool listens_for_keys_ = false;  ///< used only by the thread that calls clients_are()
     Mailbox<News> news_;
-    std::function<Instant()> now_;
     FeedFigures& figures_;
-    std::size_t connections_max_;
     FileSystem files_;
     OpenedLedger opened_;
     std::string ledger_;
@@ -293,7 +273,7 @@ private:
 Result<std::unique_ptr<OutputFeed>> OutputFeed::start(zmq::context_t& context, const FeedOptions& options) {
     static FileSystem files;
     auto opened = ANEL_TRY(open_to_look(files, options.folder));
-    auto port = ANEL_TRY(open_port(context, options.at, std::nullopt));
+    auto port = ANEL_TRY(open_port(context, options.at, std::nullopt, options));
     return std::make_unique<Feeder>(context, std::move(opened), std::move(port), options);
 }
 

@@ -16,6 +16,7 @@
 #include "ring/inspect/opened_ledger.hpp"
 #include "ring/transport/address.hpp"
 #include "ring/transport/guard/client_keys.hpp"
+#include "ring/transport/guard/guard.hpp"
 
 namespace anel {
 
@@ -23,9 +24,10 @@ struct FeedOptions {
     std::filesystem::path folder;  ///< the folder of output.txt
     Endpoint at;                   ///< where to listen, as listening_hosts takes it
     std::function<Instant()> now;  ///< called on the feed's thread
-    std::size_t connections;       ///< most at one time; further ones are cut
+    std::size_t connections;       ///< limit of each port
     bool keys_needed;              ///< until the first call of clients_are()
     FeedFigures& figures;          ///< must outlive the feed
+    Guard& guard;                  ///< the same
 };
 
 class OutputFeed {

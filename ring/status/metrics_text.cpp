@@ -93,7 +93,7 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
               node.pending_bytes);
     out.gauge("sessions", "Sessions of the ledger.", node.sessions);
     out.gauge("clients", "Client ids that this node remembers.", node.clients);
-    out.gauge("connections", "Open connections of clients.", report.transport.guard.connections);
+    out.gauge("connections", "Open connections of clients.", report.transport.connections);
     out.gauge("memory_bytes", "Resident memory of this process.", resident_bytes());
     out.gauge("memory_bytes_max", "Most memory that this process uses with its settings.",
               memory_bytes_max(process.settings));
@@ -131,11 +131,16 @@ void put_ring_counters(Families& out, const RingCounters& ring) {
 }
 
 void put_transport_counters(Families& out, const TransportCounters& counters) {
-    const auto& [links, control, clients, guard] = counters;
+    const auto& [links, control, clients, guard, connections] = counters;
     out.counter("connections_refused_total", "Connections that were closed because there were too many.",
                 guard.refused);
     out.counter("connections_cut_total", "Connections that were closed because too much of their data was unread.",
                 guard.cut);
+    out.counter("bad_handshakes_total",
+                "Connections with the wrong kind of security for their port, or with the key of another ring.",
+                guard.bad_handshakes);
+    out.counter("feed_without_key_total", "Requests that were refused because readers need a key.",
+                guard.keyless_readers);
     out.counter("client_answers_dropped_total", "Answers to clients that were gone or did not read.", clients.dropped);
     out.counter("client_malformed_total", "Messages from clients that were dropped because they were not requests.",
                 clients.malformed);

@@ -77,7 +77,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"pending_bytes", node.pending_bytes},
         {"sessions", node.sessions},
         {"clients", node.clients},
-        {"connections", report.transport.guard.connections},
+        {"connections", report.transport.connections},
         {"keys_needed", report.keys_needed},
         {"connections_max", process.settings.connections},
         {"memory_bytes", resident_bytes()},

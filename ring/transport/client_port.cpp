@@ -10,20 +10,21 @@ constexpr int malformed_per_turn = 64;
 
 }  // namespace
 
-ClientPort::ClientPort(zmq::context_t& context, const Endpoint& at, std::size_t frame_bytes_max, ClientBounds bounds,
-                       ClientCounters& counters, const std::optional<KeyPair>& own)
+ClientPort::ClientPort(zmq::context_t& context, const Endpoint& at, std::size_t frame_bytes_max, Shared shared,
+                       const std::optional<KeyPair>& own)
     : has_keys_{own.has_value()},
       frame_bytes_max_{frame_bytes_max},
       socket_{open_socket(context, SocketKind::client_port, frame_bytes_max, {}, {own.value_or(KeyPair{}), {}})},
       port_{listen_at(socket_, at)},
       known_{port_, &ClientRights::push},
-      guard_{context, socket_.raw(), bounds},
-      counters_{counters} {}
+      guard_{shared.guard},
+      guarded_{guard_, context, socket_.raw(), shared.connections_max, &shared.connections},
+      counters_{shared.counters} {}
 
 void ClientPort::clients_are(const ClientKeys& keys) {
     keys_needed_ = keys.needed;
     known_.keep(keys);
-    if (!has_keys_) guard_.limit_connections(keys.needed ? limits::strangers_part : 1);
+    if (!has_keys_) guarded_.limit_connections(keys.needed ? limits::strangers_part : 1);
 }
 
 bool ClientPort::admits(const ClientArrived& arrived, const KnownClient* client, int descriptor) {

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "ring/core/io.hpp"
-#include "ring/transport/guard/client_guard.hpp"
+#include "ring/transport/guard/guarded_port.hpp"
 #include "ring/transport/guard/known_connections.hpp"
 #include "ring/transport/sockets.hpp"
 
@@ -13,10 +13,17 @@ namespace anel {
 
 class ClientPort {
 public:
+    /// What both ports for clients have in common. It must outlive them.
+    struct Shared {
+        Guard& guard;
+        std::size_t connections_max;  ///< of each port
+        std::atomic<std::uint64_t>& connections;
+        ClientCounters& counters;
+    };
     /// Throws zmq::error_t if the address cannot be bound.
     /// @param own  the pair by which clients with keys know the nodes; none: the port is for clients without keys
-    ClientPort(zmq::context_t& context, const Endpoint& at, std::size_t frame_bytes_max, ClientBounds bounds,
-               ClientCounters& counters, const std::optional<KeyPair>& own = std::nullopt);
+    ClientPort(zmq::context_t& context, const Endpoint& at, std::size_t frame_bytes_max, Shared shared,
+               const std::optional<KeyPair>& own = std::nullopt);
 
     /// Sets the clients that have keys. A client that this port may no longer serve is refused, or cut off.
     void clients_are(const ClientKeys& keys);
@@ -33,7 +40,6 @@ public:
         socket_.raw().set(zmq::sockopt::linger, static_cast<int>(linger.count()));
     }
     [[nodiscard]] std::uint16_t port() const { return port_; }
-    [[nodiscard]] GuardCounters guard_counters() const { return guard_.counters(); }
 
 private:
     /// Whether a request may go to the core. If not, it has been refused here.
@@ -45,7 +51,8 @@ private:
     Socket socket_;
     std::uint16_t port_ = 0;
     KnownConnections known_;
-    ClientGuard guard_;
+    Guard& guard_;
+    GuardedPort guarded_;
     bool readable_ = false;
     ClientCounters& counters_;
 };

@@ -6,15 +6,19 @@ namespace anel {
 namespace {
 
 constexpr int messages_per_turn = 256;
+/// Each node has one connection for its messages and one for its status page. The rest is for handshakes.
+constexpr std::size_t connections_max = 2 * limits::nodes_max + 32;
 
 }  // namespace
 
 ControlPort::ControlPort(zmq::context_t& context, const Endpoint& at, NodeId self, Incarnation incarnation,
-                         const KeyPair& key, ControlCounters& counters)
+                         const KeyPair& key, Guard& guard, ControlCounters& counters)
     : self_{self},
       incarnation_{incarnation},
       socket_{open_socket(context, SocketKind::control_port, limits::control_bytes_max, {}, {key, {}})},
       port_{listen_at(socket_, at)},
+      guard_{guard},
+      guarded_{guard, context, socket_.raw(), connections_max, nullptr},
       counters_{counters} {}
 
 void ControlPort::receive(std::vector<Input>& inputs) {
@@ -22,6 +26,7 @@ void ControlPort::receive(std::vector<Input>& inputs) {
     for (int count = 0; count < messages_per_turn; ++count) {
         const auto received = receive_frames(socket_, 2, 2 * limits::control_bytes_max);
         if (!received) return;
+        guard_.count_read(received->descriptor, received->wire_bytes);
         const bool one_frame = !received->overlong && received->frames.size() == 2;
         auto frame =
             one_frame ? decode_control(received->frames[1].bytes()) : failure(ErrorCode::malformed, "not one frame");

@@ -6,6 +6,7 @@
 
 #include "ring/core/io.hpp"
 #include "ring/transport/counters.hpp"
+#include "ring/transport/guard/guarded_port.hpp"
 #include "ring/transport/sockets.hpp"
 #include "ring/transport/wire/codec.hpp"
 
@@ -15,7 +16,7 @@ class ControlPort {
 public:
     /// Throws zmq::error_t if the address cannot be bound.
     ControlPort(zmq::context_t& context, const Endpoint& at, NodeId self, Incarnation incarnation, const KeyPair& key,
-                ControlCounters& counters);
+                Guard& guard, ControlCounters& counters);
 
     void watch(PollSet& set) { set.add(socket_, readable_); }
     /// Reads the messages that other nodes have sent, up to a limit for each turn.
@@ -36,6 +37,8 @@ private:
     Incarnation incarnation_;
     Socket socket_;
     std::uint16_t port_ = 0;
+    Guard& guard_;
+    GuardedPort guarded_;
     bool readable_ = false;
     std::vector<FiguresAsked> figures_asked_;  ///< at most as many as one turn receives
     ControlCounters& counters_;

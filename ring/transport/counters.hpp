@@ -31,10 +31,14 @@ struct ClientCounters {
     std::string last_refused;       ///< the last address that was refused for one of these three reasons
 };
 
+/// Of all ports.
 struct GuardCounters {
-    std::uint64_t connections = 0;  ///< open now
-    std::uint64_t refused = 0;      ///< cut because too many were connected
-    std::uint64_t cut = 0;          ///< cut because too much of their data was unread
+    std::uint64_t refused = 0;          ///< cut because too many were connected
+    std::uint64_t cut = 0;              ///< cut because too much of their data was unread
+    std::uint64_t bad_handshakes = 0;   ///< with the wrong kind of security, or with the key of another ring
+    std::uint64_t keyless_readers = 0;  ///< requests to the feed that were refused because readers need a key
+    std::string last_stranger;          ///< the last address that was refused for one of these two reasons
+    [[nodiscard]] std::uint64_t strangers() const { return bad_handshakes + keyless_readers; }
 };
 
 struct TransportCounters {
@@ -42,6 +46,7 @@ struct TransportCounters {
     ControlCounters control;
     ClientCounters clients;
     GuardCounters guard;
+    std::uint64_t connections = 0;  ///< of clients, open now
 };
 
 }  // namespace anel

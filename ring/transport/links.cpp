@@ -101,7 +101,8 @@ bool Links::is_gone(Link& link) {
     while (const auto happened = link.monitor.next()) {
         switch (happened->event) {
             case ConnectionEvent::opened: link.connections.insert(happened->descriptor); break;
-            case ConnectionEvent::greeted: break;
+            case ConnectionEvent::greeted:
+            case ConnectionEvent::bad_handshake: break;
             case ConnectionEvent::failed: gone = gone || !link.bound; break;
             case ConnectionEvent::closed:
                 if (const auto place = link.connections.find(happened->descriptor); place != link.connections.end()) {

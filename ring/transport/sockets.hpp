@@ -121,10 +121,11 @@ void cut_connection(int descriptor, std::uint16_t port);
 
 /// What has happened to a connection of a socket.
 enum class ConnectionEvent {
-    opened,   ///< there is a TCP connection
-    greeted,  ///< the ZeroMQ handshake is done
-    failed,   ///< no connection could be made; libzmq may try again
-    closed,   ///< a connection is gone
+    opened,         ///< there is a TCP connection
+    greeted,        ///< the ZeroMQ handshake is done
+    bad_handshake,  ///< the handshake broke the protocol; `closed` of the same connection comes next
+    failed,         ///< no connection could be made; libzmq may try again
+    closed,         ///< a connection is gone
 };
 struct MonitorEvent {
     ConnectionEvent event = ConnectionEvent::opened;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <system_error>
 
 #include "common/try.hpp"
 
@@ -18,11 +17,13 @@ constexpr PortRange client_ports{5000, 5000 + limits::nodes_max - 1};
 Transport::Transport(zmq::context_t& context, const TransportOptions& options, Endpoint& binding)
     : context_{context},
       options_{options},
-      control_{context,      binding = {options.bind_host, options.control_port},
-               options.self, options.incarnation,
-               options.key,  counters_.control},
+      guard_{options.client_bounds},
+      control_{context,          binding = {options.bind_host, options.control_port},
+               options.self,     options.incarnation,
+               options.key,      guard_,
+               counters_.control},
       clients_{context, binding = {options.bind_host, options.client_port}, options.client_frame_bytes_max,
-               options.client_bounds, counters_.clients},
+               shared_by_client_ports()},
       peers_{context, options.self, options.incarnation, options.key, options.heartbeat},
       links_{context, LinkOptions{.bind_host = options.bind_host,
                                   .ports = options.link_ports,
@@ -62,11 +63,9 @@ Result<void> Transport::clients_are(const ClientKeys& keys) {
     const auto at = ANEL_TRY(encrypted({options_.bind_host, clients_.port()}));
     try {
         clients_with_keys_ = std::make_unique<ClientPort>(context_, at, options_.client_frame_bytes_max,
-                                                          options_.client_bounds, counters_.clients, keys.own);
+                                                          shared_by_client_ports(), keys.own);
     } catch (const zmq::error_t& error) {
         return cannot_listen("tcp://" + to_text(at), error);
-    } catch (const std::system_error& error) {  // the guard got no thread
-        return cannot_listen("tcp://" + to_text(at), zmq::error_t{error.code().value()});
     }
     clients_with_keys_->clients_are(keys);
     return {};
@@ -86,9 +85,8 @@ std::optional<ClientArrived> Transport::next_from_client() {
 
 const TransportCounters& Transport::counters() {
     counters_.links = links_.counters();
-    const auto plain = clients_.guard_counters();
-    const auto keyed = clients_with_keys_ ? clients_with_keys_->guard_counters() : GuardCounters{};
-    counters_.guard = {plain.connections + keyed.connections, plain.refused + keyed.refused, plain.cut + keyed.cut};
+    counters_.connections = client_connections_;
+    guard_.read_counters(counters_.guard);
     return counters_;
 }
 

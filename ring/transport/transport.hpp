@@ -92,15 +92,23 @@ public:
     }
 
     [[nodiscard]] const TransportCounters& counters();
+    /// For the ports of the feed.
+    [[nodiscard]] Guard& guard() { return guard_; }
 
     /// Throws zmq::error_t; callers use open(). @param binding  set to the address that is being bound, so that open()
     /// can say which one failed
     Transport(zmq::context_t& context, const TransportOptions& options, Endpoint& binding);
 
 private:
+    [[nodiscard]] ClientPort::Shared shared_by_client_ports() {
+        return {guard_, options_.client_bounds.connections, client_connections_, counters_.clients};
+    }
+
     zmq::context_t& context_;
     TransportOptions options_;
     TransportCounters counters_;
+    std::atomic<std::uint64_t> client_connections_{0};
+    Guard guard_;  ///< before the ports
     ControlPort control_;
     ClientPort clients_;
     std::unique_ptr<ClientPort> clients_with_keys_;  ///< none: no client has a key

@@ -65,10 +65,10 @@ import sys, urllib.request
 print(urllib.request.urlopen(urllib.request.Request(sys.argv[1], headers={"Authorization": f"Bearer {sys.argv[2]}"})).read().decode())
 END
 )
-for counter in client_without_key client_wrong_name client_unknown_key control_refused; do
+for counter in client_without_key client_wrong_name client_unknown_key bad_handshakes control_refused; do
     grep -qE "^anel_${counter}_total(\{.*\})? [1-9]" <<<"$metrics" || fail "anel_${counter}_total counts nobody"
 done
-for words in "clients need a key" "only nodes of this ring"; do
+for words in "clients need a key" "a stranger" "only nodes of this ring"; do
     grep -qF "$words" <(ring logs --no-color cluster_sync_1 2>&1) || fail "the log does not say '$words'"
 done
 ! grep -q stranger "$output" || fail "a stranger wrote to the output"

@@ -9,7 +9,7 @@ import msgpack
 
 from parts.attackers import MIB, Attack, endless_message, endless_small_parts, greedy, never_reads, resident
 from common import ANELD, BINARIES, Dealer, Ring, free_ports, main, push_text, wait_until
-from parts.zmtp import Raw
+from parts.zmtp import MORE, Raw
 
 SMALL = {"ANEL_SESSIONS": "1000", "ANEL_MESSAGE_BYTES": "256KiB", "ANEL_MEMORY_BYTES": "12MiB"}
 MEMORY_OF_A_CONNECTION = 24 * 1024  # of ANEL_MEMORY_BYTES
@@ -131,6 +131,22 @@ class Bounds(unittest.TestCase):
         client.send("hello", client.client_id, client.instance, sequence)
         return 0
 
+    def test_no_reader_can_fill_the_memory_of_a_node_and_no_client_pays_for_it(self):
+        feed, = free_ports(1)
+        with Ring(BINARIES, nodes=1, settings={**SMALL, "ANEL_FEED_PORT": str(feed)}) as ring:
+            ring.wait_healthy()
+            bound = ring.status(0)["memory_bytes_max"]
+            most = 0
+            with Raw(ring.nodes[0].port) as client, Attack(feed, endless_small_parts) as attack:
+                client.send(bytes(2000), MORE)  # the rest of its message is late
+                until = time.monotonic() + 60
+                while attack.cut < 3:
+                    self.assertLess(time.monotonic(), until, "nobody was cut")
+                    most = max(most, resident(ring.nodes[0]))
+                    self.assertLess(most, bound + OVERSHOOT)
+                    push_text(ring, 0, "meanwhile")
+                self.assertEqual(self.closed([client]), 0)
+
     def test_readers_beyond_the_limit_are_cut(self):
         feed, = free_ports(1)
         with Ring(BINARIES, nodes=1, settings={**SMALL, "ANEL_FEED_PORT": str(feed)}) as ring:
@@ -139,6 +155,9 @@ class Bounds(unittest.TestCase):
             crowd = [Raw(feed) for _ in range(allowed + 50)]
             wait_until(lambda: self.closed(crowd) >= 50, 20, "those beyond the limit are cut")
             self.assertEqual(self.closed(crowd), 50)
+            crowd.append(Raw(feed, address="127.0.0.9"))  # at the cost of the others, which all have one address
+            wait_until(lambda: self.closed(crowd) == 51, 20, "one more is cut")
+            self.assertEqual(self.closed(crowd[-1:]), 0)
             for client in crowd:
                 client.close()
 

@@ -2,15 +2,18 @@
 
 import contextlib
 import os
+import re
 import socket
 import sys
 import time
 import unittest
+import urllib.request
 
 import zmq
 
-from common import Dealer, main, wait_until
+from common import Dealer, free_ports, main, wait_until
 from parts.readers import RingWithFeeds
+from parts.zmtp import Raw
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
 
@@ -84,6 +87,48 @@ class Keys(unittest.TestCase):
 
     def test_one_address_cannot_take_all_connections_with_several_keys(self):
         self.bob_is_served_beside(lambda number: (("alice", "carol", "dave")[number % 3], "127.0.1.1"))
+
+    def test_strangers_with_many_addresses_cannot_hold_the_port_for_keys(self):
+        most = 128
+        with RingWithKeys(nodes=1, settings={"ANEL_MESSAGE_BYTES": "64KiB", "ANEL_MEMORY_BYTES": f"{most * 24}KiB"}) as ring, \
+                contextlib.ExitStack() as sockets:
+            ring.anel_key("new", "alice")
+            wait_until(lambda: '"durable":1' in ring.send("--key", ring.key("alice"), "in"), 30, "keys are known")
+            for number in range(most):
+                sockets.enter_context(Raw(ring.nodes[0].port + 1000, greet=False, address=f"127.0.1.{number + 1}"))
+            client = sockets.enter_context(ring.context.socket(zmq.DEALER))
+            client.linger, client.reconnect_ivl = 0, -1  # it gets one try
+            read_key(ring.key("alice")).encrypt(client)
+            client.connect(f"tcp://127.0.0.1:{ring.nodes[0].port + 1000}")
+            client.send(b"hello")
+            self.assertTrue(client.poll(30_000))
+
+    def test_every_kind_of_stranger_is_counted_and_logged(self):
+        http, = free_ports(1)
+        with RingWithKeys(nodes=1, settings={"ANEL_HTTP_PORT": str(http)}) as ring, contextlib.ExitStack() as sockets:
+            ring.anel_key("new", "alice")
+            wait_until(lambda: '"durable":1' in ring.send("--key", ring.key("alice"), "in"), 30, "keys are known")
+            node = ring.nodes[0]
+
+            def counted(name):
+                with urllib.request.urlopen(f"http://127.0.0.1:{http}/metrics", timeout=30) as answer:
+                    return int(re.search(rf"^anel_{name}_total (\d+)", answer.read().decode(), re.MULTILINE)[1])
+
+            def with_another_rings_key():
+                client = ring.context.socket(zmq.DEALER)
+                client.linger, client.reconnect_ivl = 0, -1
+                client.curve_publickey, client.curve_secretkey = zmq.curve_keypair()
+                client.curve_serverkey = zmq.curve_keypair()[0]
+                client.connect(f"tcp://127.0.0.1:{node.port + 1000}")
+                return client
+            strangers = (lambda: Raw(node.port + 1000), lambda: Raw(node.cluster_port), with_another_rings_key)
+            for number, stranger in enumerate(strangers, 1):
+                sockets.enter_context(stranger())
+                wait_until(lambda: counted("bad_handshakes") == number, 30, f"stranger {number} is counted")
+            wait_until(lambda: ": a stranger." in ring.log_tail(0), 30, "they are logged")
+            self.assertEqual(counted("feed_without_key"), 0)
+            with anel.feed.Feed(ring.feed(0), offset=0) as feed:
+                wait_until(lambda: feed.read(0.1) is None and counted("feed_without_key"), 30, "the reader is counted")
 
     def bob_is_served_beside(self, crowd):
         """crowd: gives key and address for each of the connections that a node may have."""

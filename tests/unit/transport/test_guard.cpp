@@ -36,25 +36,35 @@ BOOST_AUTO_TEST_CASE(an_encrypted_message_counts_as_many_bytes_as_the_kernel_rec
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_client_of_which_nothing_waits_is_not_cut) {
+BOOST_AUTO_TEST_CASE(only_the_heavy_connection_is_cut_whichever_port_it_is_at) {
     zmq::context_t context;
+    Guard guard{{.memory_bytes = 1}};
+    std::atomic<std::uint64_t> connections{0};
     ClientCounters counters;
-    ClientPort port{context, {"127.0.0.1", 0}, 100'000, {.memory_bytes = 1}, counters};
-    const auto sender_of = [&](std::size_t bytes) {
+    ClientPort quiet{context, {"127.0.0.1", 0}, 200'000, {guard, 10, connections, counters}};
+    ClientPort busy{context, {"127.0.0.1", 0}, 200'000, {guard, 10, connections, counters}};
+    const auto sender_of = [&](const ClientPort& port, int messages, std::size_t bytes) {
         zmq::socket_t socket{context, zmq::socket_type::dealer};
         socket.set(zmq::sockopt::linger, 0);
         socket.set(zmq::sockopt::reconnect_ivl, -1);
         socket.connect(tcp_address("127.0.0.1", port.port()));
-        socket.send(zmq::buffer(std::string(bytes, 'x')), zmq::send_flags::none);
+        for (; messages > 0; --messages) socket.send(zmq::buffer(std::string(bytes, 'x')), zmq::send_flags::dontwait);
         return socket;
     };
-    const auto idle = sender_of(1);
-    while (!port.next()) std::this_thread::sleep_for(1ms);
-    const auto unread = sender_of(10'000);
-    while (port.guard_counters().cut == 0) std::this_thread::sleep_for(1ms);
+    const auto cuts = [&] {
+        GuardCounters read;
+        guard.read_counters(read);
+        return read.cut;
+    };
+    const auto idle = sender_of(busy, 1, 1);
+    while (!busy.next()) std::this_thread::sleep_for(1ms);
+    const auto light = std::array{sender_of(quiet, 1, 1500), sender_of(busy, 1, 1500)};
+    while (connections < 3) std::this_thread::sleep_for(1ms);
+    const auto heavy = sender_of(busy, 40, 100'000);
+    while (cuts() == 0) std::this_thread::sleep_for(1ms);
     // The guard sees a connection end only after it has cut all that it wanted to.
-    while (port.guard_counters().connections == 2) std::this_thread::sleep_for(1ms);
-    BOOST_TEST(port.guard_counters().cut == 1U);
+    while (connections == 4) std::this_thread::sleep_for(1ms);
+    BOOST_TEST(cuts() == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_week_of_heartbeats_weighs_nothing_and_a_week_of_silence_excuses_nothing) {
