@@ -1,5 +1,7 @@
 #include "ring/transport/links.hpp"
 
+#include <algorithm>
+
 #include "ring/transport/frames.hpp"
 #include "ring/transport/wire/codec.hpp"
 
@@ -8,6 +10,7 @@ namespace {
 
 /// How many messages of one link are read before other sockets have their turn.
 constexpr int link_messages_per_turn = 64;
+constexpr std::size_t link_strangers_max = 16;
 
 }  // namespace
 
@@ -18,6 +21,14 @@ struct Links::Link {
                              {options.key, std::string{other_key}})},
           monitor{context, socket.raw()} {}
 
+    /// Keeps the peer's connection and the newest others, so that strangers cannot use up this node's descriptors.
+    void opened(int descriptor) {
+        connections.push_back(descriptor);
+        if (connections.size() <= link_strangers_max) return;
+        const int old = connections[connections.size() - 1 - link_strangers_max];
+        if (old != peer) cut_connection(old, bound_port(socket.raw()));
+    }
+
     bool bound;
     Socket socket;
     Monitor monitor;  // destroyed before the socket
@@ -25,7 +36,7 @@ struct Links::Link {
     bool has_events = false;
     /// The open TCP connections. Strangers may connect to a bound link, too, but only one connection is
     /// the peer's.
-    std::multiset<int> connections;
+    std::vector<int> connections;
     int peer = -1;  ///< the connection of the first message that could be read; the link belongs to it from then on
 };
 
@@ -100,12 +111,13 @@ bool Links::is_gone(Link& link) {
     bool gone = false;
     while (const auto happened = link.monitor.next()) {
         switch (happened->event) {
-            case ConnectionEvent::opened: link.connections.insert(happened->descriptor); break;
+            case ConnectionEvent::opened: link.opened(happened->descriptor); break;
             case ConnectionEvent::greeted:
             case ConnectionEvent::bad_handshake: break;
             case ConnectionEvent::failed: gone = gone || !link.bound; break;
             case ConnectionEvent::closed:
-                if (const auto place = link.connections.find(happened->descriptor); place != link.connections.end()) {
+                if (const auto place = std::ranges::find(link.connections, happened->descriptor);
+                    place != link.connections.end()) {
                     link.connections.erase(place);
                 }
                 gone = gone || !link.bound || happened->descriptor == link.peer;
@@ -139,7 +151,7 @@ void Links::receive(std::vector<Input>& inputs) {
         const bool events = link->has_events || (!knew_peer && link->peer >= 0);
         bool gone = events && is_gone(*link);
         // The peer's connection became known only now. It may have been closed before that, and then it is in no list.
-        if (link->bound && !knew_peer && link->peer >= 0) gone = !link->connections.contains(link->peer);
+        if (link->bound && !knew_peer && link->peer >= 0) gone = std::ranges::count(link->connections, link->peer) == 0;
         if (gone) {
             receive_from(*link, id, inputs);  // messages that came before the connection ended
             dropped_.insert(id);

@@ -1,5 +1,7 @@
 """The memory and the connections of a node are bounded, whatever its clients do, and it serves the others meanwhile."""
 
+import contextlib
+import os
 import resource
 import subprocess
 import time
@@ -176,6 +178,25 @@ class Bounds(unittest.TestCase):
             node.process = subprocess.Popen(
                 [ANELD], env=node.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (64, most)))
+
+    def test_strangers_at_the_ports_for_nodes_cannot_use_up_the_open_files(self):
+        link, = free_ports(1)
+        settings = {"ANEL_SEGMENT_BYTES": "64KiB", "ANEL_LINK_PORTS": f"{link}-{link}"}
+        with Ring(BINARIES, nodes=1, settings=settings) as ring:
+            ring.wait_healthy()
+            self.assertEqual(ring.nodes[0].stop(), 0)
+            self.with_files(ring, 600)
+            ring.wait_healthy()
+            for port in ring.nodes[0].cluster_port, link:
+                with self.subTest(port), contextlib.ExitStack() as crowd:
+                    most = 0
+                    for number in range(1000):
+                        crowd.enter_context(Raw(port, greet=False)).socket.recv(1)  # until the node has accepted it
+                        if number % 100 == 99:
+                            push_text(ring, 0, "x" * 70_000)  # needs a new segment and a checkpoint
+                            most = max(most, len(os.listdir(f"/proc/{ring.nodes[0].process.pid}/fd")))
+                    self.assertLess(most, 400)
+            self.assertEqual(ring.stop(), [0])
 
     def test_the_limit_of_open_files_is_raised_and_minded(self):
         with Ring(BINARIES, nodes=1) as ring:

@@ -43,7 +43,13 @@ Result<MappedTail> MappedTail::map(int fd, off_t begin, off_t end, std::string_v
 void Unmap::operator()(void* at) const { ::munmap(at, bytes); }
 
 int FileSystem::open(int folder, const char* name, int flags, mode_t mode) {
-    return ::openat(folder, name, flags, mode);
+    // A burst of connections can take all descriptors for a moment, before they are cut. That must not end the node.
+    constexpr int tries_max = 300;
+    for (int tries = 1;; ++tries) {
+        const int fd = ::openat(folder, name, flags, mode);
+        if (fd >= 0 || errno != EMFILE || tries == tries_max) return fd;
+        ::usleep(10'000);
+    }
 }
 int FileSystem::make_folder(int folder, const char* name, mode_t mode) { return ::mkdirat(folder, name, mode); }
 ssize_t FileSystem::write(int fd, const iovec* pieces, int count, off_t offset) {
