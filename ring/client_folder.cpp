@@ -46,14 +46,14 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
     const auto names = folders ? clients_let_in(*folders) : tl::unexpected{folders.error()};
     keys.needed = !names || !names->empty();
     if (!names) {
-        keys.certain = false;
+        keys.certain = keys.complete = false;
         problems.push_back(
             fmt::format("no client is served, because the keys of clients cannot be listed: {}", names.error().text));
         return keys;
     }
     if (!keys.needed) return keys;
     const auto missed = [&](std::string what, const Error& error) {
-        if (error.code == ErrorCode::io_failed) keys.certain = false;
+        if (error.code == ErrorCode::io_failed) keys.certain = keys.complete = false;
         problems.push_back(fmt::format("{}: {}", what, error.text));
     };
     if (auto own = own_pair(files, *folders)) keys.own = std::move(*own);

@@ -21,7 +21,8 @@ struct ClientKeys {
     std::map<std::string, KnownClient> clients;  ///< by their public keys
     /// The pair by which these clients know all nodes. None: keys are not needed, or it could not be read.
     std::optional<KeyPair> own;
-    bool certain = true;  ///< false: a change may go unnoticed, so the keys must be read again soon
+    bool certain = true;   ///< false: a change may go unnoticed, so the keys must be read again soon
+    bool complete = true;  ///< false: the system could not read all files, so an unknown key may be a good one
 };
 
 /// The answer to a client without a key, if keys are needed. None: anybody may send this request, for example to ask

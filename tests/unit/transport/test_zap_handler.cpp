@@ -109,6 +109,15 @@ BOOST_AUTO_TEST_CASE(strangers_do_not_make_this_node_read_the_register_all_the_t
     BOOST_TEST(looks <= 1 + (std::chrono::steady_clock::now() - start) / 20ms);
 }
 
+BOOST_AUTO_TEST_CASE(while_the_keys_cannot_be_read_a_client_is_told_to_try_again) {
+    for (const bool complete : {false, true}) {
+        handler.clients_are({.needed = true, .clients = {}, .own = {}, .complete = complete});
+        ask_for(key, zap_clients);
+        take_turn();
+        BOOST_TEST(status() == (complete ? "400" : "300"));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(clients_are_let_in_where_their_rights_allow_it) {
     const auto may = [&](const char* domain) {
         ask_for(key, domain);
