@@ -39,12 +39,12 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
     ClientKeys keys;
     // The clients' folder may be made later, or replaced. Watch first and read second, so that no change is missed.
     keys.certain =
-        watch_.add(anel, IN_CREATE | IN_MOVE | IN_ATTRIB) &&
+        watch_.add(anel, IN_CREATE | IN_MOVE | IN_DELETE | IN_ATTRIB) &&
         (!std::filesystem::exists(anel / clients_folder) || watch_.add(anel / clients_folder, comes_or_goes));
     FileSystem files;
     const auto folders = open_key_folders(data_);
     const auto names = folders ? clients_let_in(*folders) : tl::unexpected{folders.error()};
-    keys.needed = !names || !names->empty();
+    keys.needed = !names || keys_are_needed(*folders).value_or(true);
     if (!names) {
         keys.certain = keys.complete = false;
         problems.push_back(
@@ -52,6 +52,7 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
         return keys;
     }
     if (!keys.needed) return keys;
+    if (names->empty()) problems.emplace_back(nobody_has_a_key);
     const auto missed = [&](std::string what, const Error& error) {
         if (error.code == ErrorCode::io_failed) keys.certain = keys.complete = false;
         problems.push_back(fmt::format("{}: {}", what, error.text));

@@ -97,13 +97,16 @@ int list_keys(const Folders& folders, const std::vector<std::string>& names, con
         if (rate != 0) list.back()["rate"] = rate;
     }
     if (options.json) print_json(list);
-    else if (names.empty()) fmt::print("no client has a key: the ring serves everybody\n");
+    else if (names.empty())
+        fmt::print("{}\n", keys_are_needed(folders).value_or(true) ? nobody_has_a_key
+                                                                   : "no client has a key: the ring serves everybody");
     return exit_code;
 }
 
 Result<int> remove_key(FileSystem& files, const Folders& folders, const std::vector<std::string>& names,
                        const KeyOptions& options) {
-    if (!options.open && names == std::vector{options.name}) {
+    const bool is_last = names == std::vector{options.name};
+    if (is_last && !options.open) {
         return refusal(
             fmt::format("{} has the last key, and without any the ring serves everybody: make another one "
                         "first, or pass --open",
@@ -112,6 +115,7 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const std::vec
     const bool removed = ANEL_TRY(shut_out(files, folders, options.name));
     if (!removed)
         return refusal(fmt::format("{} has no key; anel key list lists the clients that have one", options.name));
+    if (is_last) ANEL_TRY(let_everybody_in(files, folders));
     return exit_success;
 }
 

@@ -101,6 +101,18 @@ Result<std::string> page_token(FileSystem& files, const std::filesystem::path& d
                                                      (folders.path / ledger_folder / page_secret).string()));
 }
 
+Result<bool> keys_are_needed(const Folders& folders) {
+    if (!ANEL_TRY(open_clients(folders)).valid()) return false;
+    // The nodes' key pair is made with the first key of a client, so it shows that there has been one.
+    return !ANEL_TRY(clients_let_in(folders)).empty() || ANEL_TRY(is_named(folders.anel.get(), server_secret));
+}
+
+Result<void> let_everybody_in(FileSystem& files, const Folders& folders) {
+    if (::unlinkat(folders.anel.get(), clients_folder, AT_REMOVEDIR) != 0)
+        return io_failure("open the ring to everybody by removing .anel/clients", errno);
+    return fsync_folder(files, folders.anel.get(), ".anel");
+}
+
 Result<std::vector<std::string>> clients_let_in(const Folders& folders) {
     const auto folder = ANEL_TRY(open_clients(folders));
     if (!folder.valid()) return {};
@@ -144,8 +156,8 @@ Result<void> copy_keys(FileSystem& files, const Folders& from, const Folders& to
         ANEL_TRY(copy_key(files, from.anel.get(), to.anel.get(), name));
     }
     const auto names = ANEL_TRY(clients_let_in(from));
-    if (names.empty()) return {};
     const auto old = ANEL_TRY(open_clients(from));
+    if (!old.valid()) return {};
     const auto fresh = ANEL_TRY(make_key_folder(files, to, to.anel.get(), clients_folder));
     for (const auto& name : names) ANEL_TRY(copy_key(files, old.get(), fresh.get(), file_of(name)));
     return {};

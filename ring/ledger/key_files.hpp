@@ -11,6 +11,9 @@ namespace anel {
 
 /// In `.anel`. Each client that may connect has a file NAME.key there.
 inline constexpr const char* clients_folder = "clients";
+inline constexpr const char* nobody_has_a_key =
+    "no client has a key, and none is served: make one with anel key new, or remove the folder .anel/clients to serve "
+    "everybody";
 
 /// Opens a data folder and its `.anel`. `folder_unusable`: it has none.
 [[nodiscard]] Result<Folders> open_key_folders(const std::filesystem::path& data);
@@ -28,6 +31,11 @@ inline constexpr const char* clients_folder = "clients";
 /// The token that the status pages require from browsers on other machines. It is made if the folder has none yet.
 [[nodiscard]] Result<std::string> page_token(FileSystem& files, const std::filesystem::path& data);
 
+/// Whether clients need a key. They do from the first key on, for as long as `.anel/clients` exists, even if it is
+/// empty again: deleting the file of the last client must not let everybody in.
+[[nodiscard]] Result<bool> keys_are_needed(const Folders& folders);
+/// Removes `.anel/clients`, which must be empty, so that the ring serves everybody.
+[[nodiscard]] Result<void> let_everybody_in(FileSystem& files, const Folders& folders);
 /// The names of the clients that are let in, in order.
 [[nodiscard]] Result<std::vector<std::string>> clients_let_in(const Folders& folders);
 /// One of them: its public key, and what it may do. `malformed`, `io_failed`: its file cannot be used.

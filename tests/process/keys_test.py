@@ -178,6 +178,19 @@ class Keys(unittest.TestCase):
             with anel.Client(ring.addresses(), key=ring.key("bob")) as client:
                 client.send("after a restart the nodes have the same key", timeout=30)
 
+    def test_deleting_the_last_key_lets_nobody_in_and_only_open_does(self):
+        with RingWithKeys(nodes=1) as ring:
+            ring.anel_key("new", "alice")
+            wait_until(lambda: ring.text(0).startswith("ERR key_needed"), 30, "the node needs keys")
+            os.remove(os.path.join(ring.data, ".anel", "clients", "alice.key"))
+            wait_until(lambda: "does not let this key in" in ring.send("--key", ring.key("alice"), "late"), 30, "alice is out")
+            self.assertTrue(ring.text(0).startswith("ERR key_needed"))
+            self.assertIn("none is served", ring.log_tail(0))
+            self.assertIn("none is served", ring.anel("key", "list", "--data", ring.data).stdout)
+            ring.anel_key("new", "bob")
+            ring.anel_key("remove", "bob", "--open")
+            wait_until(lambda: ring.text(0).startswith("OK"), 30, "everybody is served")
+
     def test_a_key_with_a_rate_is_slowed_down_and_loses_nothing(self):
         with RingWithKeys(nodes=1) as ring:
             ring.anel_key("new", "alice", "--rate", "500000")
