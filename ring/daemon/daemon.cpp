@@ -30,10 +30,6 @@ Daemon::Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts text
 
 Ending Daemon::run() {
     reload_keys();
-    const auto at = parts_.transport.registration().clients;
-    if (!parts_.transport.keys_needed() && !is_loopback(parse_endpoint(at)->host)) {
-        spdlog::info("anyone who can reach {} may push, because no client has a key (anel key new)", at);
-    }
     step(Ticked{});
     while (!ending_) take_turn();
     if (ending_->exit_code == 0) {
@@ -87,6 +83,10 @@ void Daemon::reload_keys() {
     if (!trouble.empty() && trouble != keys_trouble_)
         spdlog::error("clients with keys cannot be served here: {}", trouble);
     keys_trouble_ = trouble;
+    if (!std::exchange(was_open_, parts_.transport.is_open()) && was_open_) {
+        spdlog::warn("anyone who can reach {} may push, because no client has a key (anel key new)",
+                     parts_.transport.registration().clients);
+    }
     reload_keys_at_.reset();
     if (!keys.certain || !trouble.empty()) reload_keys_at_ = steady_now() + std::chrono::seconds{1};
 }
@@ -167,8 +167,9 @@ bool Daemon::answer_question(const ClientArrived& arrived) {
 }
 
 Report Daemon::report() const {
-    return {parts_.node.status(), observer_.counters(),        observer_.histograms(),        observer_.token(),
-            observer_.views(),    parts_.transport.counters(), parts_.transport.keys_needed()};
+    return {
+        parts_.node.status(), observer_.counters(),        observer_.histograms(),         observer_.token(),
+        observer_.views(),    parts_.transport.counters(), parts_.transport.keys_needed(), parts_.transport.is_open()};
 }
 
 void Daemon::step(Input input) {

@@ -29,6 +29,7 @@ struct Report {
     std::deque<ViewSeen> views;
     TransportCounters transport;
     bool keys_needed = false;  ///< clients without a key are refused
+    bool open = false;         ///< see Transport::is_open()
 };
 /// Another thread waits for a report.
 using ReportRequest = std::promise<Report>;
@@ -116,6 +117,7 @@ private:
     Observer observer_;
     std::optional<Instant> reload_keys_at_;  ///< when to read the keys again, after an error or without a watch
     std::string keys_trouble_;               ///< why a port for keys could not be opened the last time
+    bool was_open_ = false;                  ///< when the keys were last read
     std::vector<Connection> status_asked_;
     std::set<Connection> listeners_;  ///< clients that are told when the list of living nodes changes
     std::size_t listeners_max_ = 1024;

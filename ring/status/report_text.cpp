@@ -79,6 +79,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"clients", node.clients},
         {"connections", report.transport.connections},
         {"keys_needed", report.keys_needed},
+        {"open_to_network", report.open},
         {"connections_max", process.settings.connections},
         {"memory_bytes", resident_bytes()},
         {"memory_bytes_max", memory_bytes_max(process.settings)},

@@ -72,6 +72,18 @@ class Keys(unittest.TestCase):
             self.assertEqual([payloads.count(one) for one in (b"by the command", b"by the library", b"late", b"never")],
                              [1, 1, 0, 0])
 
+    def test_a_node_that_the_network_can_push_to_says_so(self):
+        for bind, warnings in ("localhost", 0), ("*", 1):
+            with self.subTest(bind), RingWithKeys(nodes=1, settings={"ANEL_BIND": bind}) as ring:
+                ring.wait_healthy()
+                self.assertEqual(ring.anel("status").stdout.count("anyone on the network may push"), warnings)
+                ring.anel_key("new", "alice")
+                wait_until(lambda: "anyone" not in ring.anel("status").stdout, 30, "the warning is gone")
+                self.assertEqual(ring.log_tail(0).count("anyone who can reach"), warnings)
+                ring.anel_key("remove", "alice", "--open")
+                wait_until(lambda: ring.text(0).startswith("OK"), 30, "everybody is served")
+                self.assertEqual(ring.log_tail(0).count("anyone who can reach"), 2 * warnings)
+
     def test_a_port_for_keys_that_was_taken_is_opened_when_it_is_free(self):
         with RingWithKeys(nodes=1) as ring:
             ring.wait_healthy()

@@ -229,8 +229,8 @@ class Life(unittest.TestCase):
             {"node", "incarnation", "version", "state", "taking_pushes", "refuses_because", "epoch", "coordinator", "members",
              "configured", "segment", "round", "sequence", "durable_round", "holder", "parked", "pending_messages",
              "pending_bytes", "sessions", "clients", "connections", "connections_max", "memory_bytes",
-             "memory_bytes_max", "keys_needed", "uptime_ms", "token_timeout_ms", "overdue_after_ms", "timing",
-             "format", "data", "http_port"})
+             "memory_bytes_max", "keys_needed", "open_to_network", "uptime_ms", "token_timeout_ms", "overdue_after_ms",
+             "timing", "format", "data", "http_port"})
 
 
 if __name__ == "__main__":

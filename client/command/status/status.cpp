@@ -160,7 +160,7 @@ int run(const StatusOptions& options) {
     if (options.page) return print_pages(options, answers);
     const auto health = health_of(answers);
     if (options.json) print_json(answers_as_json(answers, health));
-    else fmt::print("{}\nring: {}\n", fmt::join(table_of(answers), "\n"), name_of(health));
+    else fmt::print("{}\n{}ring: {}\n", fmt::join(table_of(answers), "\n"), warning_of(answers), name_of(health));
     if (options.healthy && std::ranges::all_of(answers, is_serving)) return exit_success;
     return exit_code_of(health);
 }

@@ -70,6 +70,14 @@ std::string name_of(Health health) {
     return {};
 }
 
+std::string warning_of(const std::vector<NodeAnswer>& answers) {
+    const auto is_open = [](const NodeAnswer& one) {
+        return one.status && field_of(*one.status, "open_to_network") == "yes";
+    };
+    return std::ranges::any_of(answers, is_open) ? "warning: anyone on the network may push; anel key new makes a key\n"
+                                                 : "";
+}
+
 std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
     constexpr std::string_view row = "{:<{}}{:>4}  {:<12}{:<8}{:>6}  {:<11}{:>9}{:>10}{:>11}  {:<7}{:>8}";
     std::size_t width = 8;

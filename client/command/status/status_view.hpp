@@ -30,5 +30,7 @@ enum class Health {
 [[nodiscard]] std::string name_of(Health health);
 /// The lines of the table: its heading, then one for each answer.
 [[nodiscard]] std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers);
+/// A line if some node listens beyond its own machine and asks for no key; otherwise empty.
+[[nodiscard]] std::string warning_of(const std::vector<NodeAnswer>& answers);
 
 }  // namespace anel::command
