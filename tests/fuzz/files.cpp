@@ -1,6 +1,6 @@
 // Files that other processes write: of the ledger, of the register, of a client's outbox, keys, and settings.
 //
-// no_checksums.cpp makes all CRC32C sums 0. Otherwise every changed input would end at the first checksum.
+// no_checksums.cpp makes all checksums and hashes 0. Otherwise every changed input would end at the first checksum.
 #include <unistd.h>
 
 #include <filesystem>
@@ -8,7 +8,6 @@
 
 #include "client/outbox/outbox_file.hpp"
 #include "common/certificate.hpp"
-#include "ring/core/xxh3.hpp"
 #include "ring/daemon/settings.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
@@ -67,7 +66,6 @@ DataFolder& data() {
 void read_record(BytesView input) {
     RecordHeader header;
     header.changes_bytes = static_cast<std::uint32_t>(input.size());
-    header.body_hash = XXH3_64bits_withSeed(nullptr, 0, XXH3_64bits(input.data(), input.size()));
     Bytes bytes(record_header_bytes);
     bytes.insert(bytes.end(), input.begin(), input.end());
     const auto record = decode_record(header, bytes);
@@ -147,7 +145,9 @@ void read_register(BytesView input) {
     static_cast<void>(other.look());
 }
 std::vector<Bytes> registrations() {
-    const auto text = as_bytes("incarnation 5d1c07a9e5b7f3a2\nnodes 172.18.0.5:41873\nclients 172.18.0.5:5000\nend\n");
+    const auto text = as_bytes(
+        "incarnation 5d1c07a9e5b7f3a2\nnodes 172.18.0.5:41873\nclients 172.18.0.5:5000\n"
+        "key rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7\nend\n");
     return {Bytes{text.begin(), text.end()}};
 }
 

@@ -114,8 +114,9 @@ void read_log_entry(BytesView input) {
     const auto entry = decode_log_entry(input);
     if (!entry) return;
     if (Bytes record; add_piece(*entry, record)) static_cast<void>(decode_round(record, {}, false));
-    const auto again = encode(*entry);
-    require(decode_log_entry(again.bytes()).has_value(), "an entry of the log can be read after packing it again");
+    const auto packed = encode(*entry);
+    const auto again = decode_log_entry(packed.bytes());
+    require(again && encode(*again) == packed, "an entry of the log is the same after packing it again");
 }
 std::vector<Bytes> log_entries() {
     std::vector<Bytes> all;
