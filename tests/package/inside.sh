@@ -161,7 +161,7 @@ services() {
         say "no systemd runs here: services are left out"
         return
     fi
-    local before told
+    local before told wanted limit
     told=$(messages)
     wait_until "systemd is not up" is_up
     systemctl --quiet enable --now aneld@0 aneld@1 aneld@2
@@ -170,6 +170,12 @@ services() {
     [ "$(messages)" -eq $((told + 1)) ] || fail "the message is not in the file"
 
     before=$(main_process 1)
+    for wanted in 'NoNewPrivs:\s1' 'Seccomp:\s2' 'CapBnd:\s0{16}'; do
+        grep -qE "^$wanted" "/proc/$before/status" || fail "a service's process has no $wanted"
+    done
+    for limit in MemoryMax TasksMax; do
+        [[ $(systemctl show -P $limit aneld@1) =~ ^[0-9]+$ ]] || fail "a service has no $limit"
+    done
     kill -KILL "$before"
     wait_until "a killed node is not started again" has_another_process 1 "$before"
     wait_until "the ring of services is not healthy" healthy

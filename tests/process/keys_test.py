@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import pathlib
 import re
 import socket
 import sys
@@ -202,6 +203,21 @@ class Keys(unittest.TestCase):
             ring.anel_key("new", "bob")
             ring.anel_key("remove", "bob", "--open")
             wait_until(lambda: ring.text(0).startswith("OK"), 30, "everybody is served")
+
+    def test_others_can_write_no_file_and_read_no_secret(self):
+        self.addCleanup(os.umask, os.umask(0o022))
+        http, = free_ports(1)
+        with RingWithKeys(nodes=1, settings={"ANEL_HTTP_PORT": str(http), "ANEL_SEGMENT_BYTES": "64KiB"}) as ring:
+            ring.anel_key("new", "alice")
+            with anel.Client(ring.addresses(), key=ring.key("alice")) as client:
+                for _ in range(3):
+                    client.send("x" * 500_000, timeout=30)
+            ring.stop()
+            modes = {str(path.relative_to(ring.data)): path.stat().st_mode & 0o7777
+                     for path in pathlib.Path(ring.data).rglob("*") if path.is_file()}
+        self.assertEqual({name: mode for name, mode in modes.items() if mode != 0o644},
+                         {".anel/page.token": 0o600, ".anel/server.key_secret": 0o600})
+        self.assertIn(".anel/blocks", modes)
 
     def test_a_key_with_a_rate_is_slowed_down_and_loses_nothing(self):
         with RingWithKeys(nodes=1) as ring:
