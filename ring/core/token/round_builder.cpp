@@ -4,6 +4,7 @@
 
 #include <map>
 #include <queue>
+#include <set>
 #include <string_view>
 #include <tuple>
 
@@ -252,10 +253,14 @@ private:
             return true;
         }
         const std::string family{family_of(change.client_id)};
-        const auto of_family = context_.sessions.size_of(family) + added_[family];
-        if (!may_add_session(sessions_after_, of_family, context_.config.sessions) && !retire_idlest()) return false;
+        const auto limit = context_.config.sessions;
+        const auto of_family = size_of(family);
+        if (!may_add_session(sessions_after_, of_family, limit)) {
+            // A family that would be too large even in a table of its own may replace only its own sessions.
+            if (!retire_idlest(may_add_session(of_family, of_family, limit) ? "" : family)) return false;
+        }
         ++sessions_after_;
-        if (!family.empty()) ++added_[family];
+        if (!family.empty()) ++size_of(family);
         change.session = Session{*share.hello, record_.round, {}, {}, record_.round, record_.wall_us, {}};
         return true;
     }
@@ -271,17 +276,25 @@ private:
 
     /// Ends the session that was idle for longest, to make room for a new one. A client that has something in this
     /// round is not idle.
-    bool retire_idlest() {
-        for (; idle_ != context_.sessions.by_idleness().end(); ++idle_) {
-            const auto& client_id = idle_->first;
-            if (record_.wall_us - last_use(idle_) < context_.config.session_idle_us) return false;
-            if (shares_.contains(client_id)) continue;
+    /// @param family  only a session of this family; empty: any
+    bool retire_idlest(const std::string& family) {
+        const auto& sessions = context_.sessions.by_idleness();
+        for (auto& idle = idle_.try_emplace(family, sessions.begin()).first->second; idle != sessions.end(); ++idle) {
+            const auto& client_id = idle->first;
+            if (record_.wall_us - last_use(idle) < context_.config.session_idle_us) return false;
+            if (!client_id.starts_with(family) || shares_.contains(client_id) || !retired_.insert(client_id).second)
+                continue;
             record_.changes.push_back({client_id, std::nullopt, {}});
             --sessions_after_;
-            ++idle_;
+            if (const std::string its{family_of(client_id)}; !its.empty()) --size_of(its);
             return true;
         }
         return false;
+    }
+
+    /// How many sessions a family has, with those that this round has made and retired so far.
+    std::size_t& size_of(const std::string& family) {
+        return families_.try_emplace(family, context_.sessions.size_of(family)).first->second;
     }
 
     /// Ends the sessions of nodes' own clients whose node is in the view with a newer incarnation: nothing can come
@@ -305,8 +318,10 @@ private:
     RoundRecord record_;
     std::map<std::string, ClientShare, std::less<>> shares_;
     std::size_t sessions_after_ = 0;
-    std::map<std::string, std::size_t> added_;  ///< new sessions of this round, by their family
-    std::list<SessionTable::Entry>::const_iterator idle_ = context_.sessions.by_idleness().begin();
+    std::map<std::string, std::size_t> families_;  ///< see size_of()
+    std::set<std::string_view> retired_;
+    /// Where the search for an idle session continues, for each argument of retire_idlest().
+    std::map<std::string, std::list<SessionTable::Entry>::const_iterator> idle_;
 };
 
 }  // namespace

@@ -266,4 +266,21 @@ BOOST_AUTO_TEST_CASE(the_ids_of_one_key_leave_sessions_for_others) {
     BOOST_TEST(desk.context.sessions.size() == 82U);
 }
 
+BOOST_AUTO_TEST_CASE(the_ids_of_one_key_cannot_replace_all_idle_sessions_either) {
+    auto config = one_of_three();
+    config.sessions = 90;
+    Desk desk{config};
+    const auto welcomed = [&](const std::string& prefix) {
+        for (int number = 0; number < 100; ++number) desk.arrive("a", hello(prefix + std::to_string(number), 1));
+        desk.run();
+        return desk.said_of<Welcome>().size();
+    };
+    BOOST_TEST(welcomed("old ") == 90U);
+    desk.tick(std::chrono::hours{25});
+    BOOST_TEST(welcomed("alice/") == 80U);
+    desk.tick(std::chrono::hours{25});
+    BOOST_TEST(welcomed("alice/again ") == 80U);
+    BOOST_TEST(welcomed("bob/") == 10U);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
