@@ -115,9 +115,9 @@ bool Clients::refuse_new_push(Client& client, const PushRequest& push, const Rat
         client.pending_bytes > 0 && client.pending_bytes + size > config.client_limits.window_bytes;
     // A client gets more only if as much stays free as it has already (dynamic thresholds, Choudhury and Hahne, 1998).
     // Of 64 MiB, fifteen greedy clients get 4 MiB each, and 4 MiB are left for those that ask for little.
-    // The clients of one key count as one.
-    const auto held = client.key ? client.key->bytes : client.pending_bytes;
-    const bool has_room = !window_full && pending_bytes_ + size + held <= config.pending_bytes;
+    // The same holds for the clients of one key together.
+    const auto needed = std::max(size + client.pending_bytes, client.key ? client.key->bytes : 0);
+    const bool has_room = !window_full && pending_bytes_ + needed <= config.pending_bytes;
     const auto wait =
         has_room ? rates_.take(rate, size, context_.now.steady) : std::chrono::milliseconds{window_full ? 5 : 50};
     if (wait.count() == 0) return false;

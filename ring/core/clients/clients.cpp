@@ -71,7 +71,7 @@ std::optional<Bid> Clients::make_bid(std::size_t room, bool token_is_empty, bool
 /// bid takes five and stops at the sixth, at turn 600,000. Now "tea" pushes 100 bytes. Its turn is 600,100, so it is
 /// the second in the next bid, and does not wait for fifteen rounds.
 ///
-/// The clients of one key split one share: while ten of them wait, each of their requests counts ten times its size.
+/// The clients of one key count as one client. Among them, requests keep the order in which they came.
 void Clients::order_by_turns() {
     const auto earlier = [](const Pending& left, const Pending& right) { return left.turn < right.turn; };
     const auto newcomers = std::is_sorted_until(queue_.begin(), queue_.end(), earlier);
@@ -290,12 +290,10 @@ void Clients::refuse_all(RejectCode code, std::string why) {
 
 void Clients::enqueue(Pending pending) {
     auto& client = *pending.client;
-    if (client.key) {
-        if (client.pending_bytes == 0) ++client.key->clients;
-        client.key->bytes += pending.cost();
-    }
-    const auto weighted = pending.cost() * (client.key ? client.key->clients : 1);
-    pending.turn = client.turn = std::max(turn_, client.pending_bytes > 0 ? client.turn : 0) + weighted;
+    auto& turn = client.key ? client.key->turn : client.turn;
+    const bool is_waiting = (client.key ? client.key->bytes : client.pending_bytes) > 0;
+    pending.turn = turn = std::max(turn_, is_waiting ? turn : 0) + pending.cost();
+    if (client.key) client.key->bytes += pending.cost();
     client.pending_bytes += pending.cost();
     if (pending.kind == Kind::bye) client.bye_waits = true;
     if (pending.kind == Kind::hello) ++hellos_;
@@ -307,10 +305,7 @@ void Clients::enqueue(Pending pending) {
 
 void Clients::dequeued(const Pending& pending) {
     pending.client->pending_bytes -= pending.cost();
-    if (auto* key = pending.client->key) {
-        if (pending.client->pending_bytes == 0) --key->clients;
-        key->bytes -= pending.cost();
-    }
+    if (pending.client->key) pending.client->key->bytes -= pending.cost();
     --pending.client->references;
     pending_bytes_ -= pending.cost();
     pending_messages_ -= pending.messages();

@@ -124,8 +124,8 @@ private:
     };
     /// What the clients of one key have in the queue together.
     struct KeyShare {
-        std::size_t clients = 0;  ///< with at least one request there
         std::size_t bytes = 0;
+        std::uint64_t turn = 0;  ///< of their last request
     };
     /// One instance of a client id at this node.
     struct Client {
