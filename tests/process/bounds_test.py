@@ -149,6 +149,17 @@ class Bounds(unittest.TestCase):
                     push_text(ring, 0, "meanwhile")
                 self.assertEqual(self.closed([client]), 0)
 
+    def test_one_heavy_connection_does_not_shield_many_light_ones(self):
+        with Ring(BINARIES, nodes=1, settings=SMALL) as ring, contextlib.ExitStack() as sockets:
+            ring.wait_healthy()
+            node, bound = ring.nodes[0], ring.status(0)["memory_bytes_max"]
+            light = [sockets.enter_context(Raw(node.port)) for _ in range(200)]
+            with Attack(node.port, endless_message):
+                for client in light:
+                    client.socket.sendall(bytes([MORE, 1, 0]) * 20_000)  # 60 KB that take 1.3 MB
+                wait_until(lambda: self.closed(light) > 0, 60, "light connections are cut")
+            wait_until(lambda: resident(node) < bound, 20, "memory is within its bound")
+
     def test_readers_beyond_the_limit_are_cut(self):
         feed, = free_ports(1)
         with Ring(BINARIES, nodes=1, settings={**SMALL, "ANEL_FEED_PORT": str(feed)}) as ring:

@@ -28,7 +28,7 @@ constexpr milliseconds check_latest{1000};
 constexpr milliseconds check_again{200};
 /// An upper bound of the memory that libzmq needs for one unread byte, whatever the frames are like.
 constexpr std::uint64_t memory_per_byte_max = 1024;
-/// One check spares the connections that are this many times lighter than the heaviest.
+/// The first check spares the connections that are this many times lighter than the heaviest.
 constexpr std::uint64_t much_lighter = 16;
 
 }  // namespace
@@ -129,6 +129,7 @@ milliseconds Guard::check_memory() {
         malloc_trim(0);  // give freed memory back first: it should not count against clients
         resident = resident_bytes();
     }
+    if (resident <= bounds_.memory_bytes) spared_below_.reset();
     // Aims at 7/8 of the limit. Otherwise the next check would find too much again.
     const auto wanted = bounds_.memory_bytes / 8 * 7;
     if (resident > bounds_.memory_bytes && !cut_down(resident - wanted)) return check_again;
@@ -136,21 +137,24 @@ milliseconds Guard::check_memory() {
     return std::clamp(milliseconds{room / bytes_per_millisecond}, check_soonest, check_latest);
 }
 
-/// Cuts the connections with the most data waiting, until that was `bytes` in all. @return whether any was cut.
+/// Cuts the connections with the most data waiting, until that was `bytes` in all. @return false: they are not the
+/// cause.
 ///
 /// Data may take far more memory than it has bytes. For example, 200 MB are to be freed, and one client has sent 10 MB
 /// of tiny frames that take all of that. The sum of what waits never reaches 200 MB. But the other clients are much
-/// lighter, and are spared until the next check shows whether cutting the first one was enough.
+/// lighter, and are spared while libzmq frees that memory. Each further check that finds too much spares only half as
+/// much, so one heavy connection cannot shield many light ones.
 bool Guard::cut_down(std::uint64_t bytes) {
     std::vector<GuardedPort::Load> loads;
     for (auto* port : ports_) port->add_loads(loads);
     std::uint64_t all = 0;
     for (const auto& load : loads) all += load.bytes;
-    if (all * memory_per_byte_max < bytes) return false;
+    if (loads.empty() || all * memory_per_byte_max < bytes) return false;
     std::ranges::sort(loads, std::greater{}, [](const auto& load) { return std::pair{load.weight, load.bytes}; });
+    spared_below_ = spared_below_ ? *spared_below_ / 2 : loads.front().weight / much_lighter;
     std::uint64_t freed = 0;
     for (const auto& load : loads) {
-        if (freed >= bytes || load.weight < loads.front().weight / much_lighter) break;
+        if (freed >= bytes || load.weight < *spared_below_) break;
         freed += load.bytes;
         count(&GuardCounters::cut);
         load.port->cut(load.descriptor);

@@ -14,6 +14,7 @@
 #include <chrono>
 #include <cstdint>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <variant>
@@ -71,6 +72,7 @@ private:
     std::mutex mutex_;  ///< guards what follows. The thread holds it even while it sleeps
     Mailbox<std::monostate> wake_;
     std::vector<GuardedPort*> ports_;
+    std::optional<std::uint64_t> spared_below_;  ///< see cut_down(); none: the last check found memory within its limit
     bool stop_ = false;
     std::thread thread_;  ///< last, because it uses all the others
 };

@@ -43,9 +43,9 @@ void ZapHandler::answer_about_client(const Question& question) {
     const bool may =
         known && (question.domain == zap_clients ? client->second.rights.push : client->second.rights.read);
     if (may) return send(question, "200", "OK", question.key);
-    if (!known && !clients_.complete) return send(question, "300", "the keys cannot be read now");  // it tries again
     ++counters_.clients.unknown_key;
     counters_.clients.last_refused = question.address;
+    if (!known && !clients_.complete) return send(question, "300", "the keys cannot be read now");  // it tries again
     send(question, "400", known ? "the key lacks this right" : "the key is unknown");
 }
 
