@@ -198,7 +198,7 @@ class Bounds(unittest.TestCase):
             self.assertEqual(ring.nodes[0].stop(), 0)
             self.with_files(ring, 600)
             ring.wait_healthy()
-            for port in ring.nodes[0].cluster_port, link:
+            for port in int(ring.nodes[0].environment["CLUSTER_PORT"]), link:
                 with self.subTest(port), contextlib.ExitStack() as crowd:
                     most = 0
                     for number in range(1000):

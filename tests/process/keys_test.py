@@ -134,7 +134,8 @@ class Keys(unittest.TestCase):
                 client.curve_serverkey = zmq.curve_keypair()[0]
                 client.connect(f"tcp://127.0.0.1:{node.port + 1000}")
                 return client
-            strangers = (lambda: Raw(node.port + 1000), lambda: Raw(node.cluster_port), with_another_rings_key)
+            strangers = (lambda: Raw(node.port + 1000), lambda: Raw(int(node.environment["CLUSTER_PORT"])),
+                         with_another_rings_key)
             for number, stranger in enumerate(strangers, 1):
                 sockets.enter_context(stranger())
                 wait_until(lambda: counted("bad_handshakes") == number, 30, f"stranger {number} is counted")
