@@ -19,22 +19,32 @@ from parts import attackers  # noqa: E402
 from parts.attackers import Attack, resident  # noqa: E402
 
 import measure  # noqa: E402
-from common import HttpRing  # noqa: E402
+from common import HttpRing, free_ports  # noqa: E402
 from tables import markdown  # noqa: E402
 
 SECONDS = 2
 CLIENTS = 5
-# name: (what they do, how many at once)
+# name: (what they do, how many at once, at which port if not PORT, for how many seconds if not SECONDS)
 ATTACKS = {
     "endless messages": (attackers.endless_message, 4),
     "endless small parts": (attackers.endless_small_parts, 4),
+    "endless small parts, until they are cut": (attackers.endless_small_parts, 4, "PORT", 12),
+    "endless small parts at the feed": (attackers.endless_small_parts, 4, "ANEL_FEED_PORT", 12),
     "clients that push all they can": (functools.partial(attackers.greedy, pace=0), 4),
     "answers that nobody reads": (attackers.never_reads, 1),
     "slow handshakes": (attackers.slow_handshakes, 4),
     "connections that come and go": (attackers.comes_and_goes, 2),
+    "silent connections to the cluster port": (attackers.silent_connections, 1, "CLUSTER_PORT"),
+    "unknown keys at the cluster port": (attackers.unknown_keys, 1, "CLUSTER_PORT"),
     "new sessions": (attackers.new_sessions, 1),
     "endless HTTP requests": (attackers.endless_request, 40),
 }
+
+
+class RingWithFeed(HttpRing):
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.nodes[0].environment["ANEL_FEED_PORT"] = str(*free_ports(1))
 
 
 def figures_of(node):
@@ -43,19 +53,18 @@ def figures_of(node):
     return resident(node) / attackers.MIB, len(os.listdir(f"{folder}/task")), len(os.listdir(f"{folder}/fd"))
 
 
-def measured(place, name, pairs):
-    function, count = ATTACKS[name]
-    with tempfile.TemporaryDirectory(dir=place.work) as folder, HttpRing(place.binaries, folder=folder) as ring:
+def measured(place, pairs, function, count, port="PORT", seconds=SECONDS):
+    with tempfile.TemporaryDirectory(dir=place.work) as folder, RingWithFeed(place.binaries, folder=folder) as ring:
         ring.wait_healthy()
 
         def rate():
-            return measure.on_ring(place, ring, SECONDS, clients=CLIENTS, batch=256)["messages_per_second"]
+            return measure.on_ring(place, ring, seconds, clients=CLIENTS, batch=256)["messages_per_second"]
         rate()  # the first run has a file that is not there yet
         kept = []
         node = ring.nodes[0]
         for _ in range(pairs):
             alone = rate()
-            with Attack(node.port, *[function] * count, http_port=ring.http[0]):
+            with Attack(int(node.environment[port]), *[function] * count, http_port=ring.http[0]):
                 beside = rate()
                 figures = figures_of(node)
             kept.append(beside / alone)
@@ -63,13 +72,13 @@ def measured(place, name, pairs):
         ring.stop(60)
         measure.verify(place, ring, 600)
     spread = f"{statistics.median(kept):.0%} ({min(kept):.0%}-{max(kept):.0%})"
-    return (name, spread, *(f"{figure:.0f}" for figure in figures))
+    return (spread, *(f"{figure:.0f}" for figure in figures))
 
 
 def main():
     pairs = int(sys.argv[2]) if len(sys.argv) > 2 else 5
     place = measure.Place(sys.argv[1], os.path.join(HERE, "..", "..", "build", "bench", "work"), settles=False)
-    rows = [measured(place, name, pairs) for name in sys.argv[3:] or ATTACKS]
+    rows = [(name, *measured(place, pairs, *ATTACKS[name])) for name in sys.argv[3:] or ATTACKS]
     print(markdown(("strangers", "throughput that is left", "MiB", "threads", "open files"), rows))
 
 

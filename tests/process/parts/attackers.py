@@ -6,6 +6,7 @@ import threading
 import time
 
 import msgpack
+import zmq
 
 from parts.zmtp import GREETING, MORE, Raw
 
@@ -107,6 +108,30 @@ def comes_and_goes(attack):
     with Raw(attack.port) as client:
         client.read_greeting()
     time.sleep(PACE / 10)
+
+
+def silent_connections(attack):
+    """Some 400 a second, each open for as long as 300 newer ones take."""
+    clients = []
+    try:
+        while not attack.ending:
+            clients.append(Raw(attack.port, greet=False))
+            if len(clients) > 300:
+                clients.pop(0).close()
+            time.sleep(PACE / 10)
+    finally:
+        for client in clients:
+            client.close()
+
+
+def unknown_keys(attack):
+    """Fifty CURVE handshakes a second, by a stranger who knows no key of the ring."""
+    with zmq.Context.instance().socket(zmq.DEALER) as client:
+        client.linger = 0
+        client.curve_publickey, client.curve_secretkey = zmq.curve_keypair()
+        client.curve_serverkey = zmq.curve_keypair()[0]
+        client.connect(f"tcp://127.0.0.1:{attack.port}")
+        time.sleep(PACE)
 
 
 def new_sessions(attack):
