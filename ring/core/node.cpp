@@ -242,7 +242,7 @@ private:
 
     /// This node may make the segment durable for the node that wrote it, which may be frozen. Every round that was
     /// applied here is decided in this segment or before it, its record is written, and its text is in output.txt. So a
-    /// sync of the segment covers it, whoever wrote it. A sealed segment is left to the node that sealed it.
+    /// sync of the segment covers it, whichever node wrote it. A sealed segment is left to the node that sealed it.
     void sync_for_the_writer(const SegmentStateRead& read) {
         if (read.state.sealed || read.segment != context_.tip.segment || !clients_.wants_sync()) return;
         context_.act(MakeDurable{read.segment, context_.tip.round});

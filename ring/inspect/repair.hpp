@@ -48,8 +48,8 @@ struct RepairReport {
     std::uint64_t output_end = 0;    ///< where the last round ends
     Round last_round;
     Sequence last_sequence;
-    bool adopted = false;                   ///< a new ledger was made (would be, in a dry run)
-    std::optional<std::string> old_ledger;  ///< the folder that now has the old one
+    bool adopted = false;                      ///< a new ledger was made (would be, in a dry run)
+    std::optional<std::string> old_ledger;     ///< the folder that now has the old one
     std::optional<OutputFormat> first_ledger;  ///< there was no old one, and the new one has this format
 
     [[nodiscard]] bool restored() const { return ledger_copied || output_replaced; }

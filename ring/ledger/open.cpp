@@ -19,7 +19,8 @@ Result<void> look_at_output(FileSystem& files, const Folders& folders, bool adop
     if (size == 0) return {};
     if (!adopt) {
         return unusable(
-            fmt::format("{} is not empty ({} bytes), and there is no ledger beside it: if its .anel was removed, put that back; otherwise move the file away, or continue after it with anel repair --adopt {}",
+            fmt::format("{} is not empty ({} bytes), and there is no ledger beside it: if its .anel was removed, put "
+                        "that back; otherwise move the file away, or continue after it with anel repair --adopt {}",
                         (folders.path / Output::name).string(), size, folders.path.string()));
     }
     auto whole = ANEL_TRY(output->ends_with_line_feed());

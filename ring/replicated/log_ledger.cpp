@@ -110,8 +110,9 @@ Result<void> LogLedger::take_grant(const LogEntry& grant) {
     granted_ = position_;
     writer_ = grant.writer;
     if (grant.round == copy_.end().round && grant.hash == copy_.end().hash) return {};
-    return unusable(fmt::format("this node's folder has {} rounds, and the replicated log goes on after {} others: {}",
-                                copy_.end().round.value, grant.round.value, copy_another_machine));
+    return unusable(
+        fmt::format("this node's folder has {} rounds, and the replicated log continues after {} others: {}",
+                    copy_.end().round.value, grant.round.value, copy_another_machine));
 }
 
 Result<void> LogLedger::take_part(const LogEntry& part) {

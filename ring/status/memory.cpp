@@ -13,7 +13,7 @@ constexpr std::uint64_t idle_bytes = std::uint64_t{48} << 20U;
 constexpr std::uint64_t session_bytes = 512;
 constexpr std::uint64_t client_bytes = 1024;
 constexpr std::uint64_t connection_bytes = std::uint64_t{64} << 10U;
-/// The token that came, the token that goes on, and the text of its round, which can be six times as long as the
+/// The token that came, the token that is sent, and the text of its round, which can be six times as long as the
 /// payloads.
 constexpr std::uint64_t times_round = 8;
 /// With a remote ledger: entries that were received and not read, rounds that wait for the copy, one being appended.

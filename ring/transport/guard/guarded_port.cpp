@@ -78,7 +78,9 @@ int GuardedPort::choose_victim(int newcomer) {
         if (crowd == tally->counts.end() || crowd->second <= connections_max_ / 2) continue;
         const auto in_crowd = [&](const Known& known) { return !known.cut && known.*tally->owner_of == tally->crowd; };
         if (in_crowd(connections_.at(usual))) return usual;
-        return std::find_if(connections_.rbegin(), connections_.rend(), [&](const auto& one) { return in_crowd(one.second); })->first;
+        return std::find_if(connections_.rbegin(), connections_.rend(),
+                            [&](const auto& one) { return in_crowd(one.second); })
+            ->first;
     }
     return usual;
 }
