@@ -44,7 +44,7 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
     FileSystem files;
     const auto folders = open_key_folders(data_);
     const auto names = folders ? clients_let_in(*folders) : tl::unexpected{folders.error()};
-    keys.needed = !names || keys_are_needed(*folders).value_or(true);
+    keys.needed = !names || !names->empty() || keys_are_needed(*folders).value_or(true);
     if (!names) {
         keys.certain = keys.complete = false;
         problems.push_back(

@@ -83,10 +83,12 @@ void Daemon::reload_keys() {
     if (!trouble.empty() && trouble != keys_trouble_)
         spdlog::error("clients with keys cannot be served here: {}", trouble);
     keys_trouble_ = trouble;
-    if (!std::exchange(was_open_, parts_.transport.is_open()) && was_open_) {
+    const bool is_open = parts_.transport.is_open();
+    if (is_open && !was_open_) {
         spdlog::warn("anyone who can reach {} may push, because no client has a key (anel key new)",
                      parts_.transport.registration().clients);
     }
+    was_open_ = is_open;
     reload_keys_at_.reset();
     if (!keys.certain || !trouble.empty()) reload_keys_at_ = steady_now() + std::chrono::seconds{1};
 }

@@ -76,7 +76,6 @@ public:
     Feeder(zmq::context_t& context, OpenedLedger opened, std::unique_ptr<FeedPort> port, const FeedOptions& options)
         : context_{context},
           options_{options},
-          figures_{options.figures},
           opened_{std::move(opened)},
           ledger_{fmt::format("{:016x}", opened_.file.identity().id.value)},
           end_{files_, opened_},
@@ -119,7 +118,7 @@ private:
             answer(readers_.due({.begin = std::min(mark_.begin, mark_.offset), .end = mark_.offset}, room(),
                                 options_.now()));
             opened_.output.forget_finished();  // a removed file takes space as long as somebody has it open
-            figures_.waiting = readers_.waiting();
+            options_.figures.waiting = readers_.waiting();
         }
         answer(readers_.refuse_all(FeedRefusal::shutting_down, "this node is leaving: read from another one"));
         for (auto& port : ports_) {
@@ -175,7 +174,7 @@ private:
             if (port.has_keys && port.known.speaker(descriptor, received->key) == nullptr) continue;
             auto request = request_of(std::move(*received));
             if (!request) {
-                ++figures_.malformed;
+                ++options_.figures.malformed;
                 continue;
             }
             request->connection.has_key = port.has_keys;
@@ -197,7 +196,7 @@ private:
             return answer(readers_.refuse_all(FeedRefusal::unreadable, mark.error().text));
         }
         mark_ = *mark;
-        figures_.round = mark_.round.value;
+        options_.figures.round = mark_.round.value;
         const bool grew = mark_.offset != before.offset || mark_.all;
         look_after_ = grew ? look_every : std::min(look_slowly, 2 * look_after_);
         look_at_ = options_.now() + look_after_;
@@ -215,7 +214,7 @@ private:
     }
 
     void send(const Refusal& refusal) {
-        ++figures_.refused;
+        ++options_.figures.refused;
         static_cast<void>(send(refusal.to, encode(FeedAnswer{refusal.reject})));
     }
 
@@ -233,15 +232,15 @@ private:
         if (line_end != std::string_view::npos) text = text.substr(0, line_end + 1);
         const FeedOutput output{ledger_, portion.offset, mark_.offset, mark_.round, text};
         if (!send(portion.to, encode(FeedAnswer{output})) || text.empty()) return;
-        ++figures_.answers;
-        figures_.bytes += text.size();
+        ++options_.figures.answers;
+        options_.figures.bytes += text.size();
     }
 
     /// Drops an answer that finds no room, because its reader is gone or does not read. Such a reader asks again.
     [[nodiscard]] bool send(const Connection& to, Bytes answer) {
         auto& port = to.has_key ? ports_.back() : ports_.front();
         const bool sent = send_to_peer(port->socket, to, counted(std::move(answer), in_flight_));
-        if (!sent) ++figures_.dropped;
+        if (!sent) ++options_.figures.dropped;
         return sent;
     }
 
@@ -249,7 +248,6 @@ private:
     FeedOptions options_;
     bool listens_for_keys_ = false;  ///< used only by the thread that calls clients_are()
     Mailbox<News> news_;
-    FeedFigures& figures_;
     FileSystem files_;
     OpenedLedger opened_;
     std::string ledger_;

@@ -1,8 +1,8 @@
 // `.anel/nodes`: which nodes are alive, and where they are. Each id has a file there, and its node holds a lock on it.
 //
 // The kernel releases the lock when the process ends, however that happens, and shows it to all containers that share
-// the folder. A frozen process keeps it. So a lock says who is alive, but nothing about who may write the output:
-// docs/DESIGN.md, section 3.
+// the folder. A frozen process keeps it. So a lock shows that a node is alive. It does not give the node the right to
+// write the output: docs/DESIGN.md, section 3.
 //
 // For example, `.anel/nodes/3` has these lines while node 3 is alive:
 //

@@ -87,7 +87,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"token_timeout_ms", ms(config.timing.token_timeout)},
         {"overdue_after_ms", ms(node.overdue_after)},
         {"timing", timing_json(config.timing)},
-        {"format", config.format == OutputFormat::jsonl ? "jsonl" : "classic"},
+        {"format", name_of(config.format)},
         {"data", process.settings.data},
         {"http_port", process.settings.http_port},
     };

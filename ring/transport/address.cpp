@@ -58,6 +58,8 @@ std::string address_in_network() {
 
 bool is_loopback(const std::string& numeric_host) { return numeric_host.starts_with("127.") || numeric_host == "::1"; }
 
+bool listens_on_network(const std::string& bind) { return bind != "localhost" && !is_loopback(bind); }
+
 bool is_any_host(const std::string& host) { return host == "*" || host == "0.0.0.0" || host == "::"; }
 
 std::vector<std::string> listening_hosts(const std::string& bind) {

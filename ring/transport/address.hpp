@@ -24,6 +24,8 @@ namespace anel {
 [[nodiscard]] bool is_any_host(const std::string& host);
 /// Whether only this machine can reach this numeric host.
 [[nodiscard]] bool is_loopback(const std::string& numeric_host);
+/// Whether other machines can reach a port with this setting: a numeric host, `*` or `localhost`.
+[[nodiscard]] bool listens_on_network(const std::string& bind);
 
 /// The addresses to listen at for a setting: a numeric host, `*` for all, or `localhost`. The last one means
 /// 127.0.0.1 and, if this machine has it, ::1, because a client may take either for localhost.

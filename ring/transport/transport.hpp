@@ -57,9 +57,7 @@ public:
     /// Whether clients without a key are refused.
     [[nodiscard]] bool keys_needed() const { return clients_.keys_needed(); }
     /// Whether other machines can reach this node, and may push without a key.
-    [[nodiscard]] bool is_open() const {
-        return !keys_needed() && options_.bind_host != "localhost" && !is_loopback(options_.bind_host);
-    }
+    [[nodiscard]] bool is_open() const { return !keys_needed() && listens_on_network(options_.bind_host); }
 
     /// Waits until something comes on a socket or on one of `others`, or until the time is over.
     /// @param others  descriptors of other parts of the node, each with the flag that says that it can be read

@@ -133,7 +133,7 @@ std::optional<Finding> judge_keys(const std::string& data, const std::string& li
                        fmt::format("{} clients have one, and only they are served", clients->size())};
     }
     if (keys_are_needed(*folders).value_or(true)) return Finding{Level::warn, "client keys", data, nobody_has_a_key};
-    const bool reached_by_others = listens_at != "localhost" && !is_loopback(listens_at);
+    const bool reached_by_others = listens_on_network(listens_at);
     return Finding{reached_by_others ? Level::warn : Level::ok, "client keys", data,
                    reached_by_others ? "none: anyone who can reach the client port may push; anel key new makes a key"
                                      : "none are needed: only this machine reaches the client port"};

@@ -20,8 +20,7 @@ constexpr std::uint64_t mib = 1024 * 1024;
 constexpr std::uint64_t free_bytes_min = 1 * mib;
 constexpr std::uint64_t free_files_min = 16;
 /// With room for fewer segments, space soon runs out: a node reserves some ahead, and keeps segments until a checkpoint
-/// covers
-/// them.
+/// covers them.
 constexpr std::uint64_t free_segments_min = 4;
 
 /// From linux/magic.h. File systems that a ledger cannot use are named by the ledger's own check.

@@ -4,8 +4,8 @@
 // 1. If one key, or else one address, has more than half of all connections, it is one of those. So a program that
 //    opens connections without end does not shut out others. libzmq reports a connection's key only with a message, so
 //    one that has sent nothing counts for its address alone.
-// 2. Otherwise, on an encrypted port, it is the oldest one that has sent nothing. So strangers cannot hold the port with
-//    handshakes that they never finish, however many addresses they have.
+// 2. Otherwise, on an encrypted port, it is the oldest one that has sent nothing. So strangers cannot hold the port
+//    with handshakes that they never finish, however many addresses they have.
 // 3. Otherwise it is the new one.
 #pragma once
 
