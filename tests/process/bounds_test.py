@@ -3,6 +3,7 @@
 import contextlib
 import os
 import resource
+import select
 import subprocess
 import time
 import unittest
@@ -154,11 +155,26 @@ class Bounds(unittest.TestCase):
             ring.wait_healthy()
             node, bound = ring.nodes[0], ring.status(0)["memory_bytes_max"]
             light = [sockets.enter_context(Raw(node.port)) for _ in range(200)]
+            for client in light:
+                client.read_greeting()
             with Attack(node.port, endless_message):
                 for client in light:
                     client.socket.sendall(bytes([MORE, 1, 0]) * 20_000)  # 60 KB that take 1.3 MB
                 wait_until(lambda: self.closed(light) > 0, 60, "light connections are cut")
             wait_until(lambda: resident(node) < bound, 20, "memory is within its bound")
+
+    def test_memory_is_given_back_after_the_last_client_was_cut(self):
+        with Ring(BINARIES, nodes=1, settings=SMALL) as ring:
+            ring.wait_healthy()
+            node, bound = ring.nodes[0], ring.status(0)["memory_bytes_max"]
+            for _ in range(3):
+                with Raw(node.port) as client, contextlib.suppress(ConnectionError):
+                    client.read_greeting()
+                    parts = b""
+                    while not select.select([client.socket], [client.socket], [], 20)[0]:  # until it is closed
+                        parts = parts or bytes([MORE, 1, 0]) * 20_000
+                        parts = parts[client.socket.send(parts):]
+                wait_until(lambda: resident(node) < bound, 20, "memory is within its bound")
 
     def test_readers_beyond_the_limit_are_cut(self):
         feed, = free_ports(1)

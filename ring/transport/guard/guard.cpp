@@ -106,8 +106,10 @@ void Guard::run() {
         set.clear();
         set.add(wake_.descriptor(), woken);
         for (auto* port : ports_) port->watch(set);
-        // Without clients and readers nothing can grow, so there is nothing to check.
-        const auto checks = [this] { return std::ranges::any_of(ports_, &GuardedPort::may_take_memory); };
+        // Without clients and readers nothing can grow. But after the last one was cut, its memory has to be given back.
+        const auto checks = [this] {
+            return spared_below_ || std::ranges::any_of(ports_, &GuardedPort::may_take_memory);
+        };
         const auto left = std::max(std::chrono::ceil<milliseconds>(check_at - Clock::now()), milliseconds{0});
         set.wait(checks() ? std::optional{left} : std::nullopt);
         if (woken) static_cast<void>(wake_.take());
