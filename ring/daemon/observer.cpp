@@ -156,7 +156,8 @@ void Observer::saw(const TransportCounters& counters, Instant now) {
     const auto cut = guard.cut - logged_.guard.cut;
     if (refused + cut > 0 && guard_log_.may_log(now)) {
         if (refused > 0)
-            spdlog::warn("too many clients: {} are connected, and {} connections were closed", connections, refused);
+            spdlog::warn("too many connections at a port: {} were closed; {} clients are connected", refused,
+                         connections);
         if (cut > 0)
             spdlog::warn("too much memory: cut off {} clients that send too fast or do not read their answers", cut);
         logged_.guard = guard;

@@ -1,8 +1,7 @@
 #include "ring/transport/links.hpp"
 
-#include <algorithm>
-
 #include "ring/transport/frames.hpp"
+#include "ring/transport/guard/guarded_port.hpp"
 #include "ring/transport/wire/codec.hpp"
 
 namespace anel {
@@ -10,38 +9,37 @@ namespace {
 
 /// How many messages of one link are read before other sockets have their turn.
 constexpr int link_messages_per_turn = 64;
-constexpr std::size_t link_strangers_max = 16;
+/// One is the peer's. The rest is for handshakes.
+constexpr std::size_t link_connections_max = 17;
 
 }  // namespace
 
 struct Links::Link {
     Link(zmq::context_t& context, SocketKind kind, const LinkOptions& options, std::string_view other_key = {})
-        : bound{kind == SocketKind::link_in},
-          socket{open_socket(context, kind, options.frame_bytes_max, options.heartbeat,
-                             {options.key, std::string{other_key}})},
-          monitor{context, socket.raw()} {}
+        : socket{open_socket(context, kind, options.frame_bytes_max, options.heartbeat,
+                             {options.key, std::string{other_key}})} {}
 
-    /// Keeps the peer's connection and the newest others, so that strangers cannot use up this node's descriptors.
-    void opened(int descriptor) {
-        connections.push_back(descriptor);
-        if (connections.size() <= link_strangers_max) return;
-        const int old = connections[connections.size() - 1 - link_strangers_max];
-        if (old != peer) cut_connection(old, bound_port(socket.raw()));
+    /// Whether its one connection has ended, or could not be made.
+    [[nodiscard]] bool is_gone() {
+        if (!has_events) return peer_left;
+        while (const auto happened = monitor->next()) {
+            if (happened->event == ConnectionEvent::failed || happened->event == ConnectionEvent::closed) return true;
+        }
+        return false;
     }
 
-    bool bound;
     Socket socket;
-    Monitor monitor;  // destroyed before the socket
+    std::optional<Monitor> monitor;  ///< of a link that connects
+    /// Of a bound link. Strangers may connect, too; the link belongs to the connection of the first message.
+    std::optional<GuardedPort> port;
+    bool has_peer = false;
+    bool peer_left = false;
     bool readable = false;
     bool has_events = false;
-    /// The open TCP connections. Strangers may connect to a bound link, too, but only one connection is
-    /// the peer's.
-    std::vector<int> connections;
-    int peer = -1;  ///< the connection of the first message that could be read; the link belongs to it from then on
 };
 
-Links::Links(zmq::context_t& context, LinkOptions options)
-    : context_{context}, options_{std::move(options)}, next_port_{options_.ports.first} {}
+Links::Links(zmq::context_t& context, Guard& guard, LinkOptions options)
+    : context_{context}, guard_{guard}, options_{std::move(options)}, next_port_{options_.ports.first} {}
 Links::~Links() = default;
 
 std::optional<std::uint16_t> Links::bind_to_any_port(Socket& socket, const std::string& own_host) {
@@ -65,6 +63,7 @@ std::string Links::bind(LinkId id, const std::string& own_host) {
         auto link = std::make_unique<Link>(context_, SocketKind::link_in, options_);
         const auto port = bind_to_any_port(link->socket, own_host);
         if (!port) return {};
+        link->port.emplace(guard_, context_, link->socket.raw(), link_connections_max, nullptr);
         links_[id] = std::move(link);
         return tcp_address(own_host, *port) + " " + options_.key.shown;
     } catch (const zmq::error_t&) {
@@ -81,6 +80,7 @@ void Links::connect(LinkId id, const std::string& address) {
     }
     try {
         auto link = std::make_unique<Link>(context_, SocketKind::link_out, options_, address.substr(blank + 1));
+        link->monitor.emplace(context_, link->socket.raw());
         link->socket.raw().connect(place);
         links_[id] = std::move(link);
     } catch (const zmq::error_t&) {
@@ -101,30 +101,11 @@ void Links::send(LinkId id, const LinkMessage& message) {
 }
 
 void Links::watch(PollSet& set) {
+    set.add(left_.descriptor(), some_left_);
     for (auto& [id, link] : links_) {
         set.add(link->socket, link->readable);
-        set.add(link->monitor.socket(), link->has_events);
+        if (link->monitor) set.add(link->monitor->socket(), link->has_events);
     }
-}
-
-bool Links::is_gone(Link& link) {
-    bool gone = false;
-    while (const auto happened = link.monitor.next()) {
-        switch (happened->event) {
-            case ConnectionEvent::opened: link.opened(happened->descriptor); break;
-            case ConnectionEvent::greeted:
-            case ConnectionEvent::bad_handshake: break;
-            case ConnectionEvent::failed: gone = gone || !link.bound; break;
-            case ConnectionEvent::closed:
-                if (const auto place = std::ranges::find(link.connections, happened->descriptor);
-                    place != link.connections.end()) {
-                    link.connections.erase(place);
-                }
-                gone = gone || !link.bound || happened->descriptor == link.peer;
-                break;
-        }
-    }
-    return gone;
 }
 
 void Links::receive_from(Link& link, LinkId id, std::vector<Input>& inputs) {
@@ -138,21 +119,21 @@ void Links::receive_from(Link& link, LinkId id, std::vector<Input>& inputs) {
             continue;
         }
         ++counters_.received;
-        if (link.peer < 0) link.peer = received->descriptor;
+        if (link.port && !std::exchange(link.has_peer, true)) {
+            link.port->follow(received->descriptor, [this, id] { left_.put(id); });
+        }
         inputs.push_back(LinkArrived{id, std::move(*message)});
     }
 }
 
 void Links::receive(std::vector<Input>& inputs) {
+    for (const auto id : some_left_ ? left_.take() : std::vector<LinkId>{}) {
+        if (links_.contains(id)) links_.at(id)->peer_left = true;
+    }
     for (auto place = links_.begin(); place != links_.end();) {
         auto& [id, link] = *place;
-        const bool knew_peer = link->peer >= 0;
         if (link->readable) receive_from(*link, id, inputs);
-        const bool events = link->has_events || (!knew_peer && link->peer >= 0);
-        bool gone = events && is_gone(*link);
-        // The peer's connection became known only now. It may have been closed before that, and then it is in no list.
-        if (link->bound && !knew_peer && link->peer >= 0) gone = std::ranges::count(link->connections, link->peer) == 0;
-        if (gone) {
+        if (link->is_gone()) {
             receive_from(*link, id, inputs);  // messages that came before the connection ended
             dropped_.insert(id);
             place = links_.erase(place);

@@ -12,6 +12,7 @@
 
 #include "ring/core/io.hpp"
 #include "ring/transport/counters.hpp"
+#include "ring/transport/guard/guard.hpp"
 #include "ring/transport/sockets.hpp"
 
 namespace anel {
@@ -32,7 +33,8 @@ struct LinkOptions {
 
 class Links {
 public:
-    Links(zmq::context_t& context, LinkOptions options);
+    /// @param guard  watches the ports of bound links; it must outlive this object
+    Links(zmq::context_t& context, Guard& guard, LinkOptions options);
     ~Links();
 
     /// @param own_host  this node's address as numbers, for the peer
@@ -55,11 +57,12 @@ private:
     /// @return the port; none: no port is free.
     [[nodiscard]] std::optional<std::uint16_t> bind_to_any_port(Socket& socket, const std::string& own_host);
     void receive_from(Link& link, LinkId id, std::vector<Input>& inputs);
-    /// Reads the events of the link's socket. @return whether its one connection is gone.
-    [[nodiscard]] bool is_gone(Link& link);
 
     zmq::context_t& context_;
+    Guard& guard_;
     LinkOptions options_;
+    Mailbox<LinkId> left_;  ///< bound links whose peer has left. Before the links, because their ports write to it
+    bool some_left_ = false;
     std::map<LinkId, std::unique_ptr<Link>> links_;
     std::set<LinkId> dropped_;  ///< links that failed while sending or connecting. The next receive() reports them
     std::uint16_t next_port_ = 0;

@@ -25,11 +25,12 @@ Transport::Transport(zmq::context_t& context, const TransportOptions& options, E
       clients_{context, binding = {options.bind_host, options.client_port}, options.client_frame_bytes_max,
                shared_by_client_ports()},
       peers_{context, options.self, options.incarnation, options.key, options.heartbeat},
-      links_{context, LinkOptions{.bind_host = options.bind_host,
-                                  .ports = options.link_ports,
-                                  .frame_bytes_max = options.link_frame_bytes_max,
-                                  .key = options.key,
-                                  .heartbeat = options.heartbeat}},
+      links_{context, guard_,
+             LinkOptions{.bind_host = options.bind_host,
+                         .ports = options.link_ports,
+                         .frame_bytes_max = options.link_frame_bytes_max,
+                         .key = options.key,
+                         .heartbeat = options.heartbeat}},
       admission_{context, counters_},
       own_host_{options.own_name, options.own_host} {}
 

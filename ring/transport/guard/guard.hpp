@@ -1,5 +1,4 @@
-// Limits what peers can make libzmq keep in memory. One thread watches all ports of a node except those of its links
-// (guarded_port.hpp).
+// Limits what peers can make libzmq keep in memory. One thread watches all ports of a node (guarded_port.hpp).
 //
 // libzmq limits the number of whole messages that wait for one connection. It limits neither their bytes nor the
 // connections, and it does not count a message whose frames never end. So the thread checks the memory of this process.

@@ -34,6 +34,16 @@ GuardedPort::~GuardedPort() {
     std::erase(guard_.ports_, this);
 }
 
+void GuardedPort::follow(int descriptor, std::function<void()> ended) {
+    const auto lock = guard_.pause();
+    has_events_ = true;  // events that wait may be about an earlier connection with this descriptor
+    note_events();
+    followed_ = descriptor;
+    followed_ended_ = std::move(ended);
+    if (connections_.contains(descriptor)) silent_.erase(connections_.at(descriptor).serial);
+    else followed_ended_();
+}
+
 void GuardedPort::note_events() {
     if (!has_events_) return;
     while (const auto event = monitor_.next()) {
@@ -64,6 +74,7 @@ void GuardedPort::closed(int descriptor) {
     const bool failed = std::exchange(handshake_failed_, false);
     const auto gone = connections_.extract(descriptor);
     if (gone.empty()) return;
+    if (descriptor == followed_) followed_ended_();
     if (failed) guard_.count_stranger(&GuardCounters::bad_handshakes, gone.mapped().address);
     if (!gone.mapped().cut) forget(gone.mapped());
     if (open_ != nullptr) --*open_;
@@ -79,7 +90,7 @@ int GuardedPort::choose_victim(int newcomer) {
         const auto in_crowd = [&](const Known& known) { return !known.cut && known.*tally->owner_of == tally->crowd; };
         if (in_crowd(connections_.at(usual))) return usual;
         return std::find_if(connections_.rbegin(), connections_.rend(),
-                            [&](const auto& one) { return in_crowd(one.second); })
+                            [&](const auto& one) { return one.first != followed_ && in_crowd(one.second); })
             ->first;
     }
     return usual;

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -23,7 +24,7 @@ namespace anel {
 class GuardedPort {
 public:
     /// @param of  is bound to one TCP port, and must outlive this object
-    /// @param open  counts the open connections; several ports may share it. Null: this is the port for other nodes,
+    /// @param open  counts the open connections; several ports may share it. Null: this is a port for other nodes,
     ///              which are trusted with memory
     GuardedPort(Guard& guard, zmq::context_t& context, zmq::socket_t& of, std::size_t connections_max,
                 std::atomic<std::uint64_t>* open);
@@ -33,6 +34,9 @@ public:
 
     /// From now on, new connections may use only this part of the limit: 8 means an eighth. Called on any thread.
     void limit_connections(std::size_t part) { connections_max_ = whole_limit_ / part; }
+    /// Calls `ended` on the guard's thread when the connection that has this descriptor now ends, or at once if it has
+    /// ended. A port follows only one connection, and never cuts it to make room. Called on any thread.
+    void follow(int descriptor, std::function<void()> ended);
 
 private:
     friend class Guard;  // whose thread calls everything below
@@ -89,6 +93,8 @@ private:
     Tally keys_{&Known::key};
     Tally hosts_{&Known::host};
     bool handshake_failed_ = false;  ///< of the connection that closes next
+    int followed_ = -1;
+    std::function<void()> followed_ended_;
     bool has_events_ = false;
     Monitor monitor_;
 };

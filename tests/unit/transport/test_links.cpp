@@ -7,6 +7,7 @@
 #include <boost/test/unit_test.hpp>
 #include <chrono>
 #include <functional>
+#include <list>
 #include <thread>
 
 #include "common/descriptor.hpp"
@@ -31,11 +32,12 @@ LinkOptions options(const KeyPair& key, PortRange ports = {}) {
 struct LinkWorld {
     zmq::context_t context;
     TransportCounters counters;
+    Guard guard{{}};
     ZapHandler admission{context, counters};
     KeyPair key_here = *new_key_pair();
     KeyPair key_there = *new_key_pair();
-    Links here{context, options(key_here)};
-    Links there{context, options(key_there)};
+    Links here{context, guard, options(key_here)};
+    Links there{context, guard, options(key_there)};
     std::vector<Input> at_here;
     std::vector<Input> at_there;
 
@@ -226,10 +228,51 @@ BOOST_AUTO_TEST_CASE(strangers_that_come_and_go_do_not_end_a_link) {
     BOOST_REQUIRE(until([&] { return !of<LinkDropped>(at_there).empty(); }, 1s));
 }
 
+BOOST_AUTO_TEST_CASE(a_crowd_of_strangers_is_cut_while_the_node_is_busy_and_the_peer_stays) {
+    const auto address = there.bind(LinkId{1}, "127.0.0.1");
+    here.connect(LinkId{2}, address);
+    here.send(LinkId{2}, hello);
+    BOOST_REQUIRE(until([&] { return !at_there.empty(); }));
+    std::list<Stranger> crowd;
+    for (int count = 0; count < 60; ++count) crowd.emplace_back(port_of(address));
+    GuardCounters counted;
+    for (const auto end = std::chrono::steady_clock::now() + 5s; counted.refused < 60 - 16;) {
+        BOOST_REQUIRE(std::chrono::steady_clock::now() < end);
+        guard.read_counters(counted);
+        std::this_thread::yield();
+    }
+    here.send(LinkId{2}, HopAck{Epoch{3}, Hop{1}});
+    BOOST_REQUIRE(until([&] { return at_there.size() == 2; }));
+    BOOST_TEST(of<LinkDropped>(at_there).empty());
+}
+
+BOOST_AUTO_TEST_CASE(the_peer_stays_when_a_crowd_has_its_address_and_lower_descriptors) {
+    const auto address = there.bind(LinkId{1}, "127.0.0.1");
+    std::vector<Descriptor> low(100);
+    for (auto& one : low) one = Descriptor{socket(AF_INET, SOCK_STREAM, 0)};
+    here.connect(LinkId{2}, address);
+    here.send(LinkId{2}, hello);
+    BOOST_REQUIRE(until([&] { return !at_there.empty(); }));
+    low.resize(1);
+    const sockaddr_in elsewhere{AF_INET, 0, {htonl(INADDR_LOOPBACK + 1)}, {}};
+    BOOST_REQUIRE(bind(low[0].get(), reinterpret_cast<const sockaddr*>(&elsewhere), sizeof elsewhere) == 0);
+    BOOST_REQUIRE(connects(low[0].get(), port_of(address)));
+    std::list<Stranger> crowd;
+    GuardCounters counted;
+    for (int count = 0; count < 30; ++count) crowd.emplace_back(port_of(address));
+    BOOST_REQUIRE(until([&] {
+        guard.read_counters(counted);
+        return counted.refused > 0;
+    }));
+    here.send(LinkId{2}, HopAck{Epoch{3}, Hop{1}});
+    BOOST_REQUIRE(until([&] { return at_there.size() == 2; }));
+    BOOST_TEST(of<LinkDropped>(at_there).empty());
+}
+
 /// It has taken the place of the predecessor, as far as TCP can tell, and even knows the key of this end.
 BOOST_AUTO_TEST_CASE(a_stranger_that_comes_first_does_not_become_the_peer) {
     const auto address = there.bind(LinkId{1}, "127.0.0.1");
-    Links stranger{context, options(*new_key_pair())};
+    Links stranger{context, guard, options(*new_key_pair())};
     zmq::socket_t plain{context, zmq::socket_type::pair};
     plain.set(zmq::sockopt::linger, 0);
     plain.connect(address.substr(0, address.find(' ')));
@@ -279,10 +322,10 @@ BOOST_AUTO_TEST_CASE(a_range_of_ports_is_kept_and_its_end_is_told) {
     for (int attempt = 0; attempt < 10; ++attempt) {
         std::uint16_t first = 0;
         {
-            Links probe{context, options(key_here)};
+            Links probe{context, guard, options(key_here)};
             first = port_of(probe.bind(LinkId{1}, "127.0.0.1"));
         }
-        Links ranged{context, options(key_here, {first, static_cast<std::uint16_t>(first + 1)})};
+        Links ranged{context, guard, options(key_here, {first, static_cast<std::uint16_t>(first + 1)})};
         std::set<std::uint16_t> ports;
         // libzmq closes the probe's port a moment later.
         const auto end = std::chrono::steady_clock::now() + 1s;
@@ -304,7 +347,7 @@ BOOST_AUTO_TEST_CASE(a_link_for_which_there_are_too_few_sockets_is_not_bound) {
     for (const int sockets_max : {1, 2, 3}) {
         zmq::context_t small{1, sockets_max};
         const zmq::socket_t taken{small, zmq::socket_type::pair};
-        Links few{small, options(key_here)};
+        Links few{small, guard, options(key_here)};
         BOOST_TEST(few.bind(LinkId{1}, "127.0.0.1").empty());
     }
 }
