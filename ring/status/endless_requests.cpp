@@ -4,10 +4,10 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <filesystem>
-#include <utility>
 
 #include "ring/transport/sockets.hpp"
 
@@ -15,6 +15,7 @@ namespace anel {
 namespace {
 
 constexpr std::uint64_t request_bytes_max = 65'536;  ///< with all headers
+constexpr std::size_t used_before_max = 128;
 
 /// Whether the empty line that ends a request waits to be read.
 bool is_complete(int descriptor) {
@@ -29,28 +30,54 @@ bool read_option(int descriptor, int level, int name, Value& value) {
     return getsockopt(descriptor, level, name, &value, &length) == 0;
 }
 
+/// 0: the descriptor is not a socket.
+std::uint64_t cookie_of(int descriptor) {
+    std::uint64_t cookie = 0;
+    return read_option(descriptor, SOL_SOCKET, SO_COOKIE, cookie) ? cookie : 0;
+}
+
 }  // namespace
+
+bool EndlessRequests::add(int descriptor) {
+    int listens = 0;
+    const auto cookie = cookie_of(descriptor);
+    if (cookie == 0 || requests_.contains(cookie) || local_port(descriptor) != port_) return false;
+    if (!read_option(descriptor, SOL_SOCKET, SO_ACCEPTCONN, listens) || listens != 0) return false;
+    requests_[cookie] = {descriptor};
+    used_before_.insert(descriptor);
+    return true;
+}
+
+/// httplib does not say which descriptor it has accepted, and a node may have 16,000. But the kernel gives out the
+/// lowest free one, which an earlier request has most likely had.
+void EndlessRequests::accepted() {
+    const std::lock_guard lock{mutex_};
+    if (used_before_.size() > used_before_max) used_before_.clear();
+    if (std::ranges::count_if(used_before_, [this](int descriptor) { return add(descriptor); }) == 0) search();
+}
+
+void EndlessRequests::search() {
+    std::error_code error;
+    for (const auto& entry : std::filesystem::directory_iterator{"/proc/self/fd", error}) {
+        add(std::atoi(entry.path().filename().c_str()));
+    }
+    search_failed_ = static_cast<bool>(error);
+}
 
 void EndlessRequests::end(bool crowded) {
     const std::lock_guard lock{mutex_};
-    auto complete_before = std::exchange(complete_, {});
-    std::error_code error;
-    for (const auto& entry : std::filesystem::directory_iterator{"/proc/self/fd", error}) {
-        const int descriptor = std::atoi(entry.path().filename().c_str());
-        int listens = 0;
+    if (search_failed_) search();
+    std::erase_if(requests_, [](const auto& one) { return cookie_of(one.second.descriptor) != one.first; });
+    for (auto& [cookie, request] : requests_) {
         tcp_info info{};
-        std::uint64_t socket = 0;
-        if (local_port(descriptor) != port_) continue;
-        if (!read_option(descriptor, SOL_SOCKET, SO_ACCEPTCONN, listens) || listens != 0) continue;
-        if (!read_option(descriptor, IPPROTO_TCP, TCP_INFO, info)) continue;
-        if (!read_option(descriptor, SOL_SOCKET, SO_COOKIE, socket)) continue;
+        if (!read_option(request.descriptor, IPPROTO_TCP, TCP_INFO, info)) continue;
         const std::uint64_t received = info.tcpi_bytes_received;
-        const bool complete = received > 0 && (complete_before[socket] == received || is_complete(descriptor));
-        if (complete) complete_[socket] = received;
+        const bool complete = received > 0 && (request.complete_bytes == received || is_complete(request.descriptor));
+        if (complete) request.complete_bytes = received;
         // The times are in milliseconds before now.
         const bool says_more =
             !complete && (info.tcpi_data_segs_out == 0 || info.tcpi_last_data_recv < info.tcpi_last_data_sent);
-        if (received > request_bytes_max || (crowded && says_more)) cut_connection(descriptor, port_);
+        if (received > request_bytes_max || (crowded && says_more)) cut_connection(request.descriptor, port_);
     }
 }
 

@@ -18,6 +18,7 @@ namespace {
 
 constexpr std::chrono::seconds io_timeout{2};  ///< how long a client may take to send a request or to read the answer
 constexpr std::size_t threads_for_answers = 8;
+constexpr std::size_t waiting_max = 32;       ///< accepted connections that wait for a thread
 constexpr std::size_t body_bytes_max = 1024;  ///< of a request; no request needs a body
 constexpr int retry_after_s = 5;
 constexpr const char* cookie = "anel_token";
@@ -74,7 +75,13 @@ public:
     WorkerPool(std::size_t threads, EndlessRequests& endless) : threads_{threads}, endless_{endless}, pool_{threads} {}
     auto enqueue(std::function<void()> serve)
         -> decltype(std::declval<httplib::TaskQueue&>().enqueue(std::function<void()>{})) override {
+        endless_.accepted();
         endless_.end(++connections_ > threads_);
+        // Meanwhile nothing is accepted. Further connections wait in the kernel, where they need no descriptor.
+        while (connections_ > threads_ + waiting_max) {
+            std::this_thread::sleep_for(std::chrono::milliseconds{1});
+            endless_.end(true);
+        }
         return pool_.enqueue([this, serve = std::move(serve)] {
             serve();
             --connections_;
