@@ -4,10 +4,10 @@
 #include <httplib.h>
 
 #include <cstdio>
-#include <nlohmann/json.hpp>
 #include <thread>
 
 #include "ring/replicated/nats/nats.hpp"
+#include "ring/replicated/nats/nats_text.hpp"
 #include "ring/transport/address.hpp"
 
 namespace anel {
@@ -25,15 +25,15 @@ std::optional<Endpoint> endpoint_of(std::string_view server) {
     return endpoint ? std::optional{*endpoint} : parse_endpoint(fmt::format("{}:4222", server));
 }
 
-/// A server's monitoring data; null: no answer. For a moment after its start, a server leaves out JetStream.
-nlohmann::json ask(httplib::Client& client) {
+/// A server's monitoring data; none: no answer. For a moment after its start, a server leaves out JetStream.
+std::optional<ServerFacts> ask(httplib::Client& client) {
     constexpr int tries = 25;
-    nlohmann::json about;
+    std::optional<ServerFacts> about;
     for (int asked = 0; asked < tries; ++asked) {
         const auto answer = client.Get("/varz");
         if (!answer || answer->status != 200) return {};
-        about = nlohmann::json::parse(answer->body, nullptr, false);
-        if (!about.is_object() || about.contains(nlohmann::json::json_pointer{"/jetstream/config"})) break;
+        about = parse_server_facts(answer->body);
+        if (!about || about->has_jetstream) break;
         std::this_thread::sleep_for(std::chrono::milliseconds{200});
     }
     return about;
@@ -53,19 +53,18 @@ Result<std::string> check_nats_servers(const std::vector<std::string>& servers) 
         client.set_connection_timeout(1);
         client.set_read_timeout(2);
         const auto about = ask(client);
-        if (!about.is_object()) {
+        if (!about) {
             silent.push_back(to_text(*endpoint));
             continue;
         }
-        const auto version = about.value("version", std::string{});
+        const auto& version = about->version;
         std::pair<int, int> number{};
         std::sscanf(version.c_str(), "%d.%d", &number.first, &number.second);
         if (number < version_least) {
             return wrong_ledger(fmt::format("{} runs nats-server {}: use {}.{} or newer, {}", hide_passwords(server),
                                             version, version_least.first, version_least.second, unless));
         }
-        const auto always = nlohmann::json::json_pointer{"/jetstream/config/sync_always"};
-        if (!about.value(always, false)) {
+        if (!about->syncs_always) {
             return wrong_ledger(
                 fmt::format("{} does not sync each write, so a power cut may take acked messages: set "
                             "sync_interval: always in its jetstream block, {}",

@@ -3,7 +3,6 @@
 #include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
-#include <sstream>
 #include <thread>
 #include <utility>
 
@@ -12,6 +11,7 @@
 #include "ring/replicated/nats/nats.hpp"
 #include "ring/replicated/nats/nats_log.hpp"
 #include "ring/replicated/nats/nats_register.hpp"
+#include "ring/replicated/nats/nats_text.hpp"
 
 namespace anel {
 namespace {
@@ -61,32 +61,11 @@ NatsConnection connect(const std::vector<std::string>& servers) {
     return NatsConnection{connection};
 }
 
-/// The description that is stored with a ledger's stream.
-struct About {
-    LogStart start;
-    OutputFormat format = OutputFormat::classic;
-};
-std::string to_text(const About& about) {
-    return fmt::format("anel ledger {:016x} {} after round {} {:016x} layout {}", about.start.id.value,
-                       name_of(about.format), about.start.round.value, about.start.hash, entry_format);
-}
-std::optional<About> parse_about(const char* text) {
-    std::istringstream words{text == nullptr ? "" : text};
-    About about;
-    std::string anel, ledger, format, after, round, layout;
-    unsigned version = 0;
-    words >> anel >> ledger >> std::hex >> about.start.id.value >> format >> after >> round >> std::dec >>
-        about.start.round.value >> std::hex >> about.start.hash >> layout >> std::dec >> version;
-    if (!words || anel != "anel" || version != entry_format) return std::nullopt;
-    if (format == "jsonl") about.format = OutputFormat::jsonl;
-    return about;
-}
-
 std::string stream_of(const EngineAddress& address) { return "ANEL_" + address.name; }
 std::string subject_of(const std::string& name, LedgerId id) { return fmt::format("anel.{}.{:016x}", name, id.value); }
 
 /// Makes the stream, unless another node is quicker.
-void make_stream(jsCtx* jetstream, const EngineAddress& address, const About& about) {
+void make_stream(jsCtx* jetstream, const EngineAddress& address, const StreamDescription& about) {
     jsStreamConfig config;
     jsStreamConfig_Init(&config);
     const auto stream = stream_of(address);
@@ -121,7 +100,8 @@ Result<NatsConnection> wait_for_connection(const EngineAddress& address) {
 }
 
 /// @param new_log  if there is no stream, one is made with this description; none: the stream must exist
-Result<JetStreamInfo> find_stream(jsCtx* jetstream, const EngineAddress& address, const std::optional<About>& new_log) {
+Result<JetStreamInfo> find_stream(jsCtx* jetstream, const EngineAddress& address,
+                                  const std::optional<StreamDescription>& new_log) {
     JetStreamInfo info;
     int denials = 0;
     keep_trying([&] {
@@ -145,7 +125,7 @@ Result<JetStreamInfo> find_stream(jsCtx* jetstream, const EngineAddress& address
 
 /// Checks that this node can use the stream. @return what its ledger began with
 Result<LogStart> check_stream(const jsStreamConfig& stream, const EngineAddress& address, OutputFormat format) {
-    const auto about = parse_about(stream.Description);
+    const auto about = parse_description(stream.Description == nullptr ? "" : stream.Description);
     if (!about) {
         return wrong_ledger(
             fmt::format("the stream {} is not of this version of Anel; choose another name", stream.Name));
@@ -171,8 +151,8 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
     jsCtx* context = nullptr;
     natsConnection_JetStream(&context, connection.get(), nullptr);
     JetStream jetstream{context};
-    const auto info =
-        ANEL_TRY(find_stream(context, address, new_log ? std::optional{About{*new_log, format}} : std::nullopt));
+    const auto info = ANEL_TRY(
+        find_stream(context, address, new_log ? std::optional{StreamDescription{*new_log, format}} : std::nullopt));
     Engine engine;
     engine.start = ANEL_TRY(check_stream(*info->Config, address, format));
     if (!warning.empty()) warning = ANEL_TRY(check_nats_servers(address.servers));  // they may have started since

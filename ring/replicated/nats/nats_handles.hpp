@@ -4,6 +4,7 @@
 #include <nats/nats.h>
 
 #include <memory>
+#include <string_view>
 
 namespace anel {
 
@@ -20,5 +21,9 @@ using NatsSubscription = std::unique_ptr<natsSubscription, NatsDelete<natsSubscr
 using NatsMessage = std::unique_ptr<natsMsg, NatsDelete<natsMsg_Destroy>>;
 using JetStream = std::unique_ptr<jsCtx, NatsDelete<jsCtx_Destroy>>;
 using JetStreamInfo = std::unique_ptr<jsStreamInfo, NatsDelete<jsStreamInfo_Destroy>>;
+
+inline std::string_view text_of(natsMsg* message) {
+    return {natsMsg_GetData(message), static_cast<std::size_t>(natsMsg_GetDataLength(message))};
+}
 
 }  // namespace anel

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <nlohmann/json.hpp>
+#include "ring/replicated/nats/nats_text.hpp"
 
 namespace anel {
 namespace {
@@ -17,18 +17,8 @@ constexpr std::chrono::seconds silence_max{2};
 constexpr std::int64_t unread_bytes_max = std::int64_t{256} * 1024 * 1024;
 
 Blob bytes_of(NatsMessage message) {
-    const BytesView bytes{reinterpret_cast<const std::byte*>(natsMsg_GetData(message.get())),
-                          static_cast<std::size_t>(natsMsg_GetDataLength(message.get()))};
+    const auto bytes = as_bytes(text_of(message.get()));
     return {std::shared_ptr<natsMsg>{message.release(), natsMsg_Destroy}, bytes};
-}
-
-/// The number in {"stream": ..., "seq": 7}; none: it is a refusal.
-std::optional<std::uint64_t> acked(natsMsg* answer) {
-    const auto length = static_cast<std::size_t>(natsMsg_GetDataLength(answer));
-    const auto text = nlohmann::json::parse(std::string_view{natsMsg_GetData(answer), length}, nullptr, false);
-    if (!text.is_object() || text.contains("error") || text.value("duplicate", false)) return std::nullopt;
-    const auto sequence = text.value("seq", std::uint64_t{0});
-    return sequence == 0 ? std::nullopt : std::optional{sequence};
 }
 
 }  // namespace
@@ -70,7 +60,7 @@ std::optional<std::uint64_t> NatsLog::wait_for_ack(const ReplyTo& reply_to) {
             return std::nullopt;
         const NatsMessage answer{came};
         const std::string_view subject = natsMsg_GetSubject(came);
-        if (subject == *reply_to) return acked(came);
+        if (subject == *reply_to) return parse_stream_ack(text_of(came));
         // A refusal comes at once, before the acks of earlier appends. Answers to those that were given up are dropped.
         for (auto& later : begun_) {
             if (later.reply_to == subject) later.reply_to.reset();

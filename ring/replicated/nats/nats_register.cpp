@@ -2,10 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <sstream>
-
 #include "common/limits.hpp"
 #include "common/random_number.hpp"
+#include "ring/replicated/nats/nats_text.hpp"
 
 namespace anel {
 namespace {
@@ -53,41 +52,33 @@ void NatsRegister::run(const std::stop_token& stop) {
         if (status != NATS_OK && status != NATS_TIMEOUT) nats_Sleep(news_within.count());
         const NatsMessage message{came};
         lock.lock();
-        if (came != nullptr) take({natsMsg_GetData(came), static_cast<std::size_t>(natsMsg_GetDataLength(came))});
+        if (came != nullptr) take(text_of(came));
     }
     lock.unlock();
     tell("leaves");
 }
 
-/// For example "lives 2 5d1c07a9e5b7f3a2 8f11c07a9e5b7f01 10.0.0.3:6000 10.0.0.3:5000 rq:rM...": node 2, its number,
-/// its incarnation, where it is, and its key. The last three are "-" for a node that still starts.
 void NatsRegister::tell(std::string_view what) {
     std::string text;
     {
         const std::lock_guard lock{mutex_};
         if (!self_) return;
-        text = fmt::format("{} {} {:016x} {:016x} {} {} {}", what, self_->value, number_, own_.incarnation.value,
-                           own_.nodes.empty() ? "-" : own_.nodes, own_.clients.empty() ? "-" : own_.clients,
-                           own_.key.empty() ? "-" : own_.key);
+        text = to_text(Announcement{std::string{what}, *self_, number_, own_});
     }
     natsConnection_Publish(connection_.get(), subject_.c_str(), text.data(), static_cast<int>(text.size()));
 }
 
 void NatsRegister::take(std::string_view text) {
-    std::istringstream words{std::string{text}};
-    std::string what;
-    NodeId node;
-    Heard told{0, {}, Clock::now()};
-    words >> what >> node.value >> std::hex >> told.number >> told.node.incarnation.value >> told.node.nodes >>
-        told.node.clients >> told.node.key;
-    if (!words || node.value >= limits::nodes_max) return;
+    const auto told = parse_announcement(text);
+    if (!told) return;
+    const auto& [what, node, number, registration] = *told;
     heard_something_.notify_all();
     if (what == "beats") {
         ++beats_;
-    } else if (told.number == number_) {
+    } else if (number == number_) {
         claimed_ = claimed_ || node == self_;
     } else if (node == self_) {
-        lost_ = lost_ || (what == "lives" && told.number < number_);
+        lost_ = lost_ || (what == "lives" && number < number_);
         has_news_ = true;  // if this node keeps the id, the other one should hear so
         changes_.put({});  // if not, the next sign_on() fails
     } else if (what == "leaves") {
@@ -95,8 +86,8 @@ void NatsRegister::take(std::string_view text) {
         changes_.put({});
     } else {
         const auto known = heard_.find(node);
-        const bool is_news = known == heard_.end() || !(known->second.node == told.node);
-        heard_[node] = std::move(told);
+        const bool is_news = known == heard_.end() || !(known->second.node == registration);
+        heard_[node] = {registration, Clock::now()};
         if (is_news) changes_.put({});
     }
 }

@@ -33,7 +33,6 @@ public:
 private:
     using Clock = std::chrono::steady_clock;
     struct Heard {
-        std::uint64_t number = 0;
         Registration node;  ///< without addresses: it has taken the id and still reads the ledger
         Clock::time_point at;
     };
