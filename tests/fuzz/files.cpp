@@ -6,11 +6,13 @@
 #include <filesystem>
 #include <fstream>
 
+#include "client/command/export/rows.hpp"
 #include "client/outbox/outbox_file.hpp"
 #include "common/certificate.hpp"
 #include "ring/daemon/settings.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
+#include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/ledger/journal/record.hpp"
 #include "ring/ledger/journal/segment.hpp"
 #include "ring/ledger/output/series_file.hpp"
@@ -120,6 +122,38 @@ std::vector<Bytes> checkpoints() {
     return {data().read(".anel/checkpoint/7")};
 }
 
+/// The input is the header of `.anel/ledger`, which follows the first page.
+void read_ledger_file(BytesView input) {
+    Bytes bytes(MappedPage::bytes);
+    bytes.insert(bytes.end(), input.begin(), input.end());
+    data().write(".anel/ledger", bytes);
+    const auto file = LedgerFile::open(data().files, data().folders, false);
+    if (file) require(file->value().identity().format <= OutputFormat::jsonl, "a ledger has a known format");
+}
+std::vector<Bytes> ledger_files() {
+    require(LedgerFile::create(data().files, data().folders, {}).has_value(), "a ledger can be made");
+    const auto bytes = data().read(".anel/ledger");
+    const auto header = bytes.begin() + MappedPage::bytes;
+    return {Bytes{header, header + 128}};
+}
+
+/// The input is a file of the output, as `anel watch` and `anel export` read it.
+void read_output(BytesView input) {
+    const auto text = as_text(input);
+    for (const auto format : {command::RowFormat::jsonl, command::RowFormat::csv}) {
+        command::RowWriter whole{1, format};
+        command::RowWriter halves{1, format};
+        auto rows = halves.add(text.substr(0, text.size() / 2));
+        rows += halves.add(text.substr(text.size() / 2));
+        require(rows == whole.add(text), "the rows do not depend on where a read ends");
+    }
+}
+std::vector<Bytes> outputs() {
+    return inputs({"Container 1 \nMensagem: a \"word\"\n" + std::string{command::round_separator} + "\n",
+                   R"({"round":1,"container":2,"message":"hello"})"
+                   "\n"});
+}
+
 void read_list_of_files(BytesView input) {
     data().write(".anel/series", input);
     static_cast<void>(read_series(data().files, data().folders.anel.get()));
@@ -214,6 +248,8 @@ std::vector<Target> file_targets() {
     return {{"record", read_record, records},
             {"segment", read_segment, segments},
             {"checkpoint", read_checkpoint, checkpoints},
+            {"ledger_file", read_ledger_file, ledger_files},
+            {"output", read_output, outputs},
             {"series", read_list_of_files, lists_of_files},
             {"register", read_register, registrations},
             {"outbox", read_outbox, outboxes},

@@ -59,19 +59,14 @@ void read_http(BytesView input) {
 }
 
 std::vector<Bytes> http_requests() {
-    std::vector<Bytes> all;
-    for (const std::string_view request : {
-             "GET /healthz HTTP/1.0",
-             "GET /?token=$ HTTP/1.1",
-             "GET /metrics HTTP/1.1\r\nAuthorization: Bearer $",
-             "GET /events HTTP/1.1\r\nCookie: theme=dark; anel_token=$",
-             "HEAD /status HTTP/1.1\r\nHost: [::1]:8080",
-             "GET / HTTP/1.1\r\nHost: localhost\r\nSec-Fetch-Site: cross-site\r\nSec-Fetch-Mode: navigate",
-         }) {
-        const auto bytes = as_bytes(request);
-        all.emplace_back(bytes.begin(), bytes.end());
-    }
-    return all;
+    return inputs({
+        "GET /healthz HTTP/1.0",
+        "GET /?token=$ HTTP/1.1",
+        "GET /metrics HTTP/1.1\r\nAuthorization: Bearer $",
+        "GET /events HTTP/1.1\r\nCookie: theme=dark; anel_token=$",
+        "HEAD /status HTTP/1.1\r\nHost: [::1]:8080",
+        "GET / HTTP/1.1\r\nHost: localhost\r\nSec-Fetch-Site: cross-site\r\nSec-Fetch-Mode: navigate",
+    });
 }
 
 }  // namespace

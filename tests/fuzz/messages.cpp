@@ -5,6 +5,7 @@
 #include "common/escape.hpp"
 #include "common/feed_protocol.hpp"
 #include "ring/replicated/engine_address.hpp"
+#include "ring/replicated/nats/nats_text.hpp"
 #include "ring/replicated/round_parts.hpp"
 #include "tests/fuzz/target.hpp"
 #include "tests/unit/transport/random_messages.hpp"
@@ -129,9 +130,24 @@ std::vector<Bytes> log_entries() {
 }
 
 void read_engine_address(BytesView input) { static_cast<void>(parse_engine_address(as_text(input))); }
-std::vector<Bytes> engine_addresses() {
-    const auto text = as_bytes("nats://a:4222,b:4222,c:4222/orders?unchecked");
-    return {Bytes{text.begin(), text.end()}};
+std::vector<Bytes> engine_addresses() { return inputs({"nats://a:4222,b:4222,c:4222/orders?unchecked"}); }
+
+void read_nats_text(BytesView input) {
+    const auto text = as_text(input);
+    static_cast<void>(parse_stream_ack(text));
+    static_cast<void>(parse_server_facts(text));
+    if (const auto about = parse_description(text)) {
+        require(parse_description(to_text(*about)).has_value(), "a description can be written and read again");
+    }
+    if (const auto told = parse_announcement(text)) {
+        const auto again = parse_announcement(to_text(*told));
+        require(again && again->node == told->node, "an announcement is the same after writing it again");
+    }
+}
+std::vector<Bytes> nats_texts() {
+    return inputs({R"({"stream": "ANEL_a", "seq": 7, "duplicate": false})",
+                   R"({"version": "2.15.1", "jetstream": {"config": {"sync_always": true}}})",
+                   to_text(StreamDescription{}), to_text(Announcement{"lives", {2}, 5, {}})});
 }
 
 }  // namespace
@@ -140,7 +156,8 @@ std::vector<Target> message_targets() {
     return {{"client_request", read_request, requests},  {"payload", read_payload, payloads},
             {"client_reply", read_reply, replies},       {"feed", read_feed, feed_messages},
             {"control", read_control, control_messages}, {"link", read_link, link_messages},
-            {"log_entry", read_log_entry, log_entries},  {"engine_address", read_engine_address, engine_addresses}};
+            {"log_entry", read_log_entry, log_entries},  {"engine_address", read_engine_address, engine_addresses},
+            {"nats", read_nats_text, nats_texts}};
 }
 
 }  // namespace anel::fuzz

@@ -21,6 +21,12 @@ std::vector<Target> file_targets();
 std::vector<Target> conversation_targets();
 Target http_target();
 
+inline std::vector<Bytes> inputs(std::initializer_list<std::string_view> texts) {
+    std::vector<Bytes> all;
+    for (const auto text : texts) all.emplace_back(as_bytes(text).begin(), as_bytes(text).end());
+    return all;
+}
+
 inline void require(bool holds, const char* what) {
     if (holds) return;
     std::fprintf(stderr, "wrong: %s\n", what);
