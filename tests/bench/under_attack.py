@@ -12,6 +12,8 @@ import statistics
 import sys
 import tempfile
 
+import zmq.auth
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "..", "process")]
 
@@ -24,6 +26,7 @@ from tables import markdown  # noqa: E402
 
 SECONDS = 2
 CLIENTS = 5
+ENCRYPTED = "the port for clients with keys"
 # name: (what they do, how many at once, at which port if not PORT, for how many seconds if not SECONDS)
 ATTACKS = {
     "endless messages": (attackers.endless_message, 4),
@@ -36,6 +39,9 @@ ATTACKS = {
     "connections that come and go": (attackers.comes_and_goes, 2),
     "silent connections to the cluster port": (attackers.silent_connections, 1, "CLUSTER_PORT"),
     "unknown keys at the cluster port": (attackers.unknown_keys, 1, "CLUSTER_PORT"),
+    "silent connections to the encrypted port": (attackers.silent_connections, 1, ENCRYPTED),
+    "slow handshakes at the encrypted port": (attackers.slow_handshakes, 4, ENCRYPTED),
+    "unknown keys at the encrypted port": (attackers.unknown_keys, 1, ENCRYPTED),
     "new sessions": (attackers.new_sessions, 1),
     "endless HTTP requests": (attackers.endless_request, 40),
 }
@@ -56,15 +62,22 @@ def figures_of(node):
 def measured(place, pairs, function, count, port="PORT", seconds=SECONDS):
     with tempfile.TemporaryDirectory(dir=place.work) as folder, RingWithFeed(place.binaries, folder=folder) as ring:
         ring.wait_healthy()
+        node = ring.nodes[0]
+        key, server_key = "", None
+        if port == ENCRYPTED:
+            ring.anel("key", "new", "bench", "--ids", "*", "--data", ring.data, cwd=folder).check_returncode()
+            key = os.path.join(folder, "bench.key_secret")
+            server_key, _ = zmq.auth.load_certificate(os.path.join(ring.data, ".anel", "server.key"))
+        os.environ["ANEL_KEY"] = key  # for the clients of the measurement
+        number = node.port + 1000 if key else int(node.environment[port])
 
         def rate():
             return measure.on_ring(place, ring, seconds, clients=CLIENTS, batch=256)["messages_per_second"]
         rate()  # the first run has a file that is not there yet
         kept = []
-        node = ring.nodes[0]
         for _ in range(pairs):
             alone = rate()
-            with Attack(int(node.environment[port]), *[function] * count, http_port=ring.http[0]):
+            with Attack(number, *[function] * count, http_port=ring.http[0], server_key=server_key):
                 beside = rate()
                 figures = figures_of(node)
             kept.append(beside / alone)

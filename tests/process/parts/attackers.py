@@ -23,8 +23,9 @@ def resident(node):
 class Attack:
     """On a client port, and on an HTTP port for those that need one, until the end of the block."""
 
-    def __init__(self, port, *functions, http_port=None):
+    def __init__(self, port, *functions, http_port=None, server_key=None):
         self.port = port
+        self.server_key = server_key
         self.http_port = http_port
         self.ending = False
         self.cut = 0
@@ -125,11 +126,11 @@ def silent_connections(attack):
 
 
 def unknown_keys(attack):
-    """Fifty CURVE handshakes a second, by a stranger who knows no key of the ring."""
+    """Fifty CURVE handshakes a second with keys that are not let in. They fail early if the ring's key is not known."""
     with zmq.Context.instance().socket(zmq.DEALER) as client:
         client.linger = 0
         client.curve_publickey, client.curve_secretkey = zmq.curve_keypair()
-        client.curve_serverkey = zmq.curve_keypair()[0]
+        client.curve_serverkey = attack.server_key or zmq.curve_keypair()[0]
         client.connect(f"tcp://127.0.0.1:{attack.port}")
         time.sleep(PACE)
 
