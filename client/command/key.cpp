@@ -10,6 +10,7 @@
 #include "client/command/commands.hpp"
 #include "client/command/print_json.hpp"
 #include "common/try.hpp"
+#include "ring/core/sessions.hpp"
 #include "ring/ledger/key_files.hpp"
 #include "ring/transport/key_pair.hpp"
 
@@ -73,6 +74,12 @@ Result<int> make_key(FileSystem& files, const KeyOptions& options) {
             "{0} has a key already: choose another name, or revoke that key with anel key remove {0}", options.name));
     }
     fmt::print("{}: give this file to the client, which passes it with --key or ANEL_KEY\n", path);
+    const auto rights = ANEL_TRY(rights_of(certificate, options.name));
+    for (const auto& id : rights.ids) {
+        if (!rights.push || !id.ends_with('*') || !family_of(id).empty()) continue;
+        fmt::print(stderr, "warning: the ids '{}' can take all sessions of the ring; ids such as '{}/*' cannot\n", id,
+                   options.name);
+    }
     if (others.empty()) fmt::print("This is the first key: from now on the ring serves only clients with a key.\n");
     if (!is_named(folders.anel.get(), "ledger").value_or(true)) {
         fmt::print("There is no ledger in {} yet. The key will apply to the ring that starts there.\n", options.data);

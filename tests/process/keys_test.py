@@ -205,6 +205,12 @@ class Keys(unittest.TestCase):
             ring.anel_key("remove", "bob", "--open")
             wait_until(lambda: ring.text(0).startswith("OK"), 30, "everybody is served")
 
+    def test_a_key_whose_ids_can_take_all_sessions_is_made_with_a_warning(self):
+        with RingWithKeys(nodes=1) as ring:
+            for name, ids, warned in ("a", "a, a/*, a/web-*", False), ("b", "b/*, web-*", True), ("c", "*", True):
+                done = ring.anel("key", "new", name, "--ids", ids, "--data", ring.data, cwd=ring.folder)
+                self.assertEqual((done.returncode, "can take all sessions" in done.stderr), (0, warned), ids)
+
     def test_others_can_write_no_file_and_read_no_secret(self):
         self.addCleanup(os.umask, os.umask(0o022))
         http, = free_ports(1)
