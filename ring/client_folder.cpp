@@ -38,29 +38,42 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
     watch_.clear();
     ClientKeys keys;
     // The clients' folder may be made later, or replaced. Watch first and read second, so that no change is missed.
-    keys.certain =
-        watch_.add(anel, IN_CREATE | IN_MOVE | IN_DELETE | IN_ATTRIB) &&
-        (!std::filesystem::exists(anel / clients_folder) || watch_.add(anel / clients_folder, comes_or_goes));
+    const auto watch = [&](const std::filesystem::path& path, std::uint32_t events) {
+        std::error_code ignored;
+        if (!watch_.add(path, events) && exists(path, ignored)) keys.certain = false;
+    };
+    watch(anel, IN_CREATE | IN_MOVE | IN_DELETE | IN_ATTRIB);
+    watch(anel / clients_folder, comes_or_goes);
+    watch(secret_clients_folder, comes_or_goes);
     FileSystem files;
     const auto folders = open_key_folders(data_);
-    const auto names = folders ? clients_let_in(*folders) : tl::unexpected{folders.error()};
-    keys.needed = !names || !names->empty() || keys_are_needed(*folders).value_or(true);
-    if (!names) {
+    const auto key_files = folders ? client_files(*folders) : tl::unexpected{folders.error()};
+    keys.needed = !key_files || !key_files->empty() || keys_are_needed(*folders).value_or(true);
+    if (!key_files) {
         keys.certain = keys.complete = false;
-        problems.push_back(
-            fmt::format("no client is served, because the keys of clients cannot be listed: {}", names.error().text));
+        problems.push_back(fmt::format("no client is served, because the keys of clients cannot be listed: {}",
+                                       key_files.error().text));
         return keys;
     }
     if (!keys.needed) return keys;
-    if (names->empty()) problems.emplace_back(nobody_has_a_key);
+    if (key_files->empty()) problems.emplace_back(nobody_has_a_key);
     const auto missed = [&](std::string what, const Error& error) {
         if (error.code == ErrorCode::io_failed) keys.certain = keys.complete = false;
         problems.push_back(fmt::format("{}: {}", what, error.text));
     };
     if (auto own = own_pair(files, *folders)) keys.own = std::move(*own);
     else missed("clients with keys cannot be served", own.error());
-    for (const auto& name : *names) {
-        if (auto client = read_client(*folders, name)) keys.clients[client->key] = {name, std::move(client->rights)};
+    // With the clients' folder, nodes that were not given the secrets need keys, too.
+    const bool has_secrets = !key_files->empty() && key_files->back().parent_path() == secret_clients_folder;
+    if (has_secrets && !is_named(folders->anel.get(), clients_folder).value_or(true)) {
+        const auto made = make_key_folder(files, *folders, folders->anel.get(), clients_folder);
+        if (!made) missed("other nodes may serve clients without a key", made.error());
+    }
+    for (const auto& file : *key_files) {
+        // A folder hears nothing of a file that is mounted in it.
+        if (file.parent_path() == secret_clients_folder) watch(file, IN_CLOSE_WRITE | IN_ATTRIB);
+        const auto name = file.stem().string();
+        if (auto client = read_client(file)) keys.clients[client->key] = {name, std::move(client->rights)};
         else missed(fmt::format("client {} is not let in", name), client.error());
     }
     return keys;

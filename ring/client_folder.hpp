@@ -1,4 +1,4 @@
-// Reads the keys of clients from `.anel/clients` in the data folder, and watches that folder for changes.
+// Reads the keys of clients from `.anel/clients` in the data folder and from the secrets, and watches both for changes.
 #pragma once
 
 #include <filesystem>

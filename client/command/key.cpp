@@ -63,7 +63,7 @@ Result<int> make_key(FileSystem& files, const KeyOptions& options) {
     folders.anel = ANEL_TRY(make_key_folder(files, folders, folders.data.get(), ledger_folder));
     const auto fresh = ANEL_TRY(new_key_pair());
     const auto server = ANEL_TRY(server_certificate(files, folders, {fresh.shown, fresh.secret, {}}));
-    const auto others = ANEL_TRY(clients_let_in(folders));
+    const auto others = ANEL_TRY(client_files(folders));
 
     const auto path = options.name + ".key_secret";
     ANEL_TRY(write_for_client(files, path, certificate, server));
@@ -87,11 +87,13 @@ Result<int> make_key(FileSystem& files, const KeyOptions& options) {
     return exit_success;
 }
 
-int list_keys(const Folders& folders, const std::vector<std::string>& names, const KeyOptions& options) {
+Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
+    const auto files = ANEL_TRY(client_files(folders));
     int exit_code = exit_success;
     auto list = nlohmann::json::array();
-    for (const auto& name : names) {
-        const auto client = read_client(folders, name);
+    for (const auto& file : files) {
+        const auto name = file.stem().string();
+        const auto client = read_client(file);
         if (!client) {
             exit_code = fail("key", fmt::format("{} is not let in: {}", name, client.error().text), exit_incomplete);
             continue;
@@ -104,15 +106,19 @@ int list_keys(const Folders& folders, const std::vector<std::string>& names, con
         if (rate != 0) list.back()["rate"] = rate;
     }
     if (options.json) print_json(list);
-    else if (names.empty())
+    else if (files.empty())
         fmt::print("{}\n", keys_are_needed(folders).value_or(true) ? nobody_has_a_key
                                                                    : "no client has a key: the ring serves everybody");
     return exit_code;
 }
 
-Result<int> remove_key(FileSystem& files, const Folders& folders, const std::vector<std::string>& names,
-                       const KeyOptions& options) {
-    const bool is_last = names == std::vector{options.name};
+Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptions& options) {
+    const auto secret = std::filesystem::path{secret_clients_folder} / (options.name + ".key");
+    if (read_client(secret)) {
+        return refusal(fmt::format("{} is a secret: empty the file that it is made from", secret.string()));
+    }
+    const auto all = ANEL_TRY(client_files(folders));
+    const bool is_last = all.size() == 1 && all.front().stem() == options.name;
     if (is_last && !options.open) {
         return refusal(
             fmt::format("{} has the last key, and without any the ring serves everybody: make another one "
@@ -134,9 +140,7 @@ Result<int> do_action(const KeyOptions& options) {
     }
     if (options.action == "new") return make_key(files, options);
     const auto folders = ANEL_TRY(open_key_folders(options.data));
-    const auto names = ANEL_TRY(clients_let_in(folders));
-    if (options.action == "list") return list_keys(folders, names, options);
-    return remove_key(files, folders, names, options);
+    return options.action == "list" ? list_keys(folders, options) : remove_key(files, folders, options);
 }
 
 int run(const KeyOptions& options) {

@@ -58,10 +58,25 @@ Result<void> write_missing_key(FileSystem& files, int folder, const std::string&
 
 std::string new_token() { return fmt::format("{:016x}{:016x}", random_number(), random_number()); }
 
-Result<Descriptor> open_clients(const Folders& folders) {
-    const int fd = ::openat(folders.anel.get(), clients_folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0 && errno != ENOENT) return io_failure("open .anel/clients", errno);
+Result<Descriptor> open_if_there(int parent, const char* folder, const std::string& what) {
+    const int fd = ::openat(parent, folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0 && errno != ENOENT) return io_failure("open " + what, errno);
     return Descriptor{fd};
+}
+
+Result<Descriptor> open_clients(const Folders& folders) {
+    return open_if_there(folders.anel.get(), clients_folder, ".anel/clients");
+}
+
+/// The names of the clients that have a file in this folder, in order.
+Result<std::vector<std::string>> names_in(int parent, const char* path, const std::string& what) {
+    const auto folder = ANEL_TRY(open_if_there(parent, path, what));
+    if (!folder.valid()) return {};
+    auto names = ANEL_TRY(list_names(folder.get(), what));
+    std::erase_if(names, [](const std::string& file) { return file.starts_with('.') || !file.ends_with(ending); });
+    for (auto& name : names) name.resize(name.size() - ending.size());
+    std::sort(names.begin(), names.end());
+    return names;
 }
 
 std::string file_of(const std::string& name) { return fmt::format("{}{}", name, ending); }
@@ -114,23 +129,32 @@ Result<void> let_everybody_in(FileSystem& files, const Folders& folders) {
 }
 
 Result<std::vector<std::string>> clients_let_in(const Folders& folders) {
-    const auto folder = ANEL_TRY(open_clients(folders));
-    if (!folder.valid()) return {};
-    auto names = ANEL_TRY(list_names(folder.get(), ".anel/clients"));
-    std::erase_if(names, [](const std::string& file) { return file.starts_with('.') || !file.ends_with(ending); });
-    for (auto& name : names) name.resize(name.size() - ending.size());
-    std::sort(names.begin(), names.end());
-    return names;
+    return names_in(folders.anel.get(), clients_folder, ".anel/clients");
 }
 
-Result<LetIn> read_client(const Folders& folders, const std::string& name) {
-    const auto file = folders.path / ledger_folder / clients_folder / file_of(name);
+Result<std::vector<std::filesystem::path>> client_files(const Folders& folders) {
+    std::vector<std::filesystem::path> files;
+    const auto own = ANEL_TRY(clients_let_in(folders));
+    for (const auto& name : own) files.push_back(folders.path / ledger_folder / clients_folder / file_of(name));
+    // `/run/secrets` may be another program's, and closed to this user. That must not close the ring.
+    const std::filesystem::path folder{secret_clients_folder};
+    if (std::error_code ignored; !exists(folder, ignored)) return files;
+    const auto secrets = ANEL_TRY(names_in(AT_FDCWD, secret_clients_folder, secret_clients_folder));
+    for (const auto& name : secrets) files.push_back(folder / file_of(name));
+    return files;
+}
+
+Result<LetIn> read_client(const std::filesystem::path& file) {
+    // Compose mounts each secret by itself, so the container still sees a file that was deleted on the host.
+    if (std::error_code ignored; std::filesystem::hard_link_count(file, ignored) == 0) {
+        return failure(ErrorCode::malformed, fmt::format("{} was deleted or replaced on the host", file.string()));
+    }
     // A pipe would stop the node that reads it.
     if (std::error_code ignored; std::filesystem::is_fifo(file, ignored)) {
         return failure(ErrorCode::malformed, fmt::format("{} is a pipe", file.string()));
     }
     const auto certificate = ANEL_TRY(read_certificate(file));
-    const auto rights = ANEL_TRY(rights_of(certificate, name));
+    const auto rights = ANEL_TRY(rights_of(certificate, file.stem().string()));
     return LetIn{certificate.public_key, rights};
 }
 

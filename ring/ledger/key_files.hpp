@@ -11,6 +11,8 @@ namespace anel {
 
 /// In `.anel`. Each client that may connect has a file NAME.key there.
 inline constexpr const char* clients_folder = "clients";
+/// More such files may be here, as secrets of Compose or Kubernetes.
+inline constexpr const char* secret_clients_folder = "/run/secrets/anel_clients";
 inline constexpr const char* nobody_has_a_key =
     "no client has a key, and none is served: make one with anel key new, or remove the folder .anel/clients to serve "
     "everybody";
@@ -36,14 +38,16 @@ inline constexpr const char* nobody_has_a_key =
 [[nodiscard]] Result<bool> keys_are_needed(const Folders& folders);
 /// Removes `.anel/clients`, which must be empty, so that the ring serves everybody.
 [[nodiscard]] Result<void> let_everybody_in(FileSystem& files, const Folders& folders);
-/// The names of the clients that are let in, in order.
+/// The names of the clients in `.anel/clients`, in order.
 [[nodiscard]] Result<std::vector<std::string>> clients_let_in(const Folders& folders);
+/// The files of these clients, and then those among the secrets. The stem of each is its client's name.
+[[nodiscard]] Result<std::vector<std::filesystem::path>> client_files(const Folders& folders);
 /// One of them: its public key, and what it may do. `malformed`, `io_failed`: its file cannot be used.
 struct LetIn {
     std::string key;
     ClientRights rights;
 };
-[[nodiscard]] Result<LetIn> read_client(const Folders& folders, const std::string& name);
+[[nodiscard]] Result<LetIn> read_client(const std::filesystem::path& file);
 /// False: a client with this name is already let in.
 [[nodiscard]] Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string& name,
                                   const Certificate& certificate);

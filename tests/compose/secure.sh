@@ -17,6 +17,16 @@ files+=(-f "$stage/compose/docker-compose.secure.yml")
 export ANEL_KEYS=$stage/keys ANEL_HOST_KEY_PORT=0
 mkdir "$ANEL_KEYS"
 ring run --rm keys >"$stage/keys.log" 2>&1 || { cat "$stage/keys.log"; fail "keys"; }
+# The public half of carol's key is a secret of the first node, and not in the data folder.
+(cd "$ANEL_KEYS" && "$anel" key new carol --data "$ANEL_SHARED_DATA" >/dev/null)
+mv "$ANEL_SHARED_DATA/.anel/clients/carol.key" "$ANEL_KEYS"
+cat >"$stage/carol.yml" <<END
+services:
+  cluster_sync_1: {secrets: [{source: carol, target: anel_clients/carol.key}]}
+secrets:
+  carol: {file: "$ANEL_KEYS/carol.key"}
+END
+files+=(-f "$stage/carol.yml")
 up
 # shellcheck disable=SC2154  # of common.sh
 wait_until "$healthy_within" "not all nodes are healthy" healthy cluster_sync_{1,2,3,4,5}
@@ -47,6 +57,11 @@ refused "a client with the key of another ring" "ended the handshake" --nodes "$
 
 "$anel" key remove client_5 --data "$ANEL_SHARED_DATA"
 refused "a client whose key was taken away" "does not let this key in" --nodes "$node:5000" --key "$ANEL_KEYS/client_5.key_secret"
+
+carol=(--nodes "$node:5000" --key "$ANEL_KEYS/carol.key_secret")
+"$anel" send "${carol[@]}" "from carol" >/dev/null || fail "a client whose public key is a secret is not served"
+rm "$ANEL_KEYS/carol.key"
+refused "a client whose secret was deleted on the host" "does not let this key in" "${carol[@]}"
 
 # With everything that it could find out: the address and the public key by which nodes know each other.
 public=$(sed -n 's/^key //p' "$ANEL_SHARED_DATA/.anel/nodes/0")

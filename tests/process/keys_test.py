@@ -4,7 +4,9 @@ import contextlib
 import os
 import pathlib
 import re
+import shutil
 import socket
+import subprocess
 import sys
 import time
 import unittest
@@ -12,7 +14,7 @@ import urllib.request
 
 import zmq
 
-from common import Dealer, free_ports, main, wait_until
+from common import ANELD, Dealer, free_ports, main, wait_until
 from parts.readers import RingWithFeeds
 from parts.zmtp import Raw
 
@@ -204,6 +206,38 @@ class Keys(unittest.TestCase):
             ring.anel_key("new", "bob")
             ring.anel_key("remove", "bob", "--open")
             wait_until(lambda: ring.text(0).startswith("OK"), 30, "everybody is served")
+
+    def test_a_key_among_the_secrets_of_one_node_closes_the_ring_and_can_be_taken_away(self):
+        if subprocess.run(["unshare", "--mount", "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("only root can give a node its own /run")
+        with RingWithKeys(nodes=2) as ring:
+            ring.wait_healthy()
+            self.assertEqual(ring.nodes[0].stop(), 0)
+            ring.anel_key("new", "alice")
+            public = shutil.move(os.path.join(ring.data, ".anel", "clients", "alice.key"), ring.folder)
+            os.rmdir(os.path.join(ring.data, ".anel", "clients"))
+            wait_until(lambda: ring.text(1).startswith("OK"), 30, "everybody is served")
+            mounted = ("mount -t tmpfs none /run && mkdir -p ${2%/*} && touch $2 && mount --bind $1 $2 && shift 2 && "
+                       'exec "$@"')
+            with_secret = ["unshare", "--mount", "sh", "-c", mounted, "sh", public, "/run/secrets/anel_clients/alice.key"]
+            ring.nodes[0].process = subprocess.Popen([*with_secret, ANELD], env=ring.nodes[0].environment,
+                                                     stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+            wait_until(lambda: ring.text(1).startswith("ERR key_needed"), 30, "the other node needs keys, too")
+            alice = ("--nodes", f"127.0.0.1:{ring.nodes[0].port}", "--key", ring.key("alice"), "hello")
+            wait_until(lambda: '"durable":1' in ring.send(*alice), 30, "alice is served")
+
+            def inside(*arguments):
+                done = subprocess.run([*with_secret, os.path.join(ring.binaries, "anel"), *arguments], cwd=ring.folder,
+                                      env=ring.nodes[0].environment, capture_output=True, text=True, check=False)
+                return done.stdout + done.stderr
+            self.assertIn("alice: may push", inside("key", "list"))
+            self.assertIn("is a secret", inside("key", "remove", "alice"))
+            self.assertNotIn("first key", inside("key", "new", "bob"))
+            self.assertEqual(inside("key", "remove", "bob"), "")
+            pathlib.Path(public).write_bytes(b"")
+            self.assertIn("only 0 of 1 can be used", inside("doctor"))
+            wait_until(lambda: "does not let this key in" in ring.send(*alice), 30, "alice is out")
+            self.assertTrue(ring.text(0).startswith("ERR key_needed"))
 
     def test_a_key_whose_ids_can_take_all_sessions_is_made_with_a_warning(self):
         with RingWithKeys(nodes=1) as ring:

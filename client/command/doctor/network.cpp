@@ -126,9 +126,14 @@ std::optional<NodeId> running_of(const Settings& settings, const Registrations& 
 std::optional<Finding> judge_keys(const std::string& data, const std::string& listens_at) {
     auto folders = open_folder_to_read(data);
     if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
-    const auto clients = clients_let_in(*folders);
-    if (!clients) return std::nullopt;
-    if (!clients->empty()) {
+    const auto clients = client_files(*folders);
+    if (!clients) return Finding{Level::warn, "client keys", data, "no client is served: " + clients.error().text};
+    const auto usable = std::ranges::count_if(*clients, [](const auto& file) { return read_client(file).has_value(); });
+    if (usable < std::ssize(*clients)) {
+        return Finding{Level::warn, "client keys", data,
+                       fmt::format("only {} of {} can be used; anel key list says why", usable, clients->size())};
+    }
+    if (usable > 0) {
         return Finding{Level::ok, "client keys", data,
                        fmt::format("{} clients have one, and only they are served", clients->size())};
     }
