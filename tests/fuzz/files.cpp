@@ -179,10 +179,9 @@ void read_register(BytesView input) {
     static_cast<void>(other.look());
 }
 std::vector<Bytes> registrations() {
-    const auto text = as_bytes(
-        "incarnation 5d1c07a9e5b7f3a2\nnodes 172.18.0.5:41873\nclients 172.18.0.5:5000\n"
-        "key rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7\nend\n");
-    return {Bytes{text.begin(), text.end()}};
+    return inputs(
+        {"incarnation 5d1c07a9e5b7f3a2\nnodes 172.18.0.5:41873\nclients 172.18.0.5:5000\n"
+         "key rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7\nend\n"});
 }
 
 /// The input is a row of records: kind, number, length, text. They get their checksums here. In every second
@@ -224,7 +223,7 @@ void read_key_file(BytesView input) {
 std::vector<Bytes> key_files() {
     const std::string key(40, 'a');
     const auto text = text_of({key, key, {{"ids", "alice, alice/*"}, {"rights", "push, read"}, {"rate", "100000"}}});
-    return {Bytes{as_bytes(text).begin(), as_bytes(text).end()}};
+    return inputs({text});
 }
 
 void read_settings(BytesView input) {
@@ -234,12 +233,9 @@ void read_settings(BytesView input) {
 std::vector<Bytes> settings() {
     const auto usual = resolve_settings({});
     require(usual.has_value(), "the defaults fit together");
-    const auto text = as_toml(*usual);
-    const auto bytes = as_bytes(text);
-    const auto others = as_bytes(
-        "id = 1\npeers = \"0=a:6000,1=[::1]:6001\"\nport = 6000\nhttp_port = 6002\nledger = "
-        "\"nats://a:4222/orders\"\n");
-    return {Bytes{bytes.begin(), bytes.end()}, Bytes{others.begin(), others.end()}};
+    return inputs({as_toml(*usual),
+                   "id = 1\npeers = \"0=a:6000,1=[::1]:6001\"\nport = 6000\nhttp_port = 6002\nledger = "
+                   "\"nats://a:4222/orders\"\n"});
 }
 
 }  // namespace

@@ -47,10 +47,7 @@ void read_payload(BytesView input) {
     require(read.is_string() && (read.get<std::string>() == payload) == is_utf8(payload),
             "a JSON string has the payload, if that is UTF-8");
 }
-std::vector<Bytes> payloads() {
-    const auto text = as_bytes("a \"word\"\n\t\\ \u00e9 \u2028 \U0001f375 \xff");
-    return {Bytes{text.begin(), text.end()}};
-}
+std::vector<Bytes> payloads() { return inputs({"a \"word\"\n\t\\ \u00e9 \u2028 \U0001f375 \xff"}); }
 
 void read_reply(BytesView input) {
     const auto reply = decode_reply(input);
