@@ -36,7 +36,7 @@ COPY LICENSE build/release/bin/anel* /opt/anel/
 FROM base AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends g++ cmake ninja-build pkg-config libzmq3-dev cppzmq-dev \
-        libmsgpack-cxx-dev libfmt-dev libspdlog-dev libcli11-dev libexpected-dev \
+        libmsgpack-cxx-dev libboost-dev libfmt-dev libspdlog-dev libcli11-dev libexpected-dev \
         nlohmann-json3-dev libxxhash-dev libcpp-httplib-dev prometheus-cpp-dev libnats-dev libzstd-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src

@@ -7,13 +7,13 @@ add_custom_command(
   DEPENDS embed_page.cmake page/index.html page/page.js page/page.css
   VERBATIM)
 find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
+# Boost.Beast has headers only. Unlike cpp-httplib, it limits the size of a request and the time for all of it.
+find_package(Boost CONFIG REQUIRED)
 # The server knows nothing of what it serves, so a fuzzer can link it alone.
-add_library(ring_http STATIC endless_requests.cpp http_server.cpp picture_stream.cpp)
-target_link_libraries(ring_http PUBLIC common PRIVATE ring_transport PkgConfig::httplib Threads::Threads)
+add_library(ring_http STATIC http_access.cpp http_server.cpp picture_stream.cpp)
+target_link_libraries(ring_http PUBLIC common PRIVATE ring_transport Boost::headers Threads::Threads)
 add_library(ring_status STATIC
   figures_text.cpp memory.cpp metrics_text.cpp output_tail.cpp report_text.cpp ring_picture.cpp status_page.cpp ${page_source})
 target_link_libraries(ring_status
   PUBLIC common ring_daemon ring_http nlohmann_json::nlohmann_json
   PRIVATE ring_ledger fmt::fmt spdlog::spdlog prometheus-cpp::core Threads::Threads)
-# It includes a kernel header, httplib includes the C library's version of it, and the two cannot be in one unit.
-set_source_files_properties(endless_requests.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

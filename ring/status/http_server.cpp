@@ -1,257 +1,241 @@
 #include "ring/status/http_server.hpp"
 
 #include <fmt/format.h>
-#include <httplib.h>
-#include <netinet/in.h>
+#include <netinet/tcp.h>
 
 #include <algorithm>
-#include <atomic>
-#include <cerrno>
-#include <cstring>
+#include <boost/asio/ip/v6_only.hpp>
+#include <boost/asio/thread_pool.hpp>
+#include <boost/asio/write.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/core/tcp_stream.hpp>
+#include <boost/beast/http/empty_body.hpp>
+#include <boost/beast/http/read.hpp>
+#include <list>
 #include <thread>
 
-#include "ring/status/endless_requests.hpp"
+#include "common/lines.hpp"
+#include "ring/status/http_access.hpp"
 #include "ring/transport/address.hpp"
 
 namespace anel {
 namespace {
 
+namespace asio = boost::asio;
+namespace beast = boost::beast;
+namespace http = beast::http;
+using asio::ip::tcp;
+using boost::system::error_code;
+
 constexpr std::chrono::seconds io_timeout{2};  ///< how long a client may take to send a request or to read the answer
+constexpr std::uint32_t request_bytes_max = 32'768;  ///< with all headers
 constexpr std::size_t threads_for_answers = 8;
-constexpr std::size_t waiting_max = 32;       ///< accepted connections that wait for a thread
-constexpr std::size_t body_bytes_max = 1024;  ///< of a request; no request needs a body
-constexpr int retry_after_s = 5;
-constexpr const char* cookie = "anel_token";
+/// Further connections wait in the kernel, where they need no descriptor.
+constexpr std::size_t connections_max = 48;
+/// How many of them may still be sending their requests. One more, and the oldest is cut.
+constexpr std::size_t unfinished_max = 24;
+constexpr std::chrono::milliseconds accept_pause{2};  ///< while there is no room or no free descriptor
 
 /// The page consists of one document, one script and one style sheet, all from this node. The browser must load nothing
 /// else.
-constexpr const char* content_security_policy =
-    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data:; "
-    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+constexpr std::string_view headers_of_all_answers =
+    "Connection: close\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\nReferrer-Policy: "
+    "no-referrer\r\n"
+    "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; "
+    "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'\r\n";
 
-/// httplib would set SO_REUSEPORT. Then two nodes could have the same port, and each would get half of the requests.
-void set_options(int descriptor) {
-    const int on = 1;
-    // A client that connects and sends nothing never gets as far as a thread.
-    setsockopt(descriptor, IPPROTO_TCP, TCP_DEFER_ACCEPT, &on, sizeof on);
-    const int off = 0;
-    setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    // A socket that listens on all addresses accepts IPv4, too. The call fails for an IPv4 socket, which does not
-    // matter.
-    setsockopt(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
-}
-
-/// Whether a program or browser on this machine asks on its own behalf. If not, it may be a proxy that asks for
-/// others, or a foreign page whose host name resolves to this machine.
-bool is_from_here(const httplib::Request& request) {
-    for (const auto* passed_on : {"Forwarded", "X-Forwarded-For", "Via"}) {
-        if (request.has_header(passed_on)) return false;
-    }
-    const bool mapped = request.remote_addr.starts_with("::ffff:");  // IPv4 at a socket that accepts both
-    if (!is_loopback(request.remote_addr.substr(mapped ? 7 : 0))) return false;
-    const auto asked = request.get_header_value("Host");
-    const bool ipv6 = asked.starts_with('[');
-    const auto name = asked.substr(ipv6 ? 1 : 0, ipv6 ? asked.find(']') - 1 : asked.find(':'));
-    return asked.empty() || name == "localhost" || is_numeric_host(name);
-}
-
-/// Browsers say when a request comes from a page of another site. Such a page may link here, but can fetch nothing.
-bool is_for_another_site(const httplib::Request& request) {
-    const auto site = request.get_header_value("Sec-Fetch-Site");
-    return (site == "cross-site" || site == "same-site") && request.get_header_value("Sec-Fetch-Mode") != "navigate";
-}
-
-/// Compares in constant time.
-bool same_token(std::string_view left, std::string_view right) {
-    if (left.size() != right.size()) return false;
-    unsigned differ = 0;
-    for (std::size_t at = 0; at < left.size(); ++at) differ |= static_cast<unsigned>(left[at] ^ right[at]);
-    return differ == 0;
-}
-
-/// The threads that answer requests. An endless request cannot keep one of them.
-class WorkerPool final : public httplib::TaskQueue {
-public:
-    WorkerPool(std::size_t threads, EndlessRequests& endless) : threads_{threads}, endless_{endless}, pool_{threads} {}
-    auto enqueue(std::function<void()> serve)
-        -> decltype(std::declval<httplib::TaskQueue&>().enqueue(std::function<void()>{})) override {
-        endless_.accepted();
-        endless_.end(++connections_ > threads_);
-        // Meanwhile nothing is accepted. Further connections wait in the kernel, where they need no descriptor.
-        while (connections_ > threads_ + waiting_max) {
-            std::this_thread::sleep_for(std::chrono::milliseconds{1});
-            endless_.end(true);
-        }
-        return pool_.enqueue([this, serve = std::move(serve)] {
-            serve();
-            --connections_;
-        });
-    }
-    void on_idle() override {
-        if (connections_ > 0) endless_.end(connections_ > threads_);
-    }
-    void shutdown() override { pool_.shutdown(); }
-
-private:
-    std::size_t threads_;
-    EndlessRequests& endless_;
-    std::atomic<std::size_t> connections_{0};  ///< being served, or waiting for a thread
-    httplib::ThreadPool pool_;
+/// Serves one request. It is closed when no operation holds it any more.
+struct HttpConnection {
+    explicit HttpConnection(tcp::socket socket) : stream{std::move(socket)} {}
+    beast::tcp_stream stream;
+    beast::flat_buffer received{request_bytes_max};
+    http::request_parser<http::empty_body> parser;
+    bool unfinished = true;  ///< its request is still being read
+    std::string unsent;
+    std::shared_ptr<PictureStream::Viewer> viewer;  ///< null: the connection ends with its answer
 };
+using Shared = std::shared_ptr<HttpConnection>;
 
-void say(httplib::Response& response, int status, const std::string& text) {
-    response.status = status;
-    response.set_content(text + "\n", "text/plain; charset=utf-8");
+std::string_view view_of(beast::string_view text) { return {text.data(), text.size()}; }
+
+/// The answer as it goes over the wire. That to a viewer has no length: it ends when the connection does.
+std::string wire_text(const HttpAnswer& answer, const HttpConnection& to) {
+    auto text = fmt::format("HTTP/1.1 {} {}\r\n{}Content-Type: {}\r\n", answer.status,
+                            view_of(http::obsolete_reason(static_cast<http::status>(answer.status))),
+                            headers_of_all_answers, answer.content_type);
+    for (const auto& [name, value] : answer.headers) text += fmt::format("{}: {}\r\n", name, value);
+    if (!to.viewer) text += fmt::format("Content-Length: {}\r\n", answer.body.size());
+    return text + "\r\n" + (to.parser.get().method() == http::verb::head ? "" : answer.body);
 }
 
+HttpRequest request_of(HttpConnection& connection) {
+    const auto& request = connection.parser.get();
+    auto query = view_of(request.target());
+    const auto path = take_until('?', query);
+    error_code gone;
+    auto peer = connection.stream.socket().remote_endpoint(gone).address().to_string();
+    if (peer.starts_with("::ffff:")) peer.erase(0, 7);  // IPv4 at a socket that accepts both
+    return {!gone && is_loopback(peer), path, query, [&request](const char* name) {
+                const auto found = request.find(name);
+                return found == request.end() ? std::nullopt : std::optional{view_of(found->value())};
+            }};
+}
+
+/// One thread does all input and output, and never blocks. Whatever may wait, the handler or a viewer's next picture,
+/// runs on a thread of `workers_`.
 class Server final : public HttpServer {
 public:
-    Server(std::uint16_t port, std::string token, PictureStream& pictures, Handler handler)
-        : endless_{port}, token_{std::move(token)}, pictures_{pictures}, handler_{std::move(handler)} {}
+    Server(std::string token, PictureStream& pictures, Handler handler)
+        : token_{std::move(token)},
+          pictures_{pictures},
+          handler_{std::move(handler)},
+          workers_{threads_for_answers + pictures.viewers_max()} {}
     ~Server() override {
         pictures_.close();
-        for (const auto& listener : listeners_) {
-            listener->server.stop();
-            if (listener->thread.joinable()) listener->thread.join();
-        }
+        io_.stop();
+        if (thread_.joinable()) thread_.join();
+        workers_.stop();
+        workers_.join();
     }
 
-    /// @return 0, or errno.
-    int listen(const std::string& host, std::uint16_t port) {
-        auto& listener = *listeners_.emplace_back(std::make_unique<Listener>());
-        auto& server = listener.server;
-        set_up(server);
-        server.set_socket_options([&listener](int descriptor) {
-            listener.descriptor = descriptor;
-            set_options(descriptor);
-        });
-        errno = 0;
-        bool bound = server.bind_to_port(host == "*" ? "::" : host, port);
-        // The machine may have no IPv6.
-        if (!bound && host == "*" && errno != EADDRINUSE) bound = server.bind_to_port("0.0.0.0", port);
-        if (!bound) return errno != 0 ? errno : EADDRNOTAVAIL;
-        // httplib lets 5 connections wait. The kernel would ignore a health check that comes after a burst, and its
-        // sender would try again only a second later.
-        if (::listen(listener.descriptor, SOMAXCONN) != 0) return errno;
-        listener.thread = std::thread{[&server] { server.listen_after_bind(); }};
-        // Wait until it runs, because stop() has no effect before.
-        while (!server.is_running()) std::this_thread::yield();
-        return 0;
+    [[nodiscard]] error_code listen(const std::string& host, std::uint16_t port) try {
+        const tcp::endpoint at{asio::ip::make_address(host), port};
+        tcp::acceptor acceptor{io_, at.protocol()};
+        acceptor.set_option(tcp::acceptor::reuse_address{true});
+        if (at.protocol() == tcp::v6()) acceptor.set_option(asio::ip::v6_only{false});
+        // A client that connects and sends nothing waits in the kernel.
+        const int on = 1;
+        for (const int name : {TCP_DEFER_ACCEPT, TCP_NODELAY}) {
+            setsockopt(acceptor.native_handle(), IPPROTO_TCP, name, &on, sizeof on);
+        }
+        acceptor.bind(at);
+        acceptor.listen();
+        accept(listeners_.emplace_back(Listener{std::move(acceptor), asio::steady_timer{io_}}));
+        return {};
+    } catch (const boost::system::system_error& error) {
+        return error.code();
+    }
+
+    void run() {
+        thread_ = std::thread{[this] {
+            while (!io_.stopped()) {
+                try {
+                    io_.run();
+                } catch (const std::length_error&) {
+                    // Beast reports some oversized headers this way. Their connection is closed; the others go on.
+                }
+            }
+        }};
     }
 
 private:
-    /// One address to listen on. httplib needs a server for each.
     struct Listener {
-        httplib::Server server;
-        int descriptor = -1;  ///< of the socket that listens
-        std::thread thread;
+        tcp::acceptor acceptor;
+        asio::steady_timer pause;
     };
 
-    void set_up(httplib::Server& server) {
-        server.set_tcp_nodelay(true);
-        // One request for each connection: an open connection occupies a thread even while it is silent.
-        server.set_keep_alive_max_count(1);
-        server.set_keep_alive_timeout(io_timeout.count());
-        server.set_read_timeout(io_timeout);
-        server.set_write_timeout(io_timeout);
-        server.set_payload_max_length(body_bytes_max);
-        server.set_idle_interval(std::chrono::seconds{1});
-        server.new_task_queue = [this] {
-            return new WorkerPool{threads_for_answers + pictures_.viewers_max(), endless_};
+    void accept(Listener& listener) {
+        std::erase_if(connections_, [](const auto& one) { return one.expired(); });
+        if (connections_.size() >= connections_max) return accept_later(listener);
+        listener.acceptor.async_accept([this, &listener](error_code error, tcp::socket socket) {
+            if (error) return accept_later(listener);
+            const auto connection = std::make_shared<HttpConnection>(std::move(socket));
+            connections_.push_back(connection);
+            cut_unfinished();
+            read(connection);
+            accept(listener);
+        });
+    }
+    void accept_later(Listener& listener) {
+        listener.pause.expires_after(accept_pause);
+        listener.pause.async_wait([this, &listener](error_code) { accept(listener); });
+    }
+
+    /// Keeps requests that never end from taking the room of a health check.
+    void cut_unfinished() {
+        std::size_t newer = 0;
+        for (auto one = connections_.rbegin(); one != connections_.rend(); ++one) {
+            const auto connection = one->lock();
+            if (connection && connection->unfinished && ++newer > unfinished_max) connection->stream.close();
+        }
+    }
+
+    void read(const Shared& connection) {
+        connection->parser.header_limit(request_bytes_max);
+        connection->stream.expires_after(io_timeout);
+        http::async_read_header(
+            connection->stream, connection->received, connection->parser, [this, connection](error_code error, auto) {
+                connection->unfinished = false;
+                if (!error) return answer(connection);
+                const bool too_long = error == http::error::header_limit || error == http::error::buffer_overflow;
+                reply(connection, too_long
+                                      ? plain_answer(431, fmt::format("a request may have {} bytes", request_bytes_max))
+                                      : plain_answer(400, "this is not an HTTP request: " + error.message()));
+            });
+    }
+
+    void answer(const Shared& connection) {
+        const auto method = connection->parser.get().method();
+        if (method != http::verb::get && method != http::verb::head) {
+            return reply(connection, plain_answer(405, "GET only", {{"Allow", "GET, HEAD"}}));
+        }
+        const auto request = request_of(*connection);
+        if (const auto refusal = check_access(request, token_)) return reply(connection, *refusal);
+        if (request.path == "/events" && method == http::verb::get) return reply(connection, join(*connection));
+        asio::post(workers_, [this, connection, path = request.path] { reply(connection, handler_(path)); });
+    }
+
+    HttpAnswer join(HttpConnection& connection) {
+        connection.viewer = pictures_.join();
+        if (connection.viewer) return {200, "text/event-stream", ""};
+        return plain_answer(503,
+                            fmt::format("{} browsers show the page of this node already, which is the limit: close "
+                                        "one, or open the page of another node",
+                                        pictures_.viewers_max()),
+                            {{"Retry-After", "5"}});
+    }
+
+    void reply(const Shared& connection, const HttpAnswer& answer) { send(connection, wire_text(answer, *connection)); }
+
+    /// Called on any thread. A viewer is sent its next picture afterwards.
+    void send(const Shared& connection, std::string text) {
+        connection->unsent = std::move(text);
+        const auto sent = [this, connection](error_code error, std::size_t) {
+            if (error || !connection->viewer) return;
+            asio::post(workers_, [this, connection] {
+                if (auto next = connection->viewer->next()) send(connection, std::move(*next));
+            });
         };
-        server.set_pre_routing_handler([this](const httplib::Request& request, httplib::Response& response) {
-            answer(request, response);
-            return httplib::Server::HandlerResponse::Handled;
+        asio::post(io_, [connection, sent] {
+            connection->stream.expires_after(io_timeout);
+            asio::async_write(connection->stream, asio::buffer(connection->unsent), sent);
         });
     }
 
-    void answer(const httplib::Request& request, httplib::Response& response) {
-        response.set_header("Cache-Control", "no-store");
-        response.set_header("X-Content-Type-Options", "nosniff");
-        response.set_header("Referrer-Policy", "no-referrer");
-        response.set_header("Content-Security-Policy", content_security_policy);
-        if (request.method != "GET" && request.method != "HEAD") {
-            response.set_header("Allow", "GET, HEAD");
-            say(response, 405, "GET only");
-        } else if (request.ranges.size() > 1) {
-            response.status = 416;  // each would get a copy of the text
-        } else if (!lets_in(request, response)) {
-            return;
-        } else if (request.path == "/events" && request.method == "GET") {
-            show(response);
-        } else {
-            const auto reply = handler_(request.path);
-            response.status = reply.status;
-            response.set_content(reply.body, reply.content_type.c_str());
-        }
-    }
-
-    /// @return false: the response is complete, and says how to get in.
-    bool lets_in(const httplib::Request& request, httplib::Response& response) {
-        if (request.path == "/healthz" || request.path == "/readyz") return true;
-        if (is_for_another_site(request)) {
-            say(response, 403, "requests from pages of other sites are refused");
-            return false;
-        }
-        if (same_token(request.get_param_value("token"), token_)) {
-            // From now on the browser has the token itself, and the address bar does not show it.
-            response.set_header("Set-Cookie", fmt::format("{}={}; Path=/; HttpOnly; SameSite=Lax", cookie, token_));
-            response.set_redirect(request.path, 303);
-            return false;
-        }
-        const bool knows_token = same_token(request.get_header_value("Authorization"), "Bearer " + token_) ||
-                                 has_cookie(request.get_header_value("Cookie"));
-        if (knows_token || is_from_here(request)) return true;
-        response.set_header("WWW-Authenticate", "Bearer");
-        say(response, 401, "a token is needed: anel status --page prints a link that has it");
-        return false;
-    }
-
-    /// @param cookies  for example `theme=dark; anel_token=4f1c...`
-    [[nodiscard]] bool has_cookie(std::string_view cookies) const {
-        while (!cookies.empty()) {
-            const auto one = cookies.substr(0, cookies.find("; "));
-            if (same_token(one, fmt::format("{}={}", cookie, token_))) return true;
-            cookies.remove_prefix(std::min(cookies.size(), one.size() + 2));
-        }
-        return false;
-    }
-
-    void show(httplib::Response& response) {
-        const auto viewer = pictures_.join();
-        if (!viewer) {
-            response.set_header("Retry-After", std::to_string(retry_after_s));
-            say(response, 503,
-                fmt::format("{} browsers show the page of this node already, which is the limit: close one, or "
-                            "open the page of another node",
-                            pictures_.viewers_max()));
-            return;
-        }
-        response.set_chunked_content_provider("text/event-stream", [viewer](std::size_t, httplib::DataSink& sink) {
-            const auto text = viewer->next();
-            if (!text) sink.done();
-            return text ? sink.write(text->data(), text->size()) : true;
-        });
-    }
-
-    EndlessRequests endless_;
     std::string token_;
     PictureStream& pictures_;
     Handler handler_;
-    std::vector<std::unique_ptr<Listener>> listeners_;
+    asio::io_context io_;  ///< before all that holds a socket
+    std::list<Listener> listeners_;
+    std::vector<std::weak_ptr<HttpConnection>> connections_;  ///< the oldest first
+    asio::thread_pool workers_;
+    std::thread thread_;
 };
 
 }  // namespace
 
 Result<std::unique_ptr<HttpServer>> HttpServer::start(const std::vector<std::string>& hosts, std::uint16_t port,
                                                       std::string token, PictureStream& pictures, Handler handler) {
-    auto server = std::make_unique<Server>(port, std::move(token), pictures, std::move(handler));
+    auto server = std::make_unique<Server>(std::move(token), pictures, std::move(handler));
     for (const auto& host : hosts) {
-        if (const int error = server->listen(host, port); error != 0) {
-            const auto code = error == EADDRINUSE ? ErrorCode::address_in_use : ErrorCode::bad_configuration;
-            return failure(code, fmt::format("http://{}:{}: {}", host, port, std::strerror(error)));
-        }
+        auto error = server->listen(host == "*" ? "::" : host, port);
+        // The machine may have no IPv6.
+        if (error && host == "*" && error != asio::error::address_in_use) error = server->listen("0.0.0.0", port);
+        if (!error) continue;
+        return failure(error == asio::error::address_in_use ? ErrorCode::address_in_use : ErrorCode::bad_configuration,
+                       fmt::format("http://{}:{}: {}", host, port, error.message()));
     }
+    server->run();
     return server;
 }
 

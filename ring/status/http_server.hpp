@@ -13,11 +13,19 @@
 
 namespace anel {
 
+using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
+
 struct HttpAnswer {
     int status = 200;
     std::string content_type = "text/plain; charset=utf-8";
-    std::string body;
+    std::string body{};
+    HttpHeaders headers{};  ///< beside those that every answer has
 };
+
+/// An answer of one line.
+[[nodiscard]] inline HttpAnswer plain_answer(int status, std::string_view line, HttpHeaders headers = {}) {
+    return {.status = status, .body = std::string{line} + "\n", .headers = std::move(headers)};
+}
 
 /// Accepts GET and HEAD only. Each viewer of `/events` occupies a thread. There are as many threads for them as viewers
 /// are allowed, and more for all other requests, so viewers cannot delay a health check.
@@ -32,7 +40,7 @@ public:
     [[nodiscard]] static Result<std::unique_ptr<HttpServer>> start(const std::vector<std::string>& hosts,
                                                                    std::uint16_t port, std::string token,
                                                                    PictureStream& pictures, Handler handler);
-    virtual ~HttpServer() = default;  ///< closes the pictures, and waits until the last request is answered
+    virtual ~HttpServer() = default;  ///< closes the pictures, and waits for the handlers that are running
     HttpServer(const HttpServer&) = delete;
     HttpServer& operator=(const HttpServer&) = delete;
 

@@ -18,7 +18,6 @@ constexpr std::chrono::milliseconds interval{500};
 constexpr std::chrono::milliseconds answer_timeout{250};
 constexpr std::chrono::seconds report_timeout{2};
 constexpr std::size_t lines_shown = 15;
-constexpr auto plain_text = "text/plain; charset=utf-8";
 
 }  // namespace
 
@@ -52,16 +51,16 @@ HttpAnswer StatusPage::answer(std::string_view path) {
 
     // Everything else needs an answer from the main loop, so a health check notices a loop that hangs.
     const auto report = ask_loop();
-    if (!report) return {503, plain_text, "the node does not answer\n"};
+    if (!report) return plain_answer(503, "the node does not answer");
     if (path == "/status") return {200, "application/json", status_json(*report, process_) + "\n"};
     if (path == "/metrics") {
         return {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(*report, process_, pictures_.viewers())};
     }
     const auto state = state_of(report->node);
     const auto why = refuses_because(report->node.readiness);
-    if (path == "/readyz" && why) return {503, plain_text, fmt::format("{}: {}\n", state, *why)};
-    if (path == "/readyz" || path == "/healthz") return {200, plain_text, fmt::format("{}\n", state)};
-    return {404, plain_text, "not found; the paths are /, /status, /metrics, /healthz, /readyz and /events\n"};
+    if (path == "/readyz" && why) return plain_answer(503, fmt::format("{}: {}", state, *why));
+    if (path == "/readyz" || path == "/healthz") return plain_answer(200, state);
+    return plain_answer(404, "not found; the paths are /, /status, /metrics, /healthz, /readyz and /events");
 }
 
 void StatusPage::draw_pictures(zmq::context_t& context, const KeyPair& key) {

@@ -171,17 +171,12 @@ tl::unexpected<Error> cannot_listen(std::string_view where, const zmq::error_t& 
                    fmt::format("{}: {}", where, error.what()));
 }
 
-std::uint16_t local_port(int descriptor) {
-    sockaddr_storage at{};
-    socklen_t length = sizeof at;
-    if (getsockname(descriptor, reinterpret_cast<sockaddr*>(&at), &length) != 0) return 0;
-    if (at.ss_family == AF_INET) return ntohs(reinterpret_cast<const sockaddr_in*>(&at)->sin_port);
-    if (at.ss_family == AF_INET6) return ntohs(reinterpret_cast<const sockaddr_in6*>(&at)->sin6_port);
-    return 0;
-}
-
 void cut_connection(int descriptor, std::uint16_t port) {
-    if (local_port(descriptor) == port) shutdown(descriptor, SHUT_RDWR);
+    sockaddr_in6 at{};  // an IPv4 address has its port in the same place
+    socklen_t length = sizeof at;
+    if (getsockname(descriptor, reinterpret_cast<sockaddr*>(&at), &length) != 0) return;
+    const bool is_ip = at.sin6_family == AF_INET || at.sin6_family == AF_INET6;
+    if (is_ip && ntohs(at.sin6_port) == port) shutdown(descriptor, SHUT_RDWR);
 }
 
 std::string peer_address(int descriptor) {

@@ -255,8 +255,23 @@ class Http(unittest.TestCase):
             viewer.next()
             viewer.close()
 
+    def test_a_request_has_a_limit_of_time_and_of_size_and_a_bad_one_gets_a_line(self):
+        with HttpRing(1) as ring:
+            def answer_to(request):
+                with socket.create_connection(("127.0.0.1", ring.http[0]), timeout=10) as one:
+                    one.sendall(request)
+                    head, _, body = one.recv(65536).decode().partition("\r\n\r\n")
+                    return int(head.split()[1]), body
+            ring.wait_healthy()
+            cookies = b"GET /healthz HTTP/1.1\r\nCookie: a=%s\r\n\r\n"
+            self.assertEqual(answer_to(cookies % (b"b" * 20_000)), (200, "operational\n"))
+            self.assertEqual(answer_to(cookies % (b"b" * 40_000)), (431, "a request may have 32768 bytes\n"))
+            self.assertEqual(answer_to(b"hello, ring\r\n\r\n"), (400, "this is not an HTTP request: bad method\n"))
+            self.assertEqual(answer_to(b"HEAD /healthz HTTP/1.1\r\n\r\n"), (200, ""))
+            with Attack(ring.nodes[0].port, endless_request, http_port=ring.http[0]) as attack:
+                wait_until(lambda: attack.cut > 0, 15, "a request without an end is cut even if nobody else waits")
+
     def test_a_health_check_after_a_burst_of_unfinished_requests_is_answered_at_once(self):
-        """cpp-httplib 0.11.4 lets 5 connections wait (CPPHTTPLIB_LISTEN_BACKLOG); the kernel ignores those after them."""
         with HttpRing(1) as ring, contextlib.ExitStack() as connections:
             def ask(request):
                 one = connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=3))

@@ -15,7 +15,6 @@
 
 using namespace anel;
 
-/// cpp-httplib 0.11.4 accepts every connection at once, however many wait for a thread already.
 BOOST_AUTO_TEST_CASE(requests_beyond_a_limit_wait_in_the_kernel_and_all_are_answered) {
     const auto open_files = [] { return std::ranges::distance(std::filesystem::directory_iterator{"/proc/self/fd"}); };
     std::vector<Descriptor> clients(300);
