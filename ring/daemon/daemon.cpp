@@ -70,7 +70,8 @@ void Daemon::take_turn() {
     observer_.saw(parts_.transport.counters(), steady_now());
     if (parts_.transport.figures_asked()) parts_.transport.tell_figures(texts_.figures(report()));
     if (ready_.report_requests) {
-        for (auto& request : parts_.report_requests.take()) request.set_value(report());
+        const auto for_all = report();
+        for (auto& request : parts_.report_requests.take()) request.set_value(for_all);
     }
 }
 
