@@ -55,7 +55,7 @@ std::optional<Announcement> parse_announcement(std::string_view text) {
 std::optional<std::uint64_t> parse_stream_ack(std::string_view text) {
     const auto ack = nlohmann::json::parse(text, nullptr, false);
     const auto& sequence = member(ack, "seq");
-    if (ack.contains("error") || member(ack, "duplicate") == true) return std::nullopt;
+    if (ack.contains("error") || (ack.contains("duplicate") && ack["duplicate"] != false)) return std::nullopt;
     if (!sequence.is_number_unsigned() || sequence == 0) return std::nullopt;
     return sequence.get<std::uint64_t>();
 }

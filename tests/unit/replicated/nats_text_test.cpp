@@ -9,8 +9,10 @@ BOOST_AUTO_TEST_SUITE(nats_text)
 
 BOOST_AUTO_TEST_CASE(only_a_new_entry_is_an_ack) {
     BOOST_TEST(parse_stream_ack(R"({"stream": "ANEL_a", "seq": 7})").value_or(0) == 7);
-    for (const auto* text : {R"({"seq": 7, "duplicate": true})", R"({"error": {}, "seq": 7})", R"({"seq": 0})",
-                             R"({"seq": "7"})", R"({"seq": -1})", "[7]", ""}) {
+    BOOST_TEST(parse_stream_ack(R"({"seq": 7, "duplicate": false})").value_or(0) == 7);
+    for (const auto* text :
+         {R"({"seq": 7, "duplicate": true})", R"({"seq": 7, "duplicate": 1})", R"({"error": {}, "seq": 7})",
+          R"({"seq": 0})", R"({"seq": "7"})", R"({"seq": -1})", "[7]", ""}) {
         BOOST_TEST(!parse_stream_ack(text), text);
     }
 }
