@@ -3,6 +3,8 @@
 #include <spdlog/spdlog.h>
 #include <sys/inotify.h>
 
+#include <algorithm>
+
 #include "ring/ledger/key_files.hpp"
 
 namespace anel {
@@ -64,17 +66,16 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
     if (auto own = own_pair(files, *folders)) keys.own = std::move(*own);
     else missed("clients with keys cannot be served", own.error());
     // With the clients' folder, nodes that were not given the secrets need keys, too.
-    const bool has_secrets = !key_files->empty() && key_files->back().parent_path() == secret_clients_folder;
+    const bool has_secrets = std::ranges::any_of(*key_files, &ClientFile::is_secret);
     if (has_secrets && !is_named(folders->anel.get(), clients_folder).value_or(true)) {
         const auto made = make_key_folder(files, *folders, folders->anel.get(), clients_folder);
         if (!made) missed("other nodes may serve clients without a key", made.error());
     }
     for (const auto& file : *key_files) {
         // A folder hears nothing of a file that is mounted in it.
-        if (file.parent_path() == secret_clients_folder) watch(file, IN_CLOSE_WRITE | IN_ATTRIB);
-        const auto name = file.stem().string();
-        if (auto client = read_client(file)) keys.clients[client->key] = {name, std::move(client->rights)};
-        else missed(fmt::format("client {} is not let in", name), client.error());
+        if (file.is_secret) watch(file.path, IN_CLOSE_WRITE | IN_ATTRIB);
+        if (auto client = read_client(file)) keys.clients[client->key] = {file.name, std::move(client->rights)};
+        else missed(fmt::format("client {} is not let in", file.name), client.error());
     }
     return keys;
 }

@@ -92,7 +92,7 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
     int exit_code = exit_success;
     auto list = nlohmann::json::array();
     for (const auto& file : files) {
-        const auto name = file.stem().string();
+        const auto& name = file.name;
         const auto client = read_client(file);
         if (!client) {
             exit_code = fail("key", fmt::format("{} is not let in: {}", name, client.error().text), exit_incomplete);
@@ -113,12 +113,12 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
 }
 
 Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptions& options) {
-    const auto secret = std::filesystem::path{secret_clients_folder} / (options.name + ".key");
-    if (read_client(secret)) {
-        return refusal(fmt::format("{} is a secret: empty the file that it is made from", secret.string()));
-    }
     const auto all = ANEL_TRY(client_files(folders));
-    const bool is_last = all.size() == 1 && all.front().stem() == options.name;
+    for (const auto& file : all) {
+        if (!file.is_secret || file.name != options.name || !read_client(file)) continue;
+        return refusal(fmt::format("{} is a secret: empty the file that it is made from", file.path.string()));
+    }
+    const bool is_last = all.size() == 1 && all.front().name == options.name && !all.front().is_secret;
     if (is_last && !options.open) {
         return refusal(
             fmt::format("{} has the last key, and without any the ring serves everybody: make another one "

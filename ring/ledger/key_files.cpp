@@ -132,19 +132,20 @@ Result<std::vector<std::string>> clients_let_in(const Folders& folders) {
     return names_in(folders.anel.get(), clients_folder, ".anel/clients");
 }
 
-Result<std::vector<std::filesystem::path>> client_files(const Folders& folders) {
-    std::vector<std::filesystem::path> files;
+Result<std::vector<ClientFile>> client_files(const Folders& folders) {
+    std::vector<ClientFile> files;
     const auto own = ANEL_TRY(clients_let_in(folders));
-    for (const auto& name : own) files.push_back(folders.path / ledger_folder / clients_folder / file_of(name));
+    for (const auto& name : own) files.push_back({name, folders.path / ledger_folder / clients_folder / file_of(name)});
     // `/run/secrets` may be another program's, and closed to this user. That must not close the ring.
     const std::filesystem::path folder{secret_clients_folder};
     if (std::error_code ignored; !exists(folder, ignored)) return files;
     const auto secrets = ANEL_TRY(names_in(AT_FDCWD, secret_clients_folder, secret_clients_folder));
-    for (const auto& name : secrets) files.push_back(folder / file_of(name));
+    for (const auto& name : secrets) files.push_back({name, folder / file_of(name), true});
     return files;
 }
 
-Result<LetIn> read_client(const std::filesystem::path& file) {
+Result<LetIn> read_client(const ClientFile& client) {
+    const auto& file = client.path;
     // Compose mounts each secret by itself, so the container still sees a file that was deleted on the host.
     if (std::error_code ignored; std::filesystem::hard_link_count(file, ignored) == 0) {
         return failure(ErrorCode::malformed, fmt::format("{} was deleted or replaced on the host", file.string()));
@@ -154,7 +155,7 @@ Result<LetIn> read_client(const std::filesystem::path& file) {
         return failure(ErrorCode::malformed, fmt::format("{} is a pipe", file.string()));
     }
     const auto certificate = ANEL_TRY(read_certificate(file));
-    const auto rights = ANEL_TRY(rights_of(certificate, file.stem().string()));
+    const auto rights = ANEL_TRY(rights_of(certificate, client.name));
     return LetIn{certificate.public_key, rights};
 }
 

@@ -40,14 +40,19 @@ inline constexpr const char* nobody_has_a_key =
 [[nodiscard]] Result<void> let_everybody_in(FileSystem& files, const Folders& folders);
 /// The names of the clients in `.anel/clients`, in order.
 [[nodiscard]] Result<std::vector<std::string>> clients_let_in(const Folders& folders);
-/// The files of these clients, and then those among the secrets. The stem of each is its client's name.
-[[nodiscard]] Result<std::vector<std::filesystem::path>> client_files(const Folders& folders);
+struct ClientFile {
+    std::string name;  ///< of its client
+    std::filesystem::path path;
+    bool is_secret = false;  ///< it is in `secret_clients_folder`, where Anel can neither make nor remove it
+};
+/// The files of these clients, and then those among the secrets.
+[[nodiscard]] Result<std::vector<ClientFile>> client_files(const Folders& folders);
 /// One of them: its public key, and what it may do. `malformed`, `io_failed`: its file cannot be used.
 struct LetIn {
     std::string key;
     ClientRights rights;
 };
-[[nodiscard]] Result<LetIn> read_client(const std::filesystem::path& file);
+[[nodiscard]] Result<LetIn> read_client(const ClientFile& file);
 /// False: a client with this name is already let in.
 [[nodiscard]] Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string& name,
                                   const Certificate& certificate);

@@ -236,6 +236,7 @@ class Keys(unittest.TestCase):
             self.assertEqual(inside("key", "remove", "bob"), "")
             pathlib.Path(public).write_bytes(b"")
             self.assertIn("only 0 of 1 can be used", inside("doctor"))
+            self.assertIn("alice has no key", inside("key", "remove", "alice"))
             wait_until(lambda: "does not let this key in" in ring.send(*alice), 30, "alice is out")
             self.assertTrue(ring.text(0).startswith("ERR key_needed"))
 
