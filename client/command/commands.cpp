@@ -57,10 +57,10 @@ void catch_signals() {
     sigaction(SIGTERM, &action, nullptr);
 }
 
-void sleep_for(std::chrono::steady_clock::duration time) {
+void sleep_for(std::chrono::duration<double> time) {
     using std::chrono::steady_clock;
     // It sleeps in slices, because a signal does not end the sleep of a thread.
-    constexpr steady_clock::duration slice = std::chrono::milliseconds{50};
+    constexpr std::chrono::duration<double> slice = std::chrono::milliseconds{50};
     const auto until = steady_clock::now() + time;
     for (auto left = time; left.count() > 0 && !signalled(); left = until - steady_clock::now()) {
         std::this_thread::sleep_for(std::min(left, slice));

@@ -47,6 +47,6 @@ int fail(const char* command, const Error& error);
 [[nodiscard]] bool signalled();
 void catch_signals();
 /// Sleeps for this long, or until signalled() is true.
-void sleep_for(std::chrono::steady_clock::duration time);
+void sleep_for(std::chrono::duration<double> time);
 
 }  // namespace anel::command

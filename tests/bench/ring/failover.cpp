@@ -31,7 +31,7 @@ public:
     /// @return what is wrong, in words, or nothing.
     std::string hit(int signal, Gaps& gaps) {
         for (std::uint64_t time = 0; time < times_ && !signalled(); ++time) {
-            pause(300ms);
+            sleep_for(300ms);
             ring_.remove_finished_output();
             if (auto problem = hit_once(signal, gaps); !problem.empty()) return problem;
         }

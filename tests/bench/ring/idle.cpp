@@ -47,11 +47,11 @@ Usage usage_of(pid_t pid) {
 bool idle(Ring& ring, const Options& options, nlohmann::json& result) {
     client::Client client{ring.client_options(0, false)};
     const bool right = std::holds_alternative<client::Durable>(client.push(std::string(options.size, 'x'), 1).get());
-    pause(2s);  // the work that follows the message, a sync and a lap or two, is over by then
+    sleep_for(2s);  // the work that follows the message, a sync and a lap or two, is over by then
     std::vector<Usage> before;
     for (const auto pid : ring.pids()) before.push_back(usage_of(pid));
     const auto begun = steady_clock::now();
-    pause(std::chrono::duration<double>(options.seconds));
+    sleep_for(std::chrono::duration<double>(options.seconds));
     const std::chrono::duration<double> took = steady_clock::now() - begun;
     Usage all;
     std::uint64_t largest = 0;

@@ -18,11 +18,6 @@ constexpr std::uint64_t output_bytes = std::uint64_t{1} << 30U;
 
 }  // namespace
 
-void pause(std::chrono::duration<double> time) {
-    const auto until = std::chrono::steady_clock::now() + time;
-    while (!signalled() && std::chrono::steady_clock::now() < until) std::this_thread::sleep_for(5ms);
-}
-
 std::string Ring::prepare() {
     if (!ours()) {
         const auto nodes = client::parse_nodes(options_.to);

@@ -18,9 +18,7 @@ namespace anel::bench_ring {
 using command::Children;
 using command::LocalRing;
 using command::signalled;
-
-/// Waits for this time, or until a signal asks this process to end.
-void pause(std::chrono::duration<double> time);
+using command::sleep_for;
 
 class Ring {
 public:

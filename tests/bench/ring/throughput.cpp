@@ -11,11 +11,11 @@ using namespace std::chrono_literals;
 
 bool throughput(Ring& ring, const Options& options, nlohmann::json& result) {
     Load load{ring, options, false};
-    pause(1s);  // the first second warms up and does not count
+    sleep_for(1s);  // the first second warms up and does not count
     const auto first = load.acked().messages();
     load.acked().watch_gaps();
     const auto begun = steady_clock::now();
-    pause(std::chrono::duration<double>(options.seconds));
+    sleep_for(std::chrono::duration<double>(options.seconds));
     const std::chrono::duration<double> took = steady_clock::now() - begun;
     const auto messages = load.acked().messages() - first;
     const auto gap = std::chrono::duration_cast<std::chrono::milliseconds>(load.acked().longest_gap());
