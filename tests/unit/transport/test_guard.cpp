@@ -3,6 +3,7 @@
 #include <netinet/in.h>
 
 #include <boost/test/unit_test.hpp>
+#include <future>
 #include <thread>
 
 #include "ring/transport/client_port.hpp"
@@ -65,6 +66,50 @@ BOOST_AUTO_TEST_CASE(only_the_heavy_connection_is_cut_whichever_port_it_is_at) {
     // The guard sees a connection end only after it has cut all that it wanted to.
     while (connections == 4) std::this_thread::sleep_for(1ms);
     BOOST_TEST(cuts() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_heard_of_yet_is_not_taken_for_ended) {
+    zmq::context_t context;
+    Guard guard{{}};
+    struct Connected {
+        Connected(zmq::context_t& context, Guard& guard)
+            : socket{open_socket(context, SocketKind::client_port, 1000)},
+              address{tcp_address("127.0.0.1", listen_at(socket, {"127.0.0.1", 0}))},
+              port{guard, context, socket.raw(), 10, nullptr},
+              peer{context, zmq::socket_type::dealer} {}
+        /// @return the descriptor of the new connection
+        int connect() {
+            peer.connect(address);
+            peer.send(zmq::str_buffer("x"), zmq::send_flags::none);
+            std::optional<Received> received;
+            while (!(received = receive_from_peer(socket, 1000, false))) std::this_thread::sleep_for(1ms);
+            return received->descriptor;
+        }
+        Socket socket;
+        std::string address;
+        GuardedPort port;
+        zmq::socket_t peer;
+    };
+    std::promise<void> held;
+    std::atomic<bool> followed{false};
+    std::atomic<bool> ended{false};
+    Connected other{context, guard};
+    Connected link{context, guard};
+    // The guard's thread stays in this call while the link's peer connects. It stays a little longer, so that follow()
+    // comes before its next look at the ports.
+    other.port.follow(other.connect(), [&] {
+        held.set_value();
+        while (!followed) std::this_thread::sleep_for(1ms);
+        std::this_thread::sleep_for(50ms);
+    });
+    other.peer.close();
+    held.get_future().wait();
+    const int descriptor = link.connect();
+    followed = true;
+    link.port.follow(descriptor, [&] { ended = true; });
+    BOOST_TEST(!ended);
+    link.peer.close();
+    while (!ended) std::this_thread::sleep_for(1ms);
 }
 
 BOOST_AUTO_TEST_CASE(a_week_of_heartbeats_weighs_nothing_and_a_week_of_silence_excuses_nothing) {
