@@ -5,12 +5,12 @@
 
 #include <algorithm>
 #include <boost/asio/ip/v6_only.hpp>
+#include <boost/asio/read_until.hpp>
 #include <boost/asio/thread_pool.hpp>
 #include <boost/asio/write.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http/empty_body.hpp>
-#include <boost/beast/http/read.hpp>
+#include <boost/beast/http/parser.hpp>
 #include <list>
 #include <thread>
 
@@ -48,7 +48,7 @@ constexpr std::string_view headers_of_all_answers =
 struct HttpConnection {
     explicit HttpConnection(tcp::socket socket) : stream{std::move(socket)} {}
     beast::tcp_stream stream;
-    beast::flat_buffer received{request_bytes_max};
+    std::string received;
     http::request_parser<http::empty_body> parser;
     bool unfinished = true;  ///< its request is still being read
     std::string unsent;
@@ -66,6 +66,16 @@ std::string wire_text(const HttpAnswer& answer, const HttpConnection& to) {
     for (const auto& [name, value] : answer.headers) text += fmt::format("{}: {}\r\n", name, value);
     if (!to.viewer) text += fmt::format("Content-Length: {}\r\n", answer.body.size());
     return text + "\r\n" + (to.parser.get().method() == http::verb::head ? "" : answer.body);
+}
+
+/// Parses what was received. @return what is wrong with it, or nothing
+std::string parse(HttpConnection& connection) try {
+    error_code error;
+    connection.parser.header_limit(request_bytes_max);
+    connection.parser.put(asio::buffer(connection.received), error);
+    return error ? error.message() : "";
+} catch (const std::exception& error) {
+    return error.what();
 }
 
 HttpRequest request_of(HttpConnection& connection) {
@@ -117,15 +127,7 @@ public:
     }
 
     void run() {
-        thread_ = std::thread{[this] {
-            while (!io_.stopped()) {
-                try {
-                    io_.run();
-                } catch (const std::length_error&) {
-                    // Beast reports some oversized headers this way. Their connection is closed; the others go on.
-                }
-            }
-        }};
+        thread_ = std::thread{[this] { io_.run(); }};
     }
 
 private:
@@ -160,21 +162,23 @@ private:
         }
     }
 
+    /// The parser sees nothing before the request is whole, so one buffer bounds all that a request can take.
     void read(const Shared& connection) {
-        connection->parser.header_limit(request_bytes_max);
+        const auto done = [this, connection](error_code error, std::size_t) {
+            connection->unfinished = false;
+            if (!error) return answer(connection);
+            if (error != asio::error::not_found) return;
+            reply(connection, plain_answer(431, fmt::format("a request may have {} bytes", request_bytes_max)));
+        };
         connection->stream.expires_after(io_timeout);
-        http::async_read_header(
-            connection->stream, connection->received, connection->parser, [this, connection](error_code error, auto) {
-                connection->unfinished = false;
-                if (!error) return answer(connection);
-                const bool too_long = error == http::error::header_limit || error == http::error::buffer_overflow;
-                reply(connection, too_long
-                                      ? plain_answer(431, fmt::format("a request may have {} bytes", request_bytes_max))
-                                      : plain_answer(400, "this is not an HTTP request: " + error.message()));
-            });
+        asio::async_read_until(connection->stream, asio::dynamic_buffer(connection->received, request_bytes_max),
+                               "\r\n\r\n", done);
     }
 
     void answer(const Shared& connection) {
+        if (const auto wrong = parse(*connection); !wrong.empty()) {
+            return reply(connection, plain_answer(400, "this is not an HTTP request: " + wrong));
+        }
         const auto method = connection->parser.get().method();
         if (method != http::verb::get && method != http::verb::head) {
             return reply(connection, plain_answer(405, "GET only", {{"Allow", "GET, HEAD"}}));
@@ -182,7 +186,12 @@ private:
         const auto request = request_of(*connection);
         if (const auto refusal = check_access(request, token_)) return reply(connection, *refusal);
         if (request.path == "/events" && method == http::verb::get) return reply(connection, join(*connection));
-        asio::post(workers_, [this, connection, path = request.path] { reply(connection, handler_(path)); });
+        asio::post(workers_, [this, connection, path = request.path] { reply(connection, handle(path)); });
+    }
+
+    /// A page that cannot be made is no reason to end the node.
+    HttpAnswer handle(std::string_view path) try { return handler_(path); } catch (const std::exception& error) {
+        return plain_answer(500, error.what());
     }
 
     HttpAnswer join(HttpConnection& connection) {

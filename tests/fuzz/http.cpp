@@ -31,8 +31,8 @@ struct Page {
         }
     }
 
-    /// Returns when the server has closed the connection.
-    void ask(const std::string& request) const {
+    /// @return all that came until the server closed the connection
+    [[nodiscard]] std::string ask(const std::string& request) const {
         const Descriptor client{socket(AF_INET, SOCK_STREAM, 0)};
         const linger at_once{1, 0};  // or closed connections would use up all ports
         setsockopt(client.get(), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
@@ -41,8 +41,12 @@ struct Page {
         require(TEMP_FAILURE_RETRY(connect(client.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at)) == 0,
                 "the server listens");
         send(client.get(), request.data(), request.size(), MSG_NOSIGNAL);
-        std::array<char, 4096> answer{};
-        while (TEMP_FAILURE_RETRY(recv(client.get(), answer.data(), answer.size(), 0)) > 0) continue;
+        std::string answer;
+        std::array<char, 4096> part{};
+        for (ssize_t got = 0; (got = TEMP_FAILURE_RETRY(recv(client.get(), part.data(), part.size(), 0))) > 0;) {
+            answer.append(part.data(), static_cast<std::size_t>(got));
+        }
+        return answer;
     }
 };
 
@@ -53,7 +57,8 @@ void read_http(BytesView input) {
     const bool by_proxy = input.size() % 2 == 0;
     if (by_proxy) request.insert(request.find('\n') + 1, "Via: 1.1 proxy\r\n");
     if (const auto mark = request.find('$'); mark != std::string::npos) request.replace(mark, 1, token);
-    page.ask(request);
+    // There is no room for viewers, so one that is let in gets 503.
+    if (page.ask(request).starts_with("HTTP/1.1 503")) page.shown = true;
     const bool may_see = !by_proxy || request.find(token) != std::string::npos;
     require(!page.shown.exchange(false) || may_see, "a stranger without the token sees nothing");
 }

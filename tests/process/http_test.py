@@ -248,10 +248,13 @@ class Http(unittest.TestCase):
             ring.wait_healthy()
             viewer = Viewer(ring)
             viewer.next()
+            tasks = f"/proc/{ring.nodes[0].process.pid}/task"
+            threads = len(os.listdir(tasks))
             with Attack(ring.nodes[0].port, *[endless_request] * 40, http_port=ring.http[0]) as attack:
                 for _ in range(50):
                     self.assertEqual(ring.get("/healthz")[0], 200)
                 wait_until(lambda: attack.cut > 0, 10, "requests without an end are cut")
+                self.assertLess(len(os.listdir(tasks)), threads + 4, "requests get no threads of their own")
             viewer.next()
             viewer.close()
 
@@ -266,6 +269,7 @@ class Http(unittest.TestCase):
             cookies = b"GET /healthz HTTP/1.1\r\nCookie: a=%s\r\n\r\n"
             self.assertEqual(answer_to(cookies % (b"b" * 20_000)), (200, "operational\n"))
             self.assertEqual(answer_to(cookies % (b"b" * 40_000)), (431, "a request may have 32768 bytes\n"))
+            self.assertEqual(answer_to(b"GET /healthz HTTP/1.1\r\n" + b"Accept: text/plain\r\n" * 2000 + b"\r\n")[0], 431)
             self.assertEqual(answer_to(b"hello, ring\r\n\r\n"), (400, "this is not an HTTP request: bad method\n"))
             self.assertEqual(answer_to(b"HEAD /healthz HTTP/1.1\r\n\r\n"), (200, ""))
             with Attack(ring.nodes[0].port, endless_request, http_port=ring.http[0]) as attack:
