@@ -189,11 +189,8 @@ void Observer::saw(const TransportCounters& counters, Instant now) {
 
 bool LogLimitPerAddress::may_log(const std::string& address, Instant now) {
     constexpr std::size_t lines_max = 10;
-    if (now >= minute_ + std::chrono::minutes{1}) {
-        minute_ = now;
-        named_.clear();
-    }
-    return named_.size() < lines_max && named_.insert(address).second;
+    std::erase_if(named_, [now](const auto& one) { return now - one.second >= std::chrono::minutes{1}; });
+    return named_.size() < lines_max && named_.emplace(address, now).second;
 }
 
 std::optional<std::uint64_t> LogLimit::may_log(Instant now) {

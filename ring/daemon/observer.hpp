@@ -4,8 +4,8 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -82,8 +82,7 @@ public:
     [[nodiscard]] bool may_log(const std::string& address, Instant now);
 
 private:
-    Instant minute_{};             ///< when it began
-    std::set<std::string> named_;  ///< since then
+    std::map<std::string, Instant> named_;  ///< in the last minute, and when
 };
 
 class Observer {
