@@ -118,6 +118,7 @@ spec:
     spec:
       terminationGracePeriodSeconds: 10
       securityContext:
+        seccompProfile: {type: RuntimeDefault}  # unlike Docker, Kubernetes applies none by itself
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000

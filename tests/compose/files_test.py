@@ -52,6 +52,9 @@ class Kubernetes(unittest.TestCase):
     def test_a_restart_keeps_the_modes_of_files(self):
         self.assertEqual(self.pod["securityContext"].get("fsGroupChangePolicy"), "OnRootMismatch")
 
+    def test_the_system_calls_of_a_node_are_filtered(self):
+        self.assertEqual(self.pod["securityContext"].get("seccompProfile"), {"type": "RuntimeDefault"})
+
     def test_the_memory_of_a_node_is_bounded(self):
         self.assertIn("memory", self.pod["containers"][0]["resources"]["limits"])
 
