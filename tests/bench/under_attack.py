@@ -2,15 +2,18 @@
 
     /usr/bin/python3 under_attack.py FOLDER_OF_BINARIES [PAIRS [NAME...]]
 
-Each pair is one run without the strangers and one with them, on the same ring. They share the processors with it, so a
-part of what is lost is what they need themselves.
+Each pair is one run without the strangers and one with them, on the same ring; the two take turns to be first. The
+strangers share the processors with the ring, so a part of what is lost is what they need themselves. All rows take
+25 minutes, and the largest one 30 GB of disk.
 """
 
 import functools
+import math
 import os
 import statistics
 import sys
 import tempfile
+import time
 
 import zmq.auth
 
@@ -59,6 +62,13 @@ def figures_of(node):
     return resident(node) / attackers.MIB, len(os.listdir(f"{folder}/task")), len(os.listdir(f"{folder}/fd"))
 
 
+def share_left(pairs):
+    """The geometric mean of the ratios, and an interval that has 95 % for eight pairs (Student's t) and more for more."""
+    logs = [math.log(beside / alone) for alone, beside in pairs]
+    mean, reach = statistics.mean(logs), 2.37 * statistics.stdev(logs) / math.sqrt(len(logs))
+    return f"{100 * math.exp(mean):.0f} % ({100 * math.exp(mean - reach):.0f} to {100 * math.exp(mean + reach):.0f})"
+
+
 def measured(place, pairs, function, count, port="PORT", seconds=SECONDS):
     with tempfile.TemporaryDirectory(dir=place.work) as folder, RingWithFeed(place.binaries, folder=folder) as ring:
         ring.wait_healthy()
@@ -71,28 +81,35 @@ def measured(place, pairs, function, count, port="PORT", seconds=SECONDS):
         os.environ["ANEL_KEY"] = key  # for the clients of the measurement
         number = node.port + 1000 if key else int(node.environment[port])
 
-        def rate():
-            return measure.on_ring(place, ring, seconds, clients=CLIENTS, batch=256)["messages_per_second"]
-        rate()  # the first run has a file that is not there yet
-        kept = []
-        for _ in range(pairs):
-            alone = rate()
+        def written():
+            return os.path.getsize(os.path.join(ring.data, "output.txt"))
+
+        def rates():
+            """(messages of the measuring clients, bytes of the whole output), each per second"""
+            before, begun = written(), time.monotonic()
+            clients = measure.on_ring(place, ring, seconds, clients=CLIENTS, batch=256)["messages_per_second"]
+            return clients, (written() - before) / (time.monotonic() - begun)
+        rates()  # the first run has a file that is not there yet
+        alone, beside, figures = [], [], []
+        for turn in range(2 * pairs):
+            if turn % 4 in (0, 3):
+                alone.append(rates())
+                continue
             with Attack(number, *[function] * count, http_port=ring.http[0], server_key=server_key):
-                beside = rate()
-                figures = figures_of(node)
-            kept.append(beside / alone)
+                beside.append(rates())
+                figures.append(figures_of(node))
             ring.wait_healthy()
         ring.stop(60)
         measure.verify(place, ring, 600)
-    spread = f"{statistics.median(kept):.0%} ({min(kept):.0%}-{max(kept):.0%})"
-    return (spread, *(f"{figure:.0f}" for figure in figures))
+    left = [share_left([(one[kind], other[kind]) for one, other in zip(alone, beside)]) for kind in (0, 1)]
+    return (*left, *(f"{max(figure):.0f}" for figure in zip(*figures)))
 
 
 def main():
-    pairs = int(sys.argv[2]) if len(sys.argv) > 2 else 5
+    pairs = max(2, int(sys.argv[2])) if len(sys.argv) > 2 else 8
     place = measure.Place(sys.argv[1], os.path.join(HERE, "..", "..", "build", "bench", "work"), settles=False)
     rows = [(name, *measured(place, pairs, *ATTACKS[name])) for name in sys.argv[3:] or ATTACKS]
-    print(markdown(("strangers", "throughput that is left", "MiB", "threads", "open files"), rows))
+    print(markdown(("strangers", "left to five clients", "left of the output", "MiB", "threads", "open files"), rows))
 
 
 if __name__ == "__main__":
