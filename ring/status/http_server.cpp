@@ -39,8 +39,10 @@ constexpr std::chrono::milliseconds accept_pause{2};  ///< while there is no roo
 /// The page consists of one document, one script and one style sheet, all from this node. The browser must load nothing
 /// else.
 constexpr std::string_view headers_of_all_answers =
-    "Connection: close\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\nReferrer-Policy: "
-    "no-referrer\r\n"
+    "Connection: close\r\n"
+    "Cache-Control: no-store\r\n"
+    "X-Content-Type-Options: nosniff\r\n"
+    "Referrer-Policy: no-referrer\r\n"
     "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; "
     "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'\r\n";
 
@@ -58,7 +60,7 @@ using Shared = std::shared_ptr<HttpConnection>;
 
 std::string_view view_of(beast::string_view text) { return {text.data(), text.size()}; }
 
-/// The answer as it goes over the wire. That to a viewer has no length: it ends when the connection does.
+/// The answer as it goes over the wire. The answer to a viewer has no length: it ends when the connection does.
 std::string wire_text(const HttpAnswer& answer, const HttpConnection& to) {
     auto text = fmt::format("HTTP/1.1 {} {}\r\n{}Content-Type: {}\r\n", answer.status,
                             view_of(http::obsolete_reason(static_cast<http::status>(answer.status))),
@@ -190,8 +192,12 @@ private:
     }
 
     /// A page that cannot be made is no reason to end the node.
-    HttpAnswer handle(std::string_view path) try { return handler_(path); } catch (const std::exception& error) {
-        return plain_answer(500, error.what());
+    HttpAnswer handle(std::string_view path) {
+        try {
+            return handler_(path);
+        } catch (const std::exception& error) {
+            return plain_answer(500, error.what());
+        }
     }
 
     HttpAnswer join(HttpConnection& connection) {

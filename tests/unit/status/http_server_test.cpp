@@ -1,11 +1,10 @@
-// The HTTP server on loopback, with more requests than it can answer.
+// The HTTP server on loopback.
 #include "ring/status/http_server.hpp"
 
 #include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <array>
 #include <boost/test/unit_test.hpp>
 #include <filesystem>
 #include <mutex>
@@ -14,6 +13,42 @@
 #include "common/descriptor.hpp"
 
 using namespace anel;
+
+namespace {
+
+struct OnLoopback {
+    explicit OnLoopback(const HttpServer::Handler& handler) {
+        while (!server) {
+            BOOST_REQUIRE(++port < 9200);
+            if (auto started = HttpServer::start({"127.0.0.1"}, port, "token", pictures, handler))
+                server = std::move(*started);
+        }
+    }
+    void ask(const Descriptor& client) const {
+        const sockaddr_in at{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
+        const std::string_view request = "GET /healthz HTTP/1.1\r\n\r\n";
+        BOOST_REQUIRE(connect(client.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0);
+        BOOST_REQUIRE(send(client.get(), request.data(), request.size(), MSG_NOSIGNAL) > 0);
+    }
+    PictureStream pictures{0};
+    std::uint16_t port = 9100;
+    std::unique_ptr<HttpServer> server;
+};
+
+std::string status_line_of(const Descriptor& client) {
+    std::string line(12, '\0');
+    BOOST_REQUIRE(recv(client.get(), line.data(), line.size(), MSG_WAITALL) > 0);
+    return line;
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(a_handler_that_throws_fails_its_request_and_no_more) {
+    const OnLoopback page{[](std::string_view) -> HttpAnswer { throw std::runtime_error{"no page"}; }};
+    const Descriptor client{socket(AF_INET, SOCK_STREAM, 0)};
+    page.ask(client);
+    BOOST_TEST(status_line_of(client) == "HTTP/1.1 500");
+}
 
 BOOST_AUTO_TEST_CASE(requests_beyond_a_limit_wait_in_the_kernel_and_all_are_answered) {
     const auto open_files = [] { return std::ranges::distance(std::filesystem::directory_iterator{"/proc/self/fd"}); };
@@ -27,24 +62,11 @@ BOOST_AUTO_TEST_CASE(requests_beyond_a_limit_wait_in_the_kernel_and_all_are_answ
         most = std::max(most, open_files());
         return HttpAnswer{};
     };
-    PictureStream pictures{0};
-    std::uint16_t port = 9100;
-    auto server = HttpServer::start({"127.0.0.1"}, port, "token", pictures, slowly);
-    while (!server && ++port < 9200) server = HttpServer::start({"127.0.0.1"}, port, "token", pictures, slowly);
-    BOOST_REQUIRE(server.has_value());
+    OnLoopback page{slowly};
     const auto before = open_files();
 
-    const sockaddr_in at{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
-    const std::string_view request = "GET /healthz HTTP/1.1\r\n\r\n";
-    for (const auto& client : clients) {
-        BOOST_REQUIRE(connect(client.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0);
-        BOOST_REQUIRE(send(client.get(), request.data(), request.size(), MSG_NOSIGNAL) > 0);
-    }
-    for (const auto& client : clients) {
-        std::array<char, 12> answer{};
-        BOOST_REQUIRE(recv(client.get(), answer.data(), answer.size(), MSG_WAITALL) > 0);
-        BOOST_TEST(std::string_view(answer.data(), answer.size()) == "HTTP/1.1 200");
-    }
-    server->reset();
+    for (const auto& client : clients) page.ask(client);
+    for (const auto& client : clients) BOOST_TEST(status_line_of(client) == "HTTP/1.1 200");
+    page.server.reset();
     BOOST_TEST(most - before < 50);
 }
