@@ -145,18 +145,20 @@ milliseconds Guard::check_memory() {
 /// Data may take far more memory than it has bytes. For example, 200 MB are to be freed, and one client has sent 10 MB
 /// of tiny frames that take all of that. The sum of what waits never reaches 200 MB. But the other clients are much
 /// lighter, and are spared while libzmq frees that memory. Each further check that finds too much spares only half as
-/// much, so one heavy connection cannot shield many light ones.
+/// much, so one heavy connection cannot shield many light ones. Those that are too light to be the cause even together
+/// are always spared.
 bool Guard::cut_down(std::uint64_t bytes) {
     std::vector<GuardedPort::Load> loads;
     for (auto* port : ports_) port->add_loads(loads);
     std::uint64_t all = 0;
     for (const auto& load : loads) all += load.bytes;
-    if (loads.empty() || all * memory_per_byte_max < bytes) return false;
+    const auto may_be_cause = [bytes](std::uint64_t waiting) { return waiting * memory_per_byte_max >= bytes; };
+    if (loads.empty() || !may_be_cause(all)) return false;
     std::ranges::sort(loads, std::greater{}, [](const auto& load) { return std::pair{load.weight, load.bytes}; });
     spared_below_ = spared_below_ ? *spared_below_ / 2 : loads.front().weight / much_lighter;
     std::uint64_t freed = 0;
     for (const auto& load : loads) {
-        if (freed >= bytes || load.weight < *spared_below_) break;
+        if (freed >= bytes || load.weight < *spared_below_ || !may_be_cause(all - freed)) break;
         freed += load.bytes;
         count(&GuardCounters::cut);
         load.port->cut(load.descriptor);

@@ -66,6 +66,14 @@ BOOST_AUTO_TEST_CASE(only_the_heavy_connection_is_cut_whichever_port_it_is_at) {
     // The guard sees a connection end only after it has cut all that it wanted to.
     while (connections == 4) std::this_thread::sleep_for(1ms);
     BOOST_TEST(cuts() == 1U);
+
+    // However often it comes back while memory stays too high, the light ones together are too light to be the cause.
+    for (std::uint64_t times = 2; times <= 12; ++times) {
+        const auto again = sender_of(busy, 40, 100'000);
+        while (cuts() < times) std::this_thread::sleep_for(1ms);
+        while (connections > 3) std::this_thread::sleep_for(1ms);
+        BOOST_REQUIRE(cuts() == times);
+    }
 }
 
 BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_heard_of_yet_is_not_taken_for_ended) {
