@@ -17,6 +17,7 @@
 #include "common/lines.hpp"
 #include "ring/status/http_access.hpp"
 #include "ring/transport/address.hpp"
+#include "ring/transport/sockets.hpp"
 
 namespace anel {
 namespace {
@@ -84,10 +85,9 @@ HttpRequest request_of(HttpConnection& connection) {
     const auto& request = connection.parser.get();
     auto query = view_of(request.target());
     const auto path = take_until('?', query);
-    error_code gone;
-    auto peer = connection.stream.socket().remote_endpoint(gone).address().to_string();
+    auto peer = peer_address(connection.stream.socket().native_handle());
     if (peer.starts_with("::ffff:")) peer.erase(0, 7);  // IPv4 at a socket that accepts both
-    return {!gone && is_loopback(peer), path, query, [&request](const char* name) {
+    return {is_loopback(peer), path, query, [&request](const char* name) {
                 const auto found = request.find(name);
                 return found == request.end() ? std::nullopt : std::optional{view_of(found->value())};
             }};
