@@ -10,7 +10,6 @@ namespace anel {
 namespace {
 
 // A turn reads this much from clients at most. Then it is the turn of the other nodes again.
-constexpr std::size_t client_frames_per_turn = 256;
 constexpr std::size_t client_bytes_per_turn = 4 * 1024 * 1024;
 /// A `status` or `nodes` request is never longer, however it is packed. Longer frames are not decoded twice.
 constexpr std::size_t question_bytes_max = 32;
@@ -137,8 +136,7 @@ bool Daemon::is_from_stranger(const Input& input) {
 
 void Daemon::take_clients() {
     if (!parts_.transport.clients_waiting()) return;
-    std::size_t bytes = 0;
-    for (std::size_t count = 0; count < client_frames_per_turn && bytes < client_bytes_per_turn && !ending_; ++count) {
+    for (std::size_t bytes = 0; bytes < client_bytes_per_turn && !ending_;) {
         auto arrived = parts_.transport.next_from_client();
         if (!arrived) break;
         bytes += arrived->frame.size();

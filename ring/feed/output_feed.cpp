@@ -11,9 +11,7 @@
 #include "common/try.hpp"
 #include "ring/feed/waiting_readers.hpp"
 #include "ring/inspect/durable_end.hpp"
-#include "ring/transport/frames.hpp"
-#include "ring/transport/guard/guarded_port.hpp"
-#include "ring/transport/guard/known_connections.hpp"
+#include "ring/transport/guard/public_port.hpp"
 #include "ring/transport/mailbox.hpp"
 
 namespace anel {
@@ -27,7 +25,6 @@ constexpr milliseconds look_every{5};
 /// The longest time between two checks while a round waits for its sync. Nothing tells the feed when a sync ends. The
 /// time begins at `look_every` and doubles with each check.
 constexpr milliseconds look_slowly{80};
-constexpr int requests_per_turn = 64;
 constexpr milliseconds close_linger{200};
 constexpr auto key_needed = "readers of this ring need a key: anel key new makes one";
 
@@ -44,28 +41,14 @@ Blob counted(Bytes bytes, const BytesInFlight& in_flight) {
     return Blob{owner, BytesView{*owner}};
 }
 
-/// A port for readers: a plain one for readers without keys, or an encrypted one for readers with keys.
-struct FeedPort {
-    FeedPort(zmq::context_t& context, const Endpoint& at, const std::optional<KeyPair>& own, const FeedOptions& options)
-        : has_keys{own.has_value()},
-          socket{open_socket(context, SocketKind::feed_port, limits::feed_frame_bytes_max, {},
-                             {own.value_or(KeyPair{}), {}})},
-          number{listen_at(socket, at)},
-          known{number, &ClientRights::read},
-          guarded{options.guard, context, socket.raw(), options.connections, &options.figures.connections} {}
-
-    bool has_keys;
-    Socket socket;
-    std::uint16_t number;
-    KnownConnections known;
-    GuardedPort guarded;  // destroyed before the socket
-    bool ready = false;
-};
-
-Result<std::unique_ptr<FeedPort>> open_port(zmq::context_t& context, const Endpoint& at,
-                                            const std::optional<KeyPair>& own, const FeedOptions& options) {
+Result<std::unique_ptr<PublicPort>> open_port(zmq::context_t& context, const Endpoint& at,
+                                              const std::optional<KeyPair>& own, const FeedOptions& options) {
     try {
-        return std::make_unique<FeedPort>(context, at, own, options);
+        return std::make_unique<PublicPort>(
+            context, at,
+            PublicPort::Options{SocketKind::feed_port, limits::feed_frame_bytes_max, options.guard, options.connections,
+                                options.figures.connections},
+            own);
     } catch (const zmq::error_t& error) {
         return cannot_listen("feed port " + to_text(at), error);
     }
@@ -73,7 +56,7 @@ Result<std::unique_ptr<FeedPort>> open_port(zmq::context_t& context, const Endpo
 
 class Feeder final : public OutputFeed {
 public:
-    Feeder(zmq::context_t& context, OpenedLedger opened, std::unique_ptr<FeedPort> port, const FeedOptions& options)
+    Feeder(zmq::context_t& context, OpenedLedger opened, std::unique_ptr<PublicPort> port, const FeedOptions& options)
         : context_{context},
           options_{options},
           opened_{std::move(opened)},
@@ -107,7 +90,7 @@ private:
     /// What the feed's thread is told: which clients have keys, and the port for them if it was just opened.
     struct News {
         ClientKeys keys;
-        std::unique_ptr<FeedPort> port;
+        std::unique_ptr<PublicPort> port;
     };
 
     void run() {
@@ -121,9 +104,7 @@ private:
             options_.figures.waiting = readers_.waiting();
         }
         answer(readers_.refuse_all(FeedRefusal::shutting_down, "this node is leaving: read from another one"));
-        for (auto& port : ports_) {
-            port->socket.raw().set(zmq::sockopt::linger, static_cast<int>(close_linger.count()));
-        }
+        for (auto& port : ports_) port->finish(close_linger);
     }
 
     /// Waits until there is something to do. If no reader waits for output, only a request wakes this thread.
@@ -133,7 +114,7 @@ private:
         bool written = false;
         bool news = false;
         polled_.clear();
-        for (auto& port : ports_) polled_.add(port->socket, port->ready);
+        for (auto& port : ports_) port->watch(polled_);
         polled_.add(news_.descriptor(), news);
         polled_.add(stop_.descriptor(), stop);
         auto wakeup = readers_.next_wakeup();
@@ -155,36 +136,25 @@ private:
     void take_news() {
         for (auto& news : news_.take()) {
             if (news.port) ports_.push_back(std::move(news.port));
-            for (auto& port : ports_) port->known.keep(news.keys);
+            for (auto& port : ports_) port->clients_are(news.keys);
             // Until now nobody had a key, so the waiting readers have none.
             if (news.keys.needed && !keys_needed_) answer(readers_.refuse_all(FeedRefusal::key_needed, key_needed));
             keys_needed_ = news.keys.needed;
-            // Readers without a key must not use up the descriptors of readers that have one.
-            ports_.front()->guarded.limit_connections(keys_needed_ ? limits::strangers_part : 1);
         }
     }
 
-    void receive_from(FeedPort& port) {
-        for (int count = 0; count < requests_per_turn; ++count) {
-            auto received = receive_from_peer(port.socket, limits::feed_frame_bytes_max, port.has_keys);
-            if (!received) return;
-            const int descriptor = received->descriptor;
-            options_.guard.count_read(descriptor, received->wire_bytes, received->key);
-            if (is_probe(*received)) continue;
-            if (port.has_keys && port.known.speaker(descriptor, received->key) == nullptr) continue;
-            auto request = request_of(std::move(*received));
+    void receive_from(PublicPort& port) {
+        while (const auto message = port.receive()) {
+            const auto& request = message->request;
             if (!request) {
                 ++options_.figures.malformed;
-                continue;
-            }
-            request->connection.has_key = port.has_keys;
-            if (keys_needed_ && !port.has_keys) {
-                options_.guard.count_stranger(&GuardCounters::keyless_readers, peer_address(descriptor));
+            } else if (keys_needed_ && !port.has_keys()) {
+                options_.guard.count_stranger(&GuardCounters::keyless_readers, peer_address(message->descriptor));
                 send(Refusal{request->connection, {FeedRefusal::key_needed, key_needed}});
-                continue;
-            }
-            if (auto refused = readers_.add_request(request->connection, request->frame.bytes(), options_.now()))
+            } else if (auto refused =
+                           readers_.add_request(request->connection, request->frame.bytes(), options_.now())) {
                 send(*refused);
+            }
         }
     }
 
@@ -239,7 +209,7 @@ private:
     /// Drops an answer that finds no room, because its reader is gone or does not read. Such a reader asks again.
     [[nodiscard]] bool send(const Connection& to, Bytes answer) {
         auto& port = to.has_key ? ports_.back() : ports_.front();
-        const bool sent = send_to_peer(port->socket, to, counted(std::move(answer), in_flight_));
+        const bool sent = port->send(to, counted(std::move(answer), in_flight_));
         if (!sent) ++options_.figures.dropped;
         return sent;
     }
@@ -253,7 +223,8 @@ private:
     std::string ledger_;
     DurableEnd end_;
     WaitingReaders readers_;
-    std::vector<std::unique_ptr<FeedPort>> ports_;  ///< the one for readers without keys, and later one for the others
+    std::vector<std::unique_ptr<PublicPort>>
+        ports_;  ///< the one for readers without keys, and later one for the others
     bool keys_needed_;
     Mailbox<std::monostate> stop_;
     FileWatch writes_;  ///< to the newest file of the output. If none are reported, each heartbeat checks

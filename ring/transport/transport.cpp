@@ -22,8 +22,7 @@ Transport::Transport(zmq::context_t& context, const TransportOptions& options, E
                options.self,     options.incarnation,
                options.key,      guard_,
                counters_.control},
-      clients_{context, binding = {options.bind_host, options.client_port}, options.client_frame_bytes_max,
-               shared_by_client_ports()},
+      clients_{context, binding = {options.bind_host, options.client_port}, client_port_options(), counters_.clients},
       peers_{context, options.self, options.incarnation, options.key, options.heartbeat},
       links_{context, guard_,
              LinkOptions{.bind_host = options.bind_host,
@@ -63,8 +62,8 @@ Result<void> Transport::clients_are(const ClientKeys& keys) {
     if (clients_with_keys_ || !keys.own) return {};
     const auto at = ANEL_TRY(encrypted({options_.bind_host, clients_.port()}));
     try {
-        clients_with_keys_ = std::make_unique<ClientPort>(context_, at, options_.client_frame_bytes_max,
-                                                          shared_by_client_ports(), keys.own);
+        clients_with_keys_ =
+            std::make_unique<ClientPort>(context_, at, client_port_options(), counters_.clients, keys.own);
     } catch (const zmq::error_t& error) {
         return cannot_listen("tcp://" + to_text(at), error);
     }
@@ -78,7 +77,7 @@ std::optional<ClientArrived> Transport::next_from_client() {
     keys_first_ = !keys_first_;
     if (keys_first_) std::swap(ports[0], ports[1]);
     for (auto* port : ports) {
-        if (port == nullptr || !port->readable()) continue;
+        if (port == nullptr) continue;
         if (auto arrived = port->next()) return arrived;
     }
     return std::nullopt;

@@ -102,8 +102,9 @@ public:
     Transport(zmq::context_t& context, const TransportOptions& options, Endpoint& binding);
 
 private:
-    [[nodiscard]] ClientPort::Shared shared_by_client_ports() {
-        return {guard_, options_.client_bounds.connections, client_connections_, counters_.clients};
+    [[nodiscard]] ClientPort::Options client_port_options() {
+        return {SocketKind::client_port, options_.client_frame_bytes_max, guard_, options_.client_bounds.connections,
+                client_connections_};
     }
 
     zmq::context_t& context_;

@@ -13,6 +13,7 @@ import unittest
 import urllib.request
 
 import zmq
+from zmq.utils.monitor import recv_monitor_message
 
 from common import ANELD, Dealer, free_ports, main, wait_until
 from parts.readers import RingWithFeeds
@@ -193,6 +194,35 @@ class Keys(unittest.TestCase):
             ring.start()
             with anel.Client(ring.addresses(), key=ring.key("bob")) as client:
                 client.send("after a restart the nodes have the same key", timeout=30)
+
+    def test_the_connections_of_a_key_end_with_it_although_they_are_idle(self):
+        with RingWithKeys(nodes=1) as ring, contextlib.ExitStack() as sockets:
+            ring.anel_key("new", "bob")
+            ring.anel_key("new", "alice")
+            wait_until(lambda: '"durable":1' in ring.send("--key", ring.key("alice"), "in"), 30, "keys are known")
+
+            def connected(port):
+                """@return a socket of alice, and the monitor that tells when its connection ends"""
+                client = sockets.enter_context(ring.context.socket(zmq.DEALER))
+                client.linger, client.reconnect_ivl = 0, -1
+                read_key(ring.key("alice")).encrypt(client)
+                events = sockets.enter_context(client.get_monitor_socket(zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED))
+                sockets.callback(client.disable_monitor)
+                client.connect(f"tcp://127.0.0.1:{port + 1000}")
+                self.assertTrue(events.poll(30_000))
+                self.assertEqual(recv_monitor_message(events)["event"], zmq.EVENT_HANDSHAKE_SUCCEEDED)
+                return client, events
+            ports = ring.nodes[0].port, int(ring.feed(0).rsplit(":", 1)[1])
+            idle, silent = ([connected(port) for port in ports] for _ in range(2))
+            for client, _ in idle:
+                client.send(b"hello")
+                self.assertTrue(client.poll(30_000))
+            ring.anel_key("remove", "alice")
+            for _, events in idle:
+                self.assertTrue(events.poll(5000), "it takes milliseconds, unless the machine is busy")
+            for client, events in silent:
+                client.send(b"")  # as ZMQ_PROBE_ROUTER does
+                self.assertTrue(events.poll(5000), "its first message ends a connection, whatever it says")
 
     def test_deleting_the_last_key_lets_nobody_in_and_only_open_does(self):
         with RingWithKeys(nodes=1) as ring:

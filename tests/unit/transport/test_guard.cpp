@@ -14,6 +14,17 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(guard)
 
+namespace {
+
+/// Begins the port's next turn, when it has news.
+void wait_for(PublicPort& port) {
+    PollSet set;
+    port.watch(set);
+    set.wait(std::nullopt);
+}
+
+}  // namespace
+
 BOOST_AUTO_TEST_CASE(an_encrypted_message_counts_as_many_bytes_as_the_kernel_received) {
     zmq::context_t context;
     const auto key = *new_key_pair();
@@ -42,8 +53,9 @@ BOOST_AUTO_TEST_CASE(only_the_heavy_connection_is_cut_whichever_port_it_is_at) {
     Guard guard{{.memory_bytes = 1}};
     std::atomic<std::uint64_t> connections{0};
     ClientCounters counters;
-    ClientPort quiet{context, {"127.0.0.1", 0}, 200'000, {guard, 10, connections, counters}};
-    ClientPort busy{context, {"127.0.0.1", 0}, 200'000, {guard, 10, connections, counters}};
+    const ClientPort::Options options{SocketKind::client_port, 200'000, guard, 10, connections};
+    ClientPort quiet{context, {"127.0.0.1", 0}, options, counters};
+    ClientPort busy{context, {"127.0.0.1", 0}, options, counters};
     const auto sender_of = [&](const ClientPort& port, int messages, std::size_t bytes) {
         zmq::socket_t socket{context, zmq::socket_type::dealer};
         socket.set(zmq::sockopt::linger, 0);
@@ -58,7 +70,7 @@ BOOST_AUTO_TEST_CASE(only_the_heavy_connection_is_cut_whichever_port_it_is_at) {
         return read.cut;
     };
     const auto idle = sender_of(busy, 1, 1);
-    while (!busy.next()) std::this_thread::sleep_for(1ms);
+    while (!busy.next()) wait_for(busy);
     const auto light = std::array{sender_of(quiet, 1, 1500), sender_of(busy, 1, 1500)};
     while (connections < 3) std::this_thread::sleep_for(1ms);
     const auto heavy = sender_of(busy, 40, 100'000);
