@@ -9,7 +9,7 @@
 namespace anel {
 namespace {
 
-// A turn reads this much from clients at most. Then it is the turn of the other nodes again.
+/// A turn reads this much from clients at most. Then it is the turn of the other nodes again.
 constexpr std::size_t client_bytes_per_turn = 4 * 1024 * 1024;
 /// A `status` or `nodes` request is never longer, however it is packed. Longer frames are not decoded twice.
 constexpr std::size_t question_bytes_max = 32;

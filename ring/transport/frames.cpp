@@ -11,6 +11,9 @@ namespace {
 /// its whole buffer.
 constexpr std::size_t receive_buffer_bytes = 8192;
 
+/// A message may have millions of frames. Reading them in one call would stop the node for seconds.
+constexpr int frames_per_call = 64;
+
 void drop_owner(void*, void* hint) { delete static_cast<Blob*>(hint); }
 
 int descriptor_of(const zmq::message_t& message) {
@@ -51,14 +54,16 @@ zmq::message_t to_message(BytesView bytes) { return zmq::message_t{bytes.data(),
 
 std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, std::size_t bytes_max, bool with_key) {
     Received received;
+    received.overlong = socket.in_message();
     std::size_t bytes = 0;
     bool more = true;
-    for (bool first = true; more; first = false) {
+    for (int count = 1; more; ++count) {
+        const bool first = !socket.in_message();
         zmq::message_t message;
         if (!socket.receive(message)) return std::nullopt;
         const auto body = message.size() + (with_key ? curve_bytes : 0);
         if (!first) received.wire_bytes += body + (body > 255 ? 9 : 2);
-        more = message.more();
+        more = message.more() && count < frames_per_call;
         // The last frame always comes from the peer. The first one of a ROUTER is its name, and if the socket was asked
         // for its events just before, libzmq 4.3.4 gives that frame neither a connection nor a key.
         if (!more) {

@@ -18,13 +18,14 @@ using Frames = std::vector<Blob>;
 /// One received message, of one or more frames.
 struct Received {
     Frames frames;
-    bool overlong = false;  ///< it had more frames or bytes than are allowed, and was read to its end and dropped
+    bool overlong = false;  ///< it had more frames or bytes than are allowed, and was dropped
     int descriptor = -1;    ///< of the TCP connection that it came over; -1: not known
     std::string key;        ///< of the client that sent it; empty: it came over a port without keys
     /// Size of all frames but the first (a ROUTER's routing id), with their ZMTP headers and what CURVE adds.
     std::size_t wire_bytes = 0;
 };
-/// Receives without waiting. @return none if no message waits.
+/// Receives without waiting. A message of very many frames comes in pieces, one for each call, and each is `overlong`;
+/// Socket::in_message() says whether more follow. @return none if no message waits.
 /// @param with_key  whether the socket is an encrypted port for clients. Other sockets skip the search for a key
 [[nodiscard]] std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, std::size_t bytes_max,
                                                      bool with_key = false);

@@ -53,8 +53,11 @@ public:
     /// @return whether there was a frame. Throws zmq::error_t.
     [[nodiscard]] bool receive(zmq::message_t& frame) {
         drained_ = !socket_.recv(frame, zmq::recv_flags::dontwait).has_value();
+        in_message_ = !drained_ && frame.more();
         return !drained_;
     }
+    /// Whether the next frame belongs to the same message as the last one.
+    [[nodiscard]] bool in_message() const { return in_message_; }
     /// @return whether there was room. Throws zmq::error_t (EHOSTUNREACH: the peer of a ROUTER is gone).
     [[nodiscard]] bool send(zmq::message_t& frame, zmq::send_flags flags = zmq::send_flags::none) {
         drained_ = false;
@@ -75,6 +78,7 @@ private:
     zmq::socket_t socket_;
     int descriptor_;
     bool drained_ = false;  ///< nothing is there, and the descriptor will show what comes
+    bool in_message_ = false;
 };
 
 /// Closes connections whose other end has been silent for long. It may be slow, because the token's own time-outs find

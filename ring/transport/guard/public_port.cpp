@@ -52,7 +52,7 @@ std::optional<PublicPort::Message> PublicPort::receive() {
             continue;
         }
         if (has_keys_) speakers_[descriptor] = received->key;
-        if (is_probe(*received)) continue;
+        if (is_probe(*received) || socket_.in_message()) continue;
         auto request = request_of(std::move(*received));
         if (request) request->connection.has_key = has_keys_;
         return Message{std::move(request), client, descriptor};

@@ -88,6 +88,30 @@ BOOST_AUTO_TEST_CASE(only_the_heavy_connection_is_cut_whichever_port_it_is_at) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_message_of_very_many_frames_is_dropped_over_several_turns_and_counted_once) {
+    zmq::context_t context;
+    Guard guard{{}};
+    std::atomic<std::uint64_t> connections{0};
+    ClientCounters counters;
+    ClientPort port{context, {"127.0.0.1", 0}, {SocketKind::client_port, 1000, guard, 10, connections}, counters};
+    zmq::socket_t sender{context, zmq::socket_type::dealer};
+    sender.connect(tcp_address("127.0.0.1", port.port()));
+    for (int frames = 0; frames < 100'000; ++frames) sender.send(zmq::const_buffer{}, zmq::send_flags::sndmore);
+    sender.send(zmq::str_buffer("its end is no request"));
+    sender.send(zmq::str_buffer("next"));
+    // libzmq hands over only whole messages, so all of it is there when the port finds its first frame. News without a
+    // message, such as that of the connection, make for one or two more turns.
+    int turns = 0;
+    std::optional<ClientArrived> arrived;
+    for (; !arrived; ++turns) {
+        wait_for(port);
+        arrived = port.next();
+    }
+    BOOST_TEST(turns > 6);
+    BOOST_TEST(arrived->frame.text() == "next");
+    BOOST_TEST(counters.malformed == 1U);
+}
+
 BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_heard_of_yet_is_not_taken_for_ended) {
     zmq::context_t context;
     Guard guard{{}};
