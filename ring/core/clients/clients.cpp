@@ -152,6 +152,7 @@ bool Clients::answer_if_decided(const Pending& pending) {
 
 /// Drops this client's queued requests that are in no bid.
 void Clients::purge(const Client& client) {
+    if (client.pending_bytes == 0) return;  // as for every new client, which should not cost a walk through the queue
     drop_waiting([&](const Pending& pending) { return pending.client == &client; });
 }
 
