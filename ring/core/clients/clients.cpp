@@ -11,6 +11,9 @@ namespace {
 /// Smaller frames are copied into one chunk. Larger ones stay where they are, each a chunk of its own.
 constexpr std::size_t packed_below = 8 * 1024;
 
+/// A message makes about as much work as this many bytes do, even if it is empty: it becomes a line of the output.
+constexpr std::size_t bytes_per_message = 64;
+
 /// Puts frames into a bid with few chunks and few copies.
 class ChunkPacker {
 public:
@@ -65,7 +68,8 @@ std::optional<Bid> Clients::make_bid(std::size_t room, bool token_is_empty, bool
 }
 
 /// Gives each client the same share of the bytes, by self-clocked fair queuing (Golestani, 1994). A request's turn is
-/// its size plus the turn of the client's request before it. A client that had nothing waiting begins at `turn_`.
+/// its size, with `bytes_per_message` for each message, plus the turn of the client's request before it. A client that
+/// had nothing waiting begins at `turn_`.
 ///
 /// For example, `turn_` is 0 and "bulk" pushes eighty batches of 100,000 bytes: their turns are 100,000 to 8,000,000. A
 /// bid takes five and stops at the sixth, at turn 600,000. Now "tea" pushes 100 bytes. Its turn is 600,100, so it is
@@ -293,7 +297,8 @@ void Clients::enqueue(Pending pending) {
     auto& client = *pending.client;
     auto& turn = client.key ? client.key->turn : client.turn;
     const bool is_waiting = (client.key ? client.key->bytes : client.pending_bytes) > 0;
-    pending.turn = turn = std::max(turn_, is_waiting ? turn : 0) + pending.cost();
+    pending.turn = turn =
+        std::max(turn_, is_waiting ? turn : 0) + pending.cost() + bytes_per_message * pending.messages();
     if (client.key) client.key->bytes += pending.cost();
     client.pending_bytes += pending.cost();
     if (pending.kind == Kind::bye) client.bye_waits = true;

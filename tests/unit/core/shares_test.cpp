@@ -158,6 +158,18 @@ BOOST_AUTO_TEST_CASE(clients_that_all_have_much_get_the_same_bytes_whatever_thei
     BOOST_TEST((of_b > 370 && of_b < 430), of_b);
 }
 
+BOOST_AUTO_TEST_CASE(empty_messages_do_not_buy_many_times_the_lines_of_another_client) {
+    Desk desk;
+    desk.greet("a", "empty", 1);
+    desk.greet("b", "usual", 2);
+    for (std::uint64_t first = 1; first < 70'000; first += 1000) {
+        desk.arrive("a", push("empty", 1, first, std::vector<std::string>(1000)));
+        desk.arrive("b", push("usual", 2, first, std::vector(1000, std::string(100, 'x'))));
+    }
+    while (desk.context.sessions.find("empty")->last.value < 60'000) desk.round();
+    BOOST_TEST(desk.context.sessions.find("usual")->last.value > 20'000U);
+}
+
 BOOST_AUTO_TEST_CASE(small_messages_cannot_pass_a_batch_for_ever_that_needs_a_bid_of_its_own) {
     Desk desk;
     desk.greet("bulk", "bulk", 1);
