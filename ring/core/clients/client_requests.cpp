@@ -31,7 +31,7 @@ void Clients::handle_request(const Connection& connection, const Blob& frame, co
         return;
     }
     std::visit(Overloaded{
-                   [&](const HelloRequest& hello) { handle_hello(connection, hello); },
+                   [&](const HelloRequest& hello) { handle_hello(connection, hello, rate); },
                    [&](const PushRequest& push) { handle_push(connection, frame, push, rate); },
                    [&](const ByeRequest& bye) { handle_bye(connection, bye); },
                    [&](const StatusRequest&) {},  // Daemon::answer_question() answers these two
@@ -61,7 +61,7 @@ void Clients::handle_push(const Connection& connection, const Blob& frame, const
     }
     if (refuse_by_session(*client, push.first)) return;
     if (push.last() <= client->accepted) return;  // taken already: its ack will come
-    if (client->pending_bytes == 0) client->key = rate.key_name.empty() ? nullptr : &keys_[rate.key_name];
+    note_key(*client, rate);
     if (refuse_new_push(*client, push, rate)) return;
     client->dropping = false;
     client->accepted = push.last();
@@ -76,7 +76,7 @@ void Clients::handle_bye(const Connection& connection, const ByeRequest& bye) {
 
 // --- hello ---------------------------------------------------------------------------------------
 
-void Clients::handle_hello(const Connection& connection, const HelloRequest& hello) {
+void Clients::handle_hello(const Connection& connection, const HelloRequest& hello, const Rate& rate) {
     const bool own = connection == own_connection();
     if (!own && hello.client_id.starts_with(anonymous_prefix)) {
         reply(connection, Reject{hello.client_id,
@@ -99,6 +99,7 @@ void Clients::handle_hello(const Connection& connection, const HelloRequest& hel
     const bool said_again = !own && client->connection.same_socket(connection);
     client->continues = hello.birth.value == 0 && said_again ? client->birth : hello.birth;
     client->connection = connection;
+    note_key(*client, rate);
     client->sent = hello.sent;
     client->dropping = false;
     if (client->greeting == Greeting::none || client->greeting == Greeting::welcomed) {
@@ -214,6 +215,11 @@ void Clients::propose_hello(Client& client) {
 Clients::Client* Clients::find(std::string_view client_id, Instance instance) {
     const auto found = by_key_.find({client_id, instance});
     return found == by_key_.end() ? nullptr : &*found->second;
+}
+
+/// What is in the queue stays counted under the key with which it came.
+void Clients::note_key(Client& client, const Rate& rate) {
+    if (client.pending_bytes == 0) client.key = rate.key_name.empty() ? nullptr : &keys_[rate.key_name];
 }
 
 Clients::Client* Clients::find_welcomed(const Connection& connection, std::string_view client_id, Instance instance,

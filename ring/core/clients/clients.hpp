@@ -179,9 +179,10 @@ private:
 
     // client_requests.cpp: what happens to a request when it comes
     void handle_request(const Connection& connection, const Blob& frame, const Rate& rate = {});
-    void handle_hello(const Connection& connection, const HelloRequest& hello);
+    void handle_hello(const Connection& connection, const HelloRequest& hello, const Rate& rate);
     void handle_push(const Connection& connection, const Blob& frame, const PushRequest& push, const Rate& rate);
     void handle_bye(const Connection& connection, const ByeRequest& bye);
+    void note_key(Client& client, const Rate& rate);
     void judge_later(Client& client, Greeting greeting);
     void judge_hello(Client& client);
     bool welcome(Client& client, const Session& session);

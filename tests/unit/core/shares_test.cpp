@@ -237,6 +237,19 @@ BOOST_AUTO_TEST_CASE(a_key_with_many_ids_gets_no_more_bytes_than_a_key_with_one)
     }
 }
 
+BOOST_AUTO_TEST_CASE(the_hellos_of_a_key_take_its_turn_and_not_one_each) {
+    auto config = one_of_three();
+    config.bid_bytes = 2000;
+    Desk desk{config};
+    desk.greet("bob", "bob", 1);
+    for (int number = 0; number < 1000; ++number)
+        desk.clients.arrived(Desk::line("a"), hello("alice/" + std::to_string(number), 1), {"alice"});
+    desk.words();
+    desk.clients.arrived(Desk::line("bob"), push("bob", 1, 1, {"milk"}), {"bob"});
+    desk.round();
+    BOOST_TEST(desk.context.sessions.find("bob")->last.value == 1U);
+}
+
 BOOST_AUTO_TEST_CASE(a_key_with_many_ids_leaves_half_of_the_memory_and_gets_its_part_back) {
     auto config = small_limits();
     config.clients = 100;
