@@ -90,6 +90,8 @@ void Clients::refuse_after_end(Client& client, const Session& ended) {
     const auto* session = context_.sessions.find(client.client_id);
     client.dropping = true;
     client.accepted = ended.last;
+    if (client.end_owed_for > context_.durable) return;  // or each repeat would take memory while the disk is slow
+    client.end_owed_for = context_.tip.round;
     if (ended.last > ended.inherited) {  // an ack that was sent before may have gone to an older connection
         owe(client, context_.tip.round, Ack{client.client_id, ended.last, ended.sequence, ended.round});
     }

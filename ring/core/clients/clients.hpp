@@ -142,6 +142,7 @@ private:
         bool bye_waits = false;        ///< its bye is in the queue or in a bid
         std::uint64_t look = 0;        ///< for a client in `to_judge_`: the first look that can judge its hello
         Round ack_owed_for;            ///< the last round for which it was owed an ack
+        Round end_owed_for;            ///< the last round after which it was to be told that its session is over
         std::size_t pending_bytes = 0;
         KeyShare* key = nullptr;     ///< under which `pending_bytes` are counted; null: it has no key
         std::uint64_t turn = 0;      ///< of its last request

@@ -130,6 +130,18 @@ BOOST_AUTO_TEST_CASE(a_flood_of_byes_costs_no_more_than_the_window) {
     BOOST_TEST(desk.clients.pending_bytes() <= small_limits().client_limits.window_bytes);
 }
 
+BOOST_AUTO_TEST_CASE(a_flood_of_pushes_to_an_ended_session_costs_one_refusal_for_each_sync) {
+    Desk desk;
+    desk.greet("c", "id", 7);
+    desk.round({bid_of(1, {{desk.birth("id"), bye("id", 7)}})});
+    for (int index = 0; index < 1000; ++index) desk.arrive("c", push("id", 7, 1, {"late"}));
+    BOOST_TEST(desk.silent());
+    desk.durable();
+    BOOST_TEST((desk.only<Reject>().code == RejectCode::session_retired));
+    desk.arrive("c", push("id", 7, 1, {"late"}));
+    BOOST_TEST((desk.only<Reject>().code == RejectCode::session_retired));
+}
+
 BOOST_AUTO_TEST_CASE(a_small_message_does_not_wait_for_the_whole_window_of_another_client) {
     Desk desk;
     desk.greet("bulk", "bulk", 1);
