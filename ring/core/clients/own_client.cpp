@@ -25,7 +25,9 @@ std::vector<Blob> OwnClient::text_arrived(const Connection& connection, const Bl
                       fmt::format("the message has {} bytes; the limit is {}", text.size(), limits.message_bytes));
     }
     if (!is_utf8(text.text())) return refuse(RejectCode::malformed, "plain text must be UTF-8");
-    if (!waiting_.empty() && waiting_bytes_ + text.size() > limits.window_bytes)
+    // As with pushes, a sender gets more only if as much stays free as it has already.
+    const auto sender = group_of(rate.key_name.empty() ? connection.routing_id : rate.key_name);
+    if (!waiting_.empty() && waiting_bytes_ + bytes_of_[sender] + text.size() > limits.window_bytes)
         return refuse(RejectCode::busy, "try again in a moment");
     if (const auto wait = rates_.take(rate, text.size(), context_.now.steady).count(); wait > 0) {
         return refuse(RejectCode::busy, fmt::format("{} may push {} bytes a second; try again in {} ms", rate.key_name,
@@ -33,8 +35,9 @@ std::vector<Blob> OwnClient::text_arrived(const Connection& connection, const Bl
     }
     const bool numbered = greeting_ == Greeting::welcomed;
     if (numbered) last_ = last_.next();
-    waiting_.push_back({connection, numbered ? last_ : ClientSequence{}, text, {}});
+    waiting_.push_back({connection, numbered ? last_ : ClientSequence{}, text, {}, sender});
     waiting_bytes_ += waiting_.back().cost();
+    bytes_of_[sender] += waiting_.back().cost();
     switch (greeting_) {
         case Greeting::none: greeting_ = Greeting::helloed; return {hello()};
         case Greeting::helloed: return {};
@@ -71,7 +74,7 @@ std::vector<Blob> OwnClient::replied(const ClientReply& reply) {
                                    done.connection, TextError{RejectCode::session_retired,
                                                               "written, but its ledger sequence is not known here"}});
                            }
-                           waiting_bytes_ -= done.cost();
+                           release(done);
                            waiting_.pop_front();
                        }
                    },
@@ -119,13 +122,18 @@ Blob OwnClient::push(const Waiting& waiting) const {
                                 {{context_.now.wall_us, waiting.text.text()}}));
 }
 
+void OwnClient::release(const Waiting& waiting) {
+    waiting_bytes_ -= waiting.cost();
+    bytes_of_[waiting.sender] -= waiting.cost();
+}
+
 /// Refuses the texts from `first` on that are not written. Their numbers are used again: either no bid has them, or the
 /// next welcome says where numbers begin.
 void OwnClient::refuse_from(ClientSequence first, RejectCode code, const std::string& why) {
     while (!waiting_.empty() && waiting_.back().written.value == 0 && waiting_.back().sequence >= first) {
         const auto& refused = waiting_.back();
         context_.act(ReplyClient{refused.connection, TextError{code, why}});
-        waiting_bytes_ -= refused.cost();
+        release(refused);
         if (refused.sequence.value != 0) last_ = ClientSequence{refused.sequence.value - 1};
         waiting_.pop_back();
     }

@@ -5,6 +5,7 @@
 #include <deque>
 #include <string>
 
+#include "ring/core/clients/group.hpp"
 #include "ring/core/context.hpp"
 
 namespace anel {
@@ -44,11 +45,13 @@ private:
         ClientSequence sequence;  ///< 0: it has none before the welcome says where numbers begin
         Blob text;
         Sequence written;  ///< its ledger sequence; 0: it is not written yet
+        Group sender;
         [[nodiscard]] std::size_t cost() const { return text.size() + sizeof(Waiting); }
     };
 
     [[nodiscard]] Blob hello() const;
     [[nodiscard]] Blob push(const Waiting& waiting) const;
+    void release(const Waiting& waiting);
     void refuse_from(ClientSequence first, RejectCode code, const std::string& why);
 
     Context& context_;
@@ -57,7 +60,8 @@ private:
     Greeting greeting_ = Greeting::none;
     ClientSequence last_;  ///< the last one that was given to a message
     std::deque<Waiting> waiting_;
-    std::size_t waiting_bytes_ = 0;  ///< of the texts, and of what it costs to keep them
+    std::size_t waiting_bytes_ = 0;     ///< of the texts, and of what it costs to keep them
+    PerGroup<std::size_t> bytes_of_{};  ///< the same for each key, or else for each connection
 };
 
 }  // namespace anel

@@ -205,6 +205,26 @@ BOOST_AUTO_TEST_CASE(greedy_clients_leave_room_for_one_that_has_nothing_waiting)
     BOOST_TEST(desk.silent());
 }
 
+BOOST_AUTO_TEST_CASE(a_flood_of_plain_text_leaves_room_for_the_texts_of_others) {
+    for (const std::string key : {"", "alice"}) {
+        Desk desk{small_limits()};
+        const auto flood = [&] {
+            for (int index = 0; index < 100; ++index) {  // a key may use many connections
+                const auto from = Desk::line(key.empty() ? "flood" : std::to_string(index));
+                desk.clients.arrived(from, Blob::copy(std::string(100, 'x')), {key});
+            }
+            return desk.said_of<TextError>().size();
+        };
+        const auto refused = flood();
+        BOOST_TEST(refused > 0U);
+        desk.arrive("tea", Blob::copy(std::string(1000, 'x')));
+        BOOST_TEST(desk.silent());
+        desk.run();
+        BOOST_TEST(desk.said_of<TextOk>().size() == 101 - refused);
+        BOOST_TEST(flood() == refused, "the sender gets its part back");
+    }
+}
+
 BOOST_AUTO_TEST_CASE(all_client_ids_and_texts_of_a_key_share_its_rate) {
     Desk desk;
     for (const auto* id : {"alice/1", "alice/2", "bob"}) desk.greet(id, id, 1);
