@@ -62,7 +62,7 @@ enum class FeedRefusal {
     other_ledger,      ///< this node has another ledger, or its ledger was repaired since
     removed,           ///< the files that had those bytes were removed
     behind,            ///< this node does not know yet that this many bytes are durable
-    too_many_readers,  ///< too many readers wait at this node already
+    too_many_readers,  ///< too many readers wait at this node, or it has no room for the answer
     shutting_down,     ///< this node is shutting down
     key_needed,        ///< readers of this ring need a key
     unreadable,        ///< this node cannot read its ledger

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <numeric>
 #include <thread>
 
 #include "common/file_watch.hpp"
@@ -29,13 +30,12 @@ constexpr milliseconds close_linger{200};
 constexpr auto key_needed = "readers of this ring need a key: anel key new makes one";
 
 /// How many bytes of output libzmq has not sent yet. Their blobs may outlive the feed.
-using BytesInFlight = std::shared_ptr<std::atomic<std::size_t>>;
+using BytesInFlight = std::shared_ptr<PerGroup<std::atomic<std::uint64_t>>>;
 
-Blob counted(Bytes bytes, const BytesInFlight& in_flight) {
-    const auto size = bytes.size();
-    in_flight->fetch_add(size);
-    const std::shared_ptr<const Bytes> owner{new Bytes{std::move(bytes)}, [in_flight, size](const Bytes* one) {
-                                                 in_flight->fetch_sub(size);
+Blob counted(Bytes bytes, const BytesInFlight& in_flight, Group group) {
+    (*in_flight)[group] += bytes.size();
+    const std::shared_ptr<const Bytes> owner{new Bytes{std::move(bytes)}, [in_flight, group](const Bytes* one) {
+                                                 (*in_flight)[group] -= one->size();
                                                  delete one;
                                              }};
     return Blob{owner, BytesView{*owner}};
@@ -98,7 +98,9 @@ private:
         while (wait()) {
             for (auto& port : ports_) receive_from(*port);
             if (readers_.waiting() > 0 && options_.now() >= look_at_) look();
-            answer(readers_.due({.begin = std::min(mark_.begin, mark_.offset), .end = mark_.offset}, room(),
+            PerGroup<std::uint64_t> in_flight;
+            std::ranges::copy(*in_flight_, in_flight.begin());
+            answer(readers_.due({.begin = std::min(mark_.begin, mark_.offset), .end = mark_.offset}, room(), in_flight,
                                 options_.now()));
             opened_.output.forget_finished();  // a removed file takes space as long as somebody has it open
             options_.figures.waiting = readers_.waiting();
@@ -119,9 +121,9 @@ private:
         polled_.add(stop_.descriptor(), stop);
         auto wakeup = readers_.next_wakeup();
         if (wakeup) {
-            // All that is written is durable, and there is room for another answer: the next write to output.txt is the
+            // All that is written is durable, and no reader waits for room: the next write to output.txt is the
             // next news. In all other cases nothing would wake this thread, so it checks again by itself.
-            const bool told = mark_.all && room() >= limits::feed_answer_bytes_max && options_.now() >= look_at_;
+            const bool told = mark_.all && !readers_.lack_room() && options_.now() >= look_at_;
             if (!told) wakeup = std::min(*wakeup, look_at_);
             else if (writes_.descriptor() >= 0) polled_.add(writes_.descriptor(), written);
         }
@@ -145,14 +147,17 @@ private:
 
     void receive_from(PublicPort& port) {
         while (const auto message = port.receive()) {
-            const auto& request = message->request;
+            const auto& [request, client, descriptor] = *message;
             if (!request) {
                 ++options_.figures.malformed;
-            } else if (keys_needed_ && !port.has_keys()) {
-                options_.guard.count_stranger(&GuardCounters::keyless_readers, peer_address(message->descriptor));
+                continue;
+            }
+            const auto reader = client != nullptr ? client->name : peer_address(descriptor);
+            if (keys_needed_ && client == nullptr) {
+                options_.guard.count_stranger(&GuardCounters::keyless_readers, reader);
                 send(Refusal{request->connection, {FeedRefusal::key_needed, key_needed}});
-            } else if (auto refused =
-                           readers_.add_request(request->connection, request->frame.bytes(), options_.now())) {
+            } else if (auto refused = readers_.add_request(request->connection, group_of(reader),
+                                                           request->frame.bytes(), options_.now())) {
                 send(*refused);
             }
         }
@@ -173,7 +178,7 @@ private:
     }
 
     [[nodiscard]] std::size_t room() const {
-        const auto used = in_flight_->load();
+        const auto used = std::accumulate(in_flight_->begin(), in_flight_->end(), std::size_t{0});
         return limits::feed_bytes_under_way_max - std::min(used, limits::feed_bytes_under_way_max);
     }
 
@@ -201,15 +206,15 @@ private:
         const auto line_end = text.rfind('\n');
         if (line_end != std::string_view::npos) text = text.substr(0, line_end + 1);
         const FeedOutput output{ledger_, portion.offset, mark_.offset, mark_.round, text};
-        if (!send(portion.to, encode(FeedAnswer{output})) || text.empty()) return;
+        if (!send(portion.to, encode(FeedAnswer{output}), portion.group) || text.empty()) return;
         ++options_.figures.answers;
         options_.figures.bytes += text.size();
     }
 
     /// Drops an answer that finds no room, because its reader is gone or does not read. Such a reader asks again.
-    [[nodiscard]] bool send(const Connection& to, Bytes answer) {
+    [[nodiscard]] bool send(const Connection& to, Bytes answer, Group group = 0) {
         auto& port = to.has_key ? ports_.back() : ports_.front();
-        const bool sent = port->send(to, counted(std::move(answer), in_flight_));
+        const bool sent = port->send(to, counted(std::move(answer), in_flight_, group));
         if (!sent) ++options_.figures.dropped;
         return sent;
     }
@@ -233,7 +238,7 @@ private:
     Instant look_at_{};
     milliseconds look_after_ = look_every;
     Bytes bytes_;
-    BytesInFlight in_flight_ = std::make_shared<std::atomic<std::size_t>>(0);
+    BytesInFlight in_flight_ = std::make_shared<BytesInFlight::element_type>();
     std::thread thread_;  ///< last, because it uses all the others
 };
 

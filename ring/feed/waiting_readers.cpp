@@ -6,7 +6,7 @@
 
 namespace anel {
 
-std::optional<Refusal> WaitingReaders::add_request(const Connection& from, BytesView frame, Instant now) {
+std::optional<Refusal> WaitingReaders::add_request(const Connection& from, Group group, BytesView frame, Instant now) {
     const auto refuse = [&](FeedRefusal code, std::string text) { return Refusal{from, {code, std::move(text)}}; };
     auto request = decode_feed_request(frame);
     if (!request) return refuse(FeedRefusal::malformed, request.error().text);
@@ -17,13 +17,19 @@ std::optional<Refusal> WaitingReaders::add_request(const Connection& from, Bytes
                                   ledger_, request->ledger));
     }
     std::erase_if(waiting_, [&](const Waiting& one) { return one.from == from; });
-    if (waiting_.size() >= readers_max_) {
-        return refuse(
-            FeedRefusal::too_many_readers,
-            fmt::format("{} readers wait here, and no more are allowed: read from another node", readers_max_));
-    }
-    waiting_.push_back({from, std::move(*request), now + feed_heartbeat});
-    return std::nullopt;
+    waiting_.push_back({from, group, std::move(*request), now + feed_heartbeat});
+    if (waiting_.size() <= readers_max_) return std::nullopt;
+    PerGroup<std::size_t> places{};
+    for (const auto& one : waiting_) ++places[one.group];
+    const auto most = std::ranges::max(places);
+    const auto newest =
+        std::find_if(waiting_.rbegin(), waiting_.rend(), [&](auto& one) { return places[one.group] == most; });
+    Refusal refusal{
+        std::move(newest->from),
+        {FeedRefusal::too_many_readers,
+         fmt::format("{} readers wait here, and no more are allowed: read from another node", readers_max_)}};
+    waiting_.erase(std::next(newest).base());
+    return refusal;
 }
 
 std::optional<ReaderAnswer> WaitingReaders::answer_to(const Waiting& one, const ByteRange& there, std::uint64_t room,
@@ -39,10 +45,15 @@ std::optional<ReaderAnswer> WaitingReaders::answer_to(const Waiting& one, const 
     }
     if (request.offset < end) {
         const auto bytes = std::min({end - request.offset, request.bytes_max, limits::feed_answer_bytes_max});
-        if (bytes <= room) return Portion{one.from, request.offset, bytes};
-        // There is no room, so the reader waits as if nothing had come. A heartbeat will tell it that this node is up.
+        if (bytes <= room) return Portion{one.from, request.offset, bytes, one.group};
     }
     if (now < one.until) return std::nullopt;
+    if (request.offset < end) {
+        return Refusal{one.from,
+                       {FeedRefusal::too_many_readers,
+                        "other readers have not read what was sent to them, and there is no room for more: read from "
+                        "another node"}};
+    }
     if (request.offset > end) {
         return Refusal{one.from,
                        {FeedRefusal::behind,
@@ -51,15 +62,20 @@ std::optional<ReaderAnswer> WaitingReaders::answer_to(const Waiting& one, const 
     return Portion{one.from, request.offset, 0};
 }
 
-std::vector<ReaderAnswer> WaitingReaders::due(const ByteRange& there, std::uint64_t room, Instant now) {
+std::vector<ReaderAnswer> WaitingReaders::due(const ByteRange& there, std::uint64_t room,
+                                              PerGroup<std::uint64_t> in_flight, Instant now) {
     std::vector<ReaderAnswer> answers;
     std::erase_if(waiting_, [&](const Waiting& one) {
-        auto answer = answer_to(one, there, room, now);
+        auto answer = answer_to(one, there, room - std::min(room, in_flight[one.group]), now);
         if (!answer) return false;
-        if (const auto* portion = std::get_if<Portion>(&*answer)) room -= portion->bytes;
+        if (const auto* portion = std::get_if<Portion>(&*answer)) {
+            room -= portion->bytes;
+            in_flight[one.group] += portion->bytes;
+        }
         answers.push_back(std::move(*answer));
         return true;
     });
+    lack_room_ = std::ranges::any_of(waiting_, [&](const Waiting& one) { return one.request.offset < there.end; });
     return answers;
 }
 

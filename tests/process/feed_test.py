@@ -1,6 +1,7 @@
 """Readers without the volume: each gets the bytes of output.txt, once and all of them, whatever it and the nodes do."""
 
 import asyncio
+import contextlib
 import os
 import random
 import signal
@@ -18,6 +19,7 @@ import zmq
 from common import ANELD, main, push_text, wait_until
 from parts.load import Load, is_stopped, read_output
 from parts.readers import ANEL, Program, RingWithFeeds
+from parts.zmtp import MORE, Raw, frame
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
 
@@ -237,6 +239,32 @@ class Feeds(unittest.TestCase):
             for reader in greedy:
                 reader.close()
             push_text(ring, 0, "still here")
+
+    def test_readers_of_one_address_that_do_not_read_leave_room_for_others(self):
+        with FeedRing(1) as ring, contextlib.ExitStack() as sockets:
+            ring.wait_healthy()
+            for _ in range(30):
+                push_text(ring, 0, "x" * 10_000)
+            ring.wait_end(0, len(read_output(ring)))
+            port = int(ring.feed(0).rsplit(":", 1)[1])
+            request = msgpack.packb([1, "read", "", 0, 2**63])
+
+            def answer_to(address):
+                with Raw(port, address=address) as reader:
+                    reader.read_greeting()
+                    reader.send(request)
+                    return msgpack.unpackb(reader.read_frame())
+            crowd = [sockets.enter_context(Raw(port, receive_buffer=4096, address="127.0.0.9")) for _ in range(150)]
+            for reader in crowd:
+                reader.read_greeting()
+
+            def crowd_has_all_it_can_get():
+                for reader in crowd:
+                    for number in range(6):  # each envelope counts as another reader
+                        reader.socket.sendall(frame(bytes([number]), MORE) + frame(b"", MORE) + frame(request))
+                return answer_to("127.0.0.9")[1:3] == ["reject", "too_many_readers"]
+            wait_until(crowd_has_all_it_can_get, 15, "the crowd's address is sent to another node")
+            self.assertTrue(answer_to("127.0.0.1")[6])
 
     def check_memory(self, pid):
         with open(f"/proc/{pid}/maps", encoding="utf-8") as file:

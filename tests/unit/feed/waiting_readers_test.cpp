@@ -15,13 +15,15 @@ constexpr auto plenty = limits::feed_bytes_under_way_max;
 struct World {
     WaitingReaders readers{"mine", 3};
     Instant now{1h};
+    PerGroup<std::uint64_t> in_flight{};
 
+    /// Readers whose names begin with the same letter are one group.
     std::optional<Refusal> ask(const std::string& who, FeedRead request) {
-        return readers.add_request({who, {}}, encode(request), now);
+        return readers.add_request({who, {}}, static_cast<Group>(who.front()), encode(request), now);
     }
     void must_ask(const std::string& who, FeedRead request) { BOOST_REQUIRE(!ask(who, std::move(request))); }
     std::vector<ReaderAnswer> due(std::uint64_t end, std::uint64_t room = plenty) {
-        return readers.due({0, end}, room, now);
+        return readers.due({0, end}, room, in_flight, now);
     }
 };
 
@@ -95,7 +97,7 @@ BOOST_AUTO_TEST_CASE(what_was_removed_is_refused_and_a_look_says_where_the_rest_
     world.must_ask("a", {"mine", 19, 1000});
     world.must_ask("b", {"mine", 20, 1000});
     world.must_ask("c", {"mine", 0, 0});
-    const auto answers = world.readers.due(there, plenty, world.now);
+    const auto answers = world.readers.due(there, plenty, {}, world.now);
     BOOST_REQUIRE(answers.size() == 3U);
     check_refusal(answers[0], FeedRefusal::removed);
     check_portion(answers[1], "b", 20, 10);
@@ -110,7 +112,7 @@ BOOST_AUTO_TEST_CASE(another_ledger_is_refused) {
 
 BOOST_AUTO_TEST_CASE(rubbish_costs_one_refusal_and_no_place) {
     World world;
-    const auto refused = world.readers.add_request({"a", {}}, as_bytes("rubbish"), world.now);
+    const auto refused = world.readers.add_request({"a", {}}, 0, as_bytes("rubbish"), world.now);
     check_refusal(refused, FeedRefusal::malformed);
     BOOST_TEST(world.readers.waiting() == 0U);
 }
@@ -141,7 +143,36 @@ BOOST_AUTO_TEST_CASE(without_room_readers_wait_in_their_order) {
     check_portion(answers[0], "a", 0, 100);
     check_portion(answers[1], "c", 0, 10);
     BOOST_TEST(world.due(1000, 99).empty());
+    BOOST_TEST(world.readers.lack_room());
+    world.must_ask("d", {"", 1000, 100});
     check_portion(world.due(1000, 100).at(0), "b", 0, 100);
+    BOOST_TEST(!world.readers.lack_room());
+}
+
+BOOST_AUTO_TEST_CASE(a_group_that_has_all_places_gives_up_its_newest) {
+    World world;
+    for (const auto* who : {"a1", "a2", "a3"}) world.must_ask(who, {"", 0, 1000});
+    BOOST_TEST(world.ask("a4", {"", 0, 1000})->to.routing_id == "a4");
+    BOOST_TEST(world.ask("b1", {"", 0, 1000})->to.routing_id == "a3");
+    BOOST_TEST(world.ask("b2", {"", 0, 1000})->to.routing_id == "b2");
+    check_portion(world.due(10).at(2), "b1", 0, 10);
+}
+
+BOOST_AUTO_TEST_CASE(a_group_that_does_not_read_leaves_room_for_others) {
+    World world;
+    world.in_flight['a'] = 800;
+    for (const auto* who : {"a1", "a2", "b"}) world.must_ask(who, {"", 0, 100});
+    const auto answers = world.due(5000, 1000);
+    BOOST_REQUIRE(answers.size() == 2U);
+    check_portion(answers[0], "a1", 0, 100);
+    check_portion(answers[1], "b", 0, 100);
+}
+
+BOOST_AUTO_TEST_CASE(who_finds_no_room_for_a_whole_heartbeat_is_sent_to_another_node) {
+    World world;
+    world.must_ask("a", {"", 0, 100});
+    world.now += feed_heartbeat;
+    check_refusal(world.due(1000, 99).at(0), FeedRefusal::too_many_readers);
 }
 
 BOOST_AUTO_TEST_CASE(all_are_told_when_the_node_leaves) {
