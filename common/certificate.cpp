@@ -83,6 +83,10 @@ Result<Certificate> parse_certificate(std::string_view text) {
         const auto content = trimmed(line);
         if (content.empty() || content.front() == '#') continue;
         if (blanks.find(line.front()) == std::string_view::npos) {
+            // Otherwise `rights = "read"` at the end of a file would be a section, and restrict nothing.
+            if (content != "metadata" && content != "curve")
+                return malformed(
+                    fmt::format("line {}: only metadata and curve may begin a line; indent NAME = \"VALUE\"", number));
             section = content;
         } else if (const auto wrong = read_entry(section, content, certificate); !wrong.empty()) {
             return malformed(fmt::format("line {}: {}", number, wrong));

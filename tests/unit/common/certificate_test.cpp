@@ -69,8 +69,9 @@ BOOST_AUTO_TEST_CASE(what_is_wrong_is_named_with_its_line) {
     BOOST_TEST(error_of("curve\n  public-key = \"" + public_key + "\n") ==
                "line 2: only NAME = \"VALUE\" is allowed here");
     BOOST_TEST(error_of(with("    server")) == "line 2: only NAME = \"VALUE\" is allowed here");
+    for (const auto* line : {"rights = read", "rights: read", "-----BEGIN PRIVATE KEY-----"})
+        BOOST_TEST(error_of(with(line)) == "line 2: only metadata and curve may begin a line; indent NAME = \"VALUE\"");
     BOOST_TEST(error_of(with("    a = 1\n    a = 2")) == "line 3: a appears twice");
-    BOOST_TEST(error_of("-----BEGIN PRIVATE KEY-----\nMC4CAQAw\n") == "it has no public-key");
     BOOST_TEST(error_of("curve\n  private-key = \"" + secret_key + "\"\n") ==
                "line 2: only metadata, and public-key and secret-key under curve, are allowed");
 }
