@@ -36,6 +36,8 @@ Result<Certificate> make_certificate(const KeyOptions& options) {
         return refusal(fmt::format("'{}' is not a valid client name: use 1 to 40 letters, digits, '.', '_' and '-'",
                                    options.name));
     }
+    if ((options.ids + options.rights).find_first_of("\"\r\n") != std::string::npos)
+        return refusal("--ids and --rights must not contain quotes or line ends");
     auto pair = ANEL_TRY(new_key_pair());
     Certificate made{pair.shown, pair.secret, {}};
     made.metadata["ids"] = options.ids.empty() ? fmt::format("{0}, {0}/*", options.name) : options.ids;

@@ -211,6 +211,8 @@ class Keys(unittest.TestCase):
         for arguments, why in [(["key", "new", "../alice"], "not a valid client name"),
                                (["key", "new", "bob", "--ids", "a*b"], "ids 'a*b'"),
                                (["key", "new", "bob", "--rights", "write"], "rights 'write'"),
+                               (["key", "new", "bob", "--ids", '"bob"'], "must not contain quotes"),
+                               (["key", "new", "bob", "--rights", "read\r"], "or line ends"),
                                (["key", "new"], "the NAME of a client"),
                                (["key", "list", "bob"], "list takes none"),
                                (["key", "new", "bob", "--data", "nowhere"], "nowhere is missing"),
