@@ -20,7 +20,7 @@ namespace {
 struct KeyOptions {
     std::string action;
     std::string name;
-    std::string data = default_data_folder();
+    std::string data;  ///< empty: none was named
     std::string ids;
     std::string rights;
     std::string rate;
@@ -135,8 +135,14 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptio
 }
 
 /// @return the exit code
-Result<int> do_action(const KeyOptions& options) {
+Result<int> do_action(KeyOptions options) {
     FileSystem files;
+    if (options.data.empty()) {
+        options.data = default_data_folder();
+        // A key that was made in the wrong folder would seem to close a ring that stays open.
+        if (std::error_code ignored; options.data == "." && !std::filesystem::exists(ledger_folder, ignored))
+            return refusal("this folder has no ledger: name the ring's data folder with --data or ANEL_DATA");
+    }
     if ((options.action == "list") != options.name.empty()) {
         return refusal("new and remove take the NAME of a client, and list takes none");
     }

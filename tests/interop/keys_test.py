@@ -196,6 +196,13 @@ class Keys(unittest.TestCase):
         self.anel("key", "remove", "bob", "--open")
         self.assertIn("serves everybody", self.anel("key", "list"))
 
+    def test_no_key_is_made_for_a_folder_that_was_only_guessed(self):
+        self.data = ""
+        self.assertIn("name the ring's data folder", self.anel("key", "new", "alice", code=2))
+        self.assertEqual(os.listdir(self.folder), ["data"])
+        self.anel("key", "new", "alice", "--data", ".")
+        self.anel("key", "new", "bob")
+
     def test_no_file_is_overwritten(self):
         self.anel("key", "new", "alice")
         before = pathlib.Path(self.path("alice.key_secret")).read_bytes()
