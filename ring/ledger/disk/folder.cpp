@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fnmatch.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/vfs.h>
@@ -56,10 +57,15 @@ Result<void> check_part(const Folders& folders, const std::filesystem::path& par
 }
 
 Result<void> check_parts(const Folders& folders) {
-    ANEL_TRY(check_part(folders, folders.path / "output.txt"));
+    std::error_code problem;
+    std::filesystem::directory_iterator file{folders.path, problem};
+    for (; file != std::filesystem::directory_iterator{}; file.increment(problem)) {
+        const auto name = file->path().filename().string();  // output.txt, or a finished one such as output.000001.txt
+        if (name == "output.txt" || ::fnmatch("output.[0-9]*.txt", name.c_str(), 0) == 0)
+            ANEL_TRY(check_part(folders, file->path()));
+    }
     const auto anel = folders.path / ledger_folder;
     ANEL_TRY(check_part(folders, anel));
-    std::error_code problem;
     std::filesystem::recursive_directory_iterator part{anel, problem};
     for (; part != std::filesystem::recursive_directory_iterator{}; part.increment(problem)) {
         // Emacs, for example, makes a link with such a name while somebody edits a file.

@@ -213,8 +213,8 @@ BOOST_AUTO_TEST_CASE(no_part_of_it_is_a_mount_of_its_own) {
 }
 
 BOOST_AUTO_TEST_CASE(no_part_of_it_is_a_link_or_a_special_file) {
-    for (const std::string part :
-         {"output.txt", ".anel", ".anel/ledger", ".anel/journal/1", ".anel/nodes/3", ".anel/clients/eve.key"}) {
+    for (const std::string part : {"output.txt", "output.000001.txt", ".anel", ".anel/ledger", ".anel/journal/1",
+                                   ".anel/nodes/3", ".anel/clients/eve.key"}) {
         const Folder folder;
         static_cast<void>(must_grant(*must_open(options_for(folder)), 0));
         const auto at = folder.path() / part;
