@@ -47,6 +47,11 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
     watch(anel, IN_CREATE | IN_MOVE | IN_DELETE | IN_ATTRIB);
     watch(anel / clients_folder, comes_or_goes);
     watch(secret_clients_folder, comes_or_goes);
+    // A folder hears nothing of a file that is mounted in it.
+    std::error_code problem;
+    std::filesystem::directory_iterator secret{secret_clients_folder, problem};
+    for (; secret != std::filesystem::directory_iterator{}; secret.increment(problem))
+        watch(*secret, IN_CLOSE_WRITE | IN_ATTRIB);
     FileSystem files;
     const auto folders = open_key_folders(data_);
     const auto key_files = folders ? client_files(*folders) : tl::unexpected{folders.error()};
@@ -72,10 +77,8 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
         if (!made) missed("other nodes may serve clients without a key", made.error());
     }
     for (const auto& file : *key_files) {
-        // A folder hears nothing of a file that is mounted in it.
-        if (file.is_secret) watch(file.path, IN_CLOSE_WRITE | IN_ATTRIB);
-        if (auto client = read_client(file)) keys.clients[client->key] = {file.name, std::move(client->rights)};
-        else missed(fmt::format("client {} is not let in", file.name), client.error());
+        if (file.rights) keys.clients[file.key] = {file.name, *file.rights};
+        else missed(fmt::format("client {} is not let in", file.name), file.rights.error());
     }
     return keys;
 }

@@ -95,12 +95,12 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
     auto list = nlohmann::json::array();
     for (const auto& file : files) {
         const auto& name = file.name;
-        const auto client = read_client(file);
-        if (!client) {
-            exit_code = fail("key", fmt::format("{} is not let in: {}", name, client.error().text), exit_incomplete);
+        if (!file.rights) {
+            exit_code =
+                fail("key", fmt::format("{} is not let in: {}", name, file.rights.error().text), exit_incomplete);
             continue;
         }
-        const auto& [ids, push, read, rate] = client->rights;
+        const auto& [ids, push, read, rate] = *file.rights;
         const auto* may = !push ? "read" : read ? "push, read" : "push";
         const auto limit = rate == 0 ? "" : fmt::format("; {} bytes per second at each node", rate);
         if (!options.json) fmt::print("{}: may {} as {}{}\n", name, may, fmt::join(ids, ", "), limit);
@@ -117,7 +117,7 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
 Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptions& options) {
     const auto all = ANEL_TRY(client_files(folders));
     for (const auto& file : all) {
-        if (!file.is_secret || file.name != options.name || !read_client(file)) continue;
+        if (!file.is_secret || file.name != options.name || !file.rights) continue;
         return refusal(fmt::format("{} is a secret: empty the file that it is made from", file.path.string()));
     }
     const bool is_last = all.size() == 1 && all.front().name == options.name && !all.front().is_secret;
@@ -131,6 +131,15 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptio
     if (!removed)
         return refusal(fmt::format("{} has no key; anel key list lists the clients that have one", options.name));
     if (is_last) ANEL_TRY(let_everybody_in(files, folders));
+    const auto gone = std::ranges::find(all, options.name, &ClientFile::name);
+    const auto left = ANEL_TRY(client_files(folders));
+    for (const auto& file : left) {
+        if (!file.rights || gone == all.end() || file.key != gone->key) continue;
+        return fail("key",
+                    fmt::format("{} is still let in, because {} has the same key: remove that, too", options.name,
+                                file.path.string()),
+                    exit_incomplete);
+    }
     return exit_success;
 }
 
@@ -176,7 +185,7 @@ Command key_command() {
     command.footer =
         "Once any client has a key, nodes serve only clients with a key. Nodes need no restart.\n"
         "`new` writes NAME.key_secret into the current folder; that file is all the client needs.\n"
-        "Exit code: 0 done, 1 a file cannot be read or written, 2 usage (nothing was done).\n\n"
+        "Exit code: 0 done, 1 a file cannot be used or a removed key has a copy, 2 usage (nothing was done).\n\n"
         "Example:\n  anel key new alice --data shared_data\n"
         "  anel send --key alice.key_secret \"hello, ring\"";
     return command;

@@ -81,6 +81,21 @@ Result<std::vector<std::string>> names_in(int parent, const char* path, const st
 
 std::string file_of(const std::string& name) { return fmt::format("{}{}", name, ending); }
 
+Result<Certificate> read_client(const std::filesystem::path& file, bool is_secret) {
+    std::error_code ignored;
+    // Compose mounts each secret by itself, so the container still sees a file that was deleted on the host.
+    if (hard_link_count(file, ignored) == 0) {
+        return failure(ErrorCode::malformed, fmt::format("{} was deleted or replaced on the host", file.string()));
+    }
+    // A pipe would stop the node that reads it, and no node would hear that the target of a link was deleted. The
+    // secrets of Kubernetes are links, but it changes their folder with each update.
+    const auto kind = is_secret ? status(file, ignored) : symlink_status(file, ignored);
+    if (exists(kind) && !is_regular_file(kind)) {
+        return failure(ErrorCode::malformed, fmt::format("{} is not a plain file", file.string()));
+    }
+    return read_certificate(file);
+}
+
 }  // namespace
 
 Result<Descriptor> make_key_folder(FileSystem& files, const Folders& folders, int parent, const char* name) {
@@ -134,29 +149,24 @@ Result<std::vector<std::string>> clients_let_in(const Folders& folders) {
 
 Result<std::vector<ClientFile>> client_files(const Folders& folders) {
     std::vector<ClientFile> files;
+    std::map<std::string, std::string> first_with;  // the path, by the key
+    const auto add = [&](const std::string& name, const std::filesystem::path& folder, bool is_secret) {
+        auto& file = files.emplace_back(ClientFile{name, folder / file_of(name), is_secret});
+        file.rights = read_client(file.path, is_secret).and_then([&](const Certificate& certificate) {
+            file.key = certificate.public_key;
+            return rights_of(certificate, name);
+        });
+        if (!file.rights || first_with.emplace(file.key, file.path.string()).second) return;
+        file.rights = failure(ErrorCode::malformed, fmt::format("{} has the same key as {}: remove one of them",
+                                                                file.path.string(), first_with[file.key]));
+    };
     const auto own = ANEL_TRY(clients_let_in(folders));
-    for (const auto& name : own) files.push_back({name, folders.path / ledger_folder / clients_folder / file_of(name)});
+    for (const auto& name : own) add(name, folders.path / ledger_folder / clients_folder, false);
     // `/run/secrets` may be another program's, and closed to this user. That must not close the ring.
-    const std::filesystem::path folder{secret_clients_folder};
-    if (std::error_code ignored; !exists(folder, ignored)) return files;
+    if (std::error_code ignored; !std::filesystem::exists(secret_clients_folder, ignored)) return files;
     const auto secrets = ANEL_TRY(names_in(AT_FDCWD, secret_clients_folder, secret_clients_folder));
-    for (const auto& name : secrets) files.push_back({name, folder / file_of(name), true});
+    for (const auto& name : secrets) add(name, secret_clients_folder, true);
     return files;
-}
-
-Result<LetIn> read_client(const ClientFile& client) {
-    const auto& file = client.path;
-    // Compose mounts each secret by itself, so the container still sees a file that was deleted on the host.
-    if (std::error_code ignored; std::filesystem::hard_link_count(file, ignored) == 0) {
-        return failure(ErrorCode::malformed, fmt::format("{} was deleted or replaced on the host", file.string()));
-    }
-    // A pipe would stop the node that reads it.
-    if (std::error_code ignored; std::filesystem::is_fifo(file, ignored)) {
-        return failure(ErrorCode::malformed, fmt::format("{} is a pipe", file.string()));
-    }
-    const auto certificate = ANEL_TRY(read_certificate(file));
-    const auto rights = ANEL_TRY(rights_of(certificate, client.name));
-    return LetIn{certificate.public_key, rights};
 }
 
 Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string& name,

@@ -43,16 +43,12 @@ inline constexpr const char* nobody_has_a_key =
 struct ClientFile {
     std::string name;  ///< of its client
     std::filesystem::path path;
-    bool is_secret = false;  ///< it is in `secret_clients_folder`, where Anel can neither make nor remove it
+    bool is_secret;                 ///< it is in `secret_clients_folder`, where Anel can neither make nor remove it
+    std::string key{};              ///< its public half; empty: the file cannot be read
+    Result<ClientRights> rights{};  ///< `malformed`, `io_failed`: the file lets nobody in
 };
-/// The files of these clients, and then those among the secrets.
+/// Reads the files of these clients, and then those among the secrets. Of several with one key, only the first is used.
 [[nodiscard]] Result<std::vector<ClientFile>> client_files(const Folders& folders);
-/// One of them: its public key, and what it may do. `malformed`, `io_failed`: its file cannot be used.
-struct LetIn {
-    std::string key;
-    ClientRights rights;
-};
-[[nodiscard]] Result<LetIn> read_client(const ClientFile& file);
 /// False: a client with this name is already let in.
 [[nodiscard]] Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string& name,
                                   const Certificate& certificate);

@@ -9,6 +9,7 @@ import asyncio
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -202,6 +203,21 @@ class Keys(unittest.TestCase):
         self.assertEqual(os.listdir(self.folder), ["data"])
         self.anel("key", "new", "alice", "--data", ".")
         self.anel("key", "new", "bob")
+
+    def test_a_copy_of_a_key_file_is_named_and_does_not_outlive_it_in_silence(self):
+        self.anel("key", "new", "alice")
+        original = self.path("data", ".anel", "clients", "alice.key")
+        for copy in "alice-old.key", "a-copy.key":  # files are read in the order of their names
+            copied = shutil.copy(original, original.replace("alice.key", copy))
+            self.assertRegex(self.anel("key", "list", code=1), "is not let in: .* has the same key as")
+            self.assertRegex(self.anel("key", "remove", "alice", code=1), f"alice is still let in, because .*/{copy}")
+            os.rename(copied, original)
+
+    def test_a_link_to_a_key_file_lets_nobody_in(self):
+        self.anel("key", "new", "alice")
+        original = self.path("data", ".anel", "clients", "alice.key")
+        os.symlink(shutil.move(original, self.folder), original)
+        self.assertIn("alice.key is not a plain file", self.anel("key", "list", code=1))
 
     def test_no_file_is_overwritten(self):
         self.anel("key", "new", "alice")

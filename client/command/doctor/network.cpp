@@ -128,7 +128,7 @@ std::optional<Finding> judge_keys(const std::string& data, const std::string& li
     if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
     const auto clients = client_files(*folders);
     if (!clients) return Finding{Level::warn, "client keys", data, "no client is served: " + clients.error().text};
-    const auto usable = std::ranges::count_if(*clients, [](const auto& file) { return read_client(file).has_value(); });
+    const auto usable = std::ranges::count_if(*clients, [](const auto& file) { return file.rights.has_value(); });
     if (usable < std::ssize(*clients)) {
         return Finding{Level::warn, "client keys", data,
                        fmt::format("only {} of {} can be used; anel key list says why", usable, clients->size())};
