@@ -45,6 +45,7 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
         if (!watch_.add(path, events) && exists(path, ignored)) keys.certain = false;
     };
     watch(anel, IN_CREATE | IN_MOVE | IN_DELETE | IN_ATTRIB);
+    watch(anel / server_secret, IN_CLOSE_WRITE);
     watch(anel / clients_folder, comes_or_goes);
     watch(secret_clients_folder, comes_or_goes);
     // A folder hears nothing of a file that is mounted in it.

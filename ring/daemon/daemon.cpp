@@ -76,8 +76,10 @@ void Daemon::take_turn() {
 
 void Daemon::reload_keys() {
     const auto keys = parts_.read_keys();
+    const auto for_clients = parts_.transport.clients_are(keys);
+    serves_keys_ = !keys.needed || (for_clients && parts_.transport.has_key_port() && !keys.clients.empty());
     std::string trouble;
-    for (const auto& told : {parts_.transport.clients_are(keys), parts_.tell_feed(keys)}) {
+    for (const auto& told : {for_clients, parts_.tell_feed(keys)}) {
         if (!told) trouble += (trouble.empty() ? "" : "; ") + told.error().text;
     }
     if (!trouble.empty() && trouble != keys_trouble_)
@@ -168,9 +170,10 @@ bool Daemon::answer_question(const ClientArrived& arrived) {
 }
 
 Report Daemon::report() const {
-    return {
-        parts_.node.status(), observer_.counters(),        observer_.histograms(),         observer_.token(),
-        observer_.views(),    parts_.transport.counters(), parts_.transport.keys_needed(), parts_.transport.is_open()};
+    auto node = parts_.node.status();
+    if (node.readiness == Readiness::ready && !serves_keys_) node.readiness = Readiness::no_keys;
+    return {std::move(node),   observer_.counters(),        observer_.histograms(),         observer_.token(),
+            observer_.views(), parts_.transport.counters(), parts_.transport.keys_needed(), parts_.transport.is_open()};
 }
 
 void Daemon::step(Input input) {

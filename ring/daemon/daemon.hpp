@@ -117,6 +117,7 @@ private:
     Observer observer_;
     std::optional<Instant> reload_keys_at_;  ///< when to read the keys again, after an error or without a watch
     std::string keys_trouble_;               ///< why a port for keys could not be opened the last time
+    bool serves_keys_ = true;                ///< a client with a key can push here, or none needs one
     bool was_open_ = false;                  ///< when the keys were last read
     std::vector<Connection> status_asked_;
     std::set<Connection> listeners_;  ///< clients that are told when the list of living nodes changes

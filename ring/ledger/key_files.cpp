@@ -13,7 +13,6 @@ namespace anel {
 namespace {
 
 constexpr std::string_view ending = ".key";
-constexpr const char* server_secret = "server.key_secret";
 constexpr const char* server_public = "server.key";
 constexpr const char* page_secret = "page.token";
 constexpr std::size_t token_letters = 32;

@@ -9,6 +9,8 @@
 
 namespace anel {
 
+/// In `.anel`. The key pair of the nodes.
+inline constexpr const char* server_secret = "server.key_secret";
 /// In `.anel`. Each client that may connect has a file NAME.key there.
 inline constexpr const char* clients_folder = "clients";
 /// More such files may be here, as secrets of Compose or Kubernetes.

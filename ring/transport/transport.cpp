@@ -59,7 +59,13 @@ Result<void> Transport::clients_are(const ClientKeys& keys) {
     admission_.clients_are(keys);
     clients_.clients_are(keys);
     if (clients_with_keys_) clients_with_keys_->clients_are(keys);
-    if (clients_with_keys_ || !keys.own) return {};
+    if (!keys.own) return {};
+    if (clients_with_keys_) {
+        if (keys.own->shown == shown_to_clients_) return {};
+        return failure(ErrorCode::bad_configuration,
+                       ".anel/server.key_secret has changed, and this node still has the old key: restart it");
+    }
+    shown_to_clients_ = keys.own->shown;
     const auto at = ANEL_TRY(encrypted({options_.bind_host, clients_.port()}));
     try {
         clients_with_keys_ =

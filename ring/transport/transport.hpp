@@ -51,11 +51,12 @@ public:
     /// so it gets its answer after the next nodes_are().
     [[nodiscard]] bool newcomer_waits() const { return admission_.waits_for_register(); }
 
-    /// Sets the clients that have keys. If there are any, opens their port. `address_in_use`, `bad_configuration`.
+    /// Sets the clients that have keys. If there are any, opens their port. `address_in_use`. `bad_configuration`: it cannot be opened, or is open with another key.
     [[nodiscard]] Result<void> clients_are(const ClientKeys& keys);
 
     /// Whether clients without a key are refused.
     [[nodiscard]] bool keys_needed() const { return clients_.keys_needed(); }
+    [[nodiscard]] bool has_key_port() const { return clients_with_keys_ != nullptr; }
     /// Whether other machines can reach this node, and may push without a key.
     [[nodiscard]] bool is_open() const { return !keys_needed() && listens_on_network(options_.bind_host); }
 
@@ -115,7 +116,8 @@ private:
     ControlPort control_;
     ClientPort clients_;
     std::unique_ptr<ClientPort> clients_with_keys_;  ///< none: no client has a key
-    bool keys_first_ = false;                        ///< which of the two ports was asked first last time
+    std::string shown_to_clients_;  ///< the public key of that port, which cannot change while it is open
+    bool keys_first_ = false;       ///< which of the two ports was asked first last time
     Peers peers_;
     Links links_;
     ZapHandler admission_;  ///< after the ports: a context has one, and open() may have to try several ports

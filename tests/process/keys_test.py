@@ -95,8 +95,26 @@ class Keys(unittest.TestCase):
                 ring.anel_key("new", "alice")
                 wait_until(lambda: "cannot be served here" in ring.log_tail(0), 30, "the node finds the port taken")
                 wait_until(lambda: ring.text(0).startswith("ERR key_needed"), 30, "the node needs keys")
+                self.assertIn("clients with keys cannot be served", ring.status(0, 30)["refuses_because"])
             with anel.Client(ring.addresses(), key=ring.key("alice")) as client:
                 client.push("at last").result(30)
+            self.assertTrue(ring.status(0, 30)["taking_pushes"])
+
+    def test_a_node_whose_key_pair_is_overwritten_asks_for_a_restart(self):
+        with RingWithKeys(nodes=1) as ring:
+            ring.anel_key("new", "alice")
+            wait_until(lambda: '"durable":1' in ring.send("--key", ring.key("alice"), "in"), 30, "keys are known")
+            other = pathlib.Path(ring.folder, "other")
+            other.mkdir()
+            ring.anel("key", "new", "bob", "--data", str(other), cwd=ring.folder).check_returncode()
+            for name in "clients/bob.key", "server.key", "server.key_secret":
+                shutil.copy(other / ".anel" / name, os.path.join(ring.data, ".anel", name))
+            wait_until(lambda: "still has the old key: restart it" in ring.log_tail(0), 30, "the node says so")
+            self.assertFalse(ring.status(0, 30)["taking_pushes"])
+            ring.stop()
+            ring.start()
+            with anel.Client(ring.addresses(), key=ring.key("bob")) as client:
+                client.send("with the new key", timeout=30)
 
     def test_one_key_cannot_take_all_connections_from_many_addresses(self):
         self.bob_is_served_beside(lambda number: ("alice", f"127.0.1.{number + 1}"))
