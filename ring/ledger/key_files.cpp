@@ -111,7 +111,9 @@ Result<Folders> open_key_folders(const std::filesystem::path& data) {
 
 Result<Certificate> server_certificate(FileSystem& files, const Folders& folders, const Certificate& fresh) {
     const auto path = folders.path / ledger_folder / server_secret;
-    ANEL_TRY(write_missing_key(files, folders.anel.get(), server_secret, text_of(fresh)));
+    // If only the secret half is gone, a new pair would lock out every client.
+    if (!ANEL_TRY(is_named(folders.anel.get(), server_public)))
+        ANEL_TRY(write_missing_key(files, folders.anel.get(), server_secret, text_of(fresh)));
     auto pair = ANEL_TRY(read_certificate(path));
     if (pair.secret_key.empty()) {
         return failure(ErrorCode::malformed, fmt::format("{} has no secret-key", path.string()));

@@ -116,6 +116,17 @@ class Keys(unittest.TestCase):
             with anel.Client(ring.addresses(), key=ring.key("bob")) as client:
                 client.send("with the new key", timeout=30)
 
+    def test_a_secret_half_that_is_gone_is_not_replaced_by_one_that_no_client_knows(self):
+        with RingWithKeys(nodes=1) as ring:
+            ring.anel_key("new", "alice")
+            wait_until(lambda: '"durable":1' in ring.send("--key", ring.key("alice"), "in"), 30, "keys are known")
+            secret = os.path.join(ring.data, ".anel", "server.key_secret")
+            os.remove(secret)
+            wait_until(lambda: f"cannot read {secret}" in ring.log_tail(0), 30, "the node says so")
+            self.assertTrue(ring.status(0, 30)["taking_pushes"], "it still has the pair")
+            self.assertIn(f"cannot read {secret}", ring.anel("key", "new", "bob", "--data", ring.data, cwd=ring.folder).stderr)
+            self.assertFalse(os.path.exists(secret))
+
     def test_one_key_cannot_take_all_connections_from_many_addresses(self):
         self.bob_is_served_beside(lambda number: ("alice", f"127.0.1.{number + 1}"))
 
