@@ -1,8 +1,11 @@
 // What clients say to a node, one request after the other, and who may say what.
 #include <fmt/format.h>
 
+#include <numeric>
+
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/token/round_builder.hpp"
+#include "ring/feed/waiting_readers.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/transport/frames.hpp"
 #include "ring/transport/guard/client_keys.hpp"
@@ -142,6 +145,50 @@ std::vector<Bytes> conversations() {
     return {bytes};
 }
 
+/// The input plays readers of the feed, the output that grows and is removed, and the time.
+void read_readers(BytesView bytes) {
+    constexpr std::uint64_t room_max = 1000;
+    WaitingReaders readers{"mine", 4};
+    std::map<std::string, std::uint64_t> asked;  // the offset that each reader waits for
+    PerGroup<std::uint64_t> in_flight{};
+    ByteRange there{};
+    Instant now{};
+    const auto answer_all = [&] {
+        const auto used = std::accumulate(in_flight.begin(), in_flight.end(), std::uint64_t{0});
+        for (const auto& answer : readers.due(there, room_max - used, in_flight, now)) {
+            const auto request = asked.extract(std::visit([](auto& one) { return one.to.routing_id; }, answer));
+            require(!request.empty(), "a request has one answer");
+            const auto* portion = std::get_if<Portion>(&answer);
+            if (portion == nullptr || portion->bytes == 0) continue;
+            require(portion->offset == request.mapped() && portion->offset >= there.begin &&
+                        portion->offset + portion->bytes <= there.end,
+                    "a reader gets what it asked for, if it is durable and not removed");
+            in_flight[portion->group] += portion->bytes;
+        }
+        require(std::accumulate(in_flight.begin(), in_flight.end(), std::uint64_t{0}) <= room_max,
+                "answers fit their room");
+    };
+    for (ByteReader input{bytes}; input.ok() && input.left() > 0;) {
+        const auto next = [&] { return input.number<std::uint8_t>(); };
+        const auto reader = next() % 8;
+        const FeedRead read{"", std::uint64_t{next()} * 8, next()};
+        asked[std::to_string(reader)] = read.offset;
+        const auto refusal =
+            readers.add_request({std::to_string(reader), {}}, static_cast<Group>(reader % 3), encode(read), now);
+        require(!refusal || asked.erase(refusal->to.routing_id) == 1, "only who waits is refused");
+        require(readers.waiting() == asked.size() && asked.size() <= 4, "places stay within their limit");
+        there.end += next() % 32U;
+        there.begin = std::min<std::uint64_t>(there.end, there.begin + next() % 4U);
+        now += std::chrono::milliseconds{next()};
+        in_flight[next() % 8U] = 0;
+        if (next() % 2 == 0) answer_all();
+    }
+    now += feed_heartbeat;
+    answer_all();
+    require(asked.empty(), "every reader hears something within a heartbeat");
+}
+std::vector<Bytes> readers() { return {Bytes(64, std::byte{2})}; }
+
 /// The guard and the core read a request with different functions. They must agree on whom it speaks for.
 void read_guarded_request(BytesView input) {
     const KnownClient alice{"alice", {{"alice", "alice/*"}}};
@@ -186,6 +233,7 @@ std::vector<Bytes> envelopes() {
 
 std::vector<Target> conversation_targets() {
     return {{"conversation", read_conversation, conversations},
+            {"readers", read_readers, readers},
             {"guard", read_guarded_request, guarded_requests},
             {"envelope", read_envelope, envelopes}};
 }
