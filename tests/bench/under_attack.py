@@ -2,9 +2,9 @@
 
     /usr/bin/python3 under_attack.py FOLDER_OF_BINARIES [PAIRS [NAME...]]
 
-Each pair is one run without the strangers and one with them, on the same ring; the two take turns to be first. The
-strangers share the processors with the ring, so a part of what is lost is what they need themselves. All rows take
-25 minutes, and the largest one 30 GB of disk.
+There are eight pairs at least. Each is one run without the strangers and one with them, on the same ring; the two take
+turns to be first. The strangers share the processors with the ring, so a part of what is lost is what they need
+themselves. All rows take 25 minutes, and the largest one 30 GB of disk.
 """
 
 import functools
@@ -106,7 +106,7 @@ def measured(place, pairs, function, count, port="PORT", seconds=SECONDS):
 
 
 def main():
-    pairs = max(2, int(sys.argv[2])) if len(sys.argv) > 2 else 8
+    pairs = max(8, int(sys.argv[2])) if len(sys.argv) > 2 else 8
     place = measure.Place(sys.argv[1], os.path.join(HERE, "..", "..", "build", "bench", "work"), settles=False)
     rows = [(name, *measured(place, pairs, *ATTACKS[name])) for name in sys.argv[3:] or ATTACKS]
     print(markdown(("strangers", "left to five clients", "left of the output", "MiB", "threads", "open files"), rows))
