@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Reading a message of several frames is far more work if it is the first message of its connection: libzmq then tells its I/O
-# thread after each frame that there is room again, and wakes it with a system call whenever it sleeps. It means to do so after
-# every (high-water mark / 2) whole messages, and the count of those stands still within a message. So the same happens to the
-# message after each such number, and to none in between.
+# Reading a message of several frames is far more work if it is the first message of its connection: libzmq then tells
+# its I/O thread after each frame that there is room again, and wakes it with a system call whenever it sleeps. It means
+# to do so after every (high-water mark / 2) whole messages, and the count of those stands still within a message. So
+# the same happens to the message after each such number, and to none in between.
 # Needs Debian's python3-zmq.
 set -euo pipefail
 /usr/bin/python3 -c 'import zmq' 2>/dev/null || { echo "needs: apt-get install python3-zmq"; exit 2; }

@@ -228,8 +228,7 @@ private:
     std::string ledger_;
     DurableEnd end_;
     WaitingReaders readers_;
-    std::vector<std::unique_ptr<PublicPort>>
-        ports_;  ///< the one for readers without keys, and later one for the others
+    std::vector<std::unique_ptr<PublicPort>> ports_;  ///< the plain one, and later the encrypted one
     bool keys_needed_;
     Mailbox<std::monostate> stop_;
     FileWatch writes_;  ///< to the newest file of the output. If none are reported, each heartbeat checks

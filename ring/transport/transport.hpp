@@ -51,7 +51,8 @@ public:
     /// so it gets its answer after the next nodes_are().
     [[nodiscard]] bool newcomer_waits() const { return admission_.waits_for_register(); }
 
-    /// Sets the clients that have keys. If there are any, opens their port. `address_in_use`. `bad_configuration`: it cannot be opened, or is open with another key.
+    /// Sets the clients that have keys. If there are any, opens their port. `address_in_use`. `bad_configuration`: it
+    /// cannot be opened, or is open with another key.
     [[nodiscard]] Result<void> clients_are(const ClientKeys& keys);
 
     /// Whether clients without a key are refused.
