@@ -98,10 +98,7 @@ private:
         while (wait()) {
             for (auto& port : ports_) receive_from(*port);
             if (readers_.waiting() > 0 && options_.now() >= look_at_) look();
-            PerGroup<std::uint64_t> in_flight;
-            std::ranges::copy(*in_flight_, in_flight.begin());
-            answer(readers_.due({.begin = std::min(mark_.begin, mark_.offset), .end = mark_.offset}, room(), in_flight,
-                                options_.now()));
+            answer_due();
             opened_.output.forget_finished();  // a removed file takes space as long as somebody has it open
             options_.figures.waiting = readers_.waiting();
         }
@@ -177,9 +174,13 @@ private:
         look_at_ = options_.now() + look_after_;
     }
 
-    [[nodiscard]] std::size_t room() const {
-        const auto used = std::accumulate(in_flight_->begin(), in_flight_->end(), std::size_t{0});
-        return limits::feed_bytes_under_way_max - std::min(used, limits::feed_bytes_under_way_max);
+    void answer_due() {
+        PerGroup<std::uint64_t> in_flight;
+        std::ranges::copy(*in_flight_, in_flight.begin());
+        const auto used = std::accumulate(in_flight.begin(), in_flight.end(), std::size_t{0});
+        const auto room = limits::feed_bytes_under_way_max - std::min(used, limits::feed_bytes_under_way_max);
+        const ByteRange there{.begin = std::min(mark_.begin, mark_.offset), .end = mark_.offset};
+        answer(readers_.due(there, room, in_flight, options_.now()));
     }
 
     void answer(const std::vector<ReaderAnswer>& answers) {
