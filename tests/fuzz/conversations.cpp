@@ -175,7 +175,7 @@ void read_readers(BytesView bytes) {
         asked[std::to_string(reader)] = read.offset;
         const auto refusal =
             readers.add_request({std::to_string(reader), {}}, static_cast<Group>(reader % 3), encode(read), now);
-        require(!refusal || asked.erase(refusal->to.routing_id) == 1, "only who waits is refused");
+        require(!refusal || asked.erase(refusal->to.routing_id) == 1, "a refusal goes to a waiting reader");
         require(readers.waiting() == asked.size() && asked.size() <= 4, "places stay within their limit");
         there.end += next() % 32U;
         there.begin = std::min<std::uint64_t>(there.end, there.begin + next() % 4U);

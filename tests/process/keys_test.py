@@ -39,6 +39,9 @@ class RingWithKeys(RingWithFeeds):
         done = self.anel("send", "--retry-for", "2", "--json", *arguments)
         return done.stdout + done.stderr
 
+    def wait_served(self, name):
+        wait_until(lambda: '"durable":1' in self.send("--key", self.key(name), "in"), 30, "keys are known")
+
     def text(self, node):
         """The answer to plain text."""
         with self.context.socket(zmq.REQ) as client:
@@ -103,7 +106,7 @@ class Keys(unittest.TestCase):
     def test_a_node_whose_key_pair_is_overwritten_asks_for_a_restart(self):
         with RingWithKeys(nodes=1) as ring:
             ring.anel_key("new", "alice")
-            wait_until(lambda: '"durable":1' in ring.send("--key", ring.key("alice"), "in"), 30, "keys are known")
+            ring.wait_served("alice")
             other = pathlib.Path(ring.folder, "other")
             other.mkdir()
             ring.anel("key", "new", "bob", "--data", str(other), cwd=ring.folder).check_returncode()
@@ -119,7 +122,7 @@ class Keys(unittest.TestCase):
     def test_a_secret_half_that_is_gone_is_not_replaced_by_one_that_no_client_knows(self):
         with RingWithKeys(nodes=1) as ring:
             ring.anel_key("new", "alice")
-            wait_until(lambda: '"durable":1' in ring.send("--key", ring.key("alice"), "in"), 30, "keys are known")
+            ring.wait_served("alice")
             secret = os.path.join(ring.data, ".anel", "server.key_secret")
             os.remove(secret)
             wait_until(lambda: f"cannot read {secret}" in ring.log_tail(0), 30, "the node says so")
@@ -138,7 +141,7 @@ class Keys(unittest.TestCase):
         with RingWithKeys(nodes=1, settings={"ANEL_MESSAGE_BYTES": "64KiB", "ANEL_MEMORY_BYTES": f"{most * 24}KiB"}) as ring, \
                 contextlib.ExitStack() as sockets:
             ring.anel_key("new", "alice")
-            wait_until(lambda: '"durable":1' in ring.send("--key", ring.key("alice"), "in"), 30, "keys are known")
+            ring.wait_served("alice")
             for number in range(most):
                 sockets.enter_context(Raw(ring.nodes[0].port + 1000, greet=False, address=f"127.0.1.{number + 1}"))
             client = sockets.enter_context(ring.context.socket(zmq.DEALER))
@@ -152,7 +155,7 @@ class Keys(unittest.TestCase):
         http, = free_ports(1)
         with RingWithKeys(nodes=1, settings={"ANEL_HTTP_PORT": str(http)}) as ring, contextlib.ExitStack() as sockets:
             ring.anel_key("new", "alice")
-            wait_until(lambda: '"durable":1' in ring.send("--key", ring.key("alice"), "in"), 30, "keys are known")
+            ring.wait_served("alice")
             node = ring.nodes[0]
 
             def counted(name):
@@ -184,7 +187,7 @@ class Keys(unittest.TestCase):
             ring.wait_healthy()
             for name in "bob", "carol", "dave", "alice":
                 ring.anel_key("new", name)
-            wait_until(lambda: '"durable":1' in ring.send("--key", ring.key("alice"), "in"), 30, "keys are known")
+            ring.wait_served("alice")
 
             def is_served(name, source, seconds):
                 client = sockets.enter_context(ring.context.socket(zmq.DEALER))
@@ -228,7 +231,7 @@ class Keys(unittest.TestCase):
         with RingWithKeys(nodes=1) as ring, contextlib.ExitStack() as sockets:
             ring.anel_key("new", "bob")
             ring.anel_key("new", "alice")
-            wait_until(lambda: '"durable":1' in ring.send("--key", ring.key("alice"), "in"), 30, "keys are known")
+            ring.wait_served("alice")
 
             def connected(port):
                 """@return a socket of alice, and the monitor that tells when its connection ends"""
