@@ -202,7 +202,7 @@ Result<Ending> run(Settings settings) {
 
     Mailbox<ReportRequest> report_requests;
     StatusPage page{process, report_requests};
-    if (settings.http_port != 0) ANEL_TRY(page.start(context, key));
+    if (settings.http_port != 0) ANEL_TRY(page.start(context, key, transport->refusals()));
     const auto history = ANEL_TRY(ledger->read(Round{}));
     until_loop.reset();
     ClientFolder clients{settings.data};

@@ -46,7 +46,8 @@ void Daemon::take_turn() {
                            {parts_.answers.descriptor(), &ready_.answers},
                            {parts_.report_requests.descriptor(), &ready_.report_requests},
                            {parts_.nodes.descriptor(), &ready_.nodes},
-                           {parts_.keys_descriptor, &ready_.keys}});
+                           {parts_.keys_descriptor, &ready_.keys},
+                           {parts_.transport.refusals().descriptor(), &ready_.refusals}});
     if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
     if (ready_.signals && parts_.signals.take()) step(LeaveAsked{});
     if (ready_.answers) {
@@ -67,6 +68,9 @@ void Daemon::take_turn() {
     if (const auto wakeup = parts_.node.next_wakeup(); wakeup && *wakeup <= steady_now()) step(Ticked{});
     sync(true);
     observer_.saw(parts_.transport.counters(), steady_now());
+    if (ready_.refusals) {
+        for (const auto& line : parts_.transport.refusals().take_lines()) spdlog::warn("{}", line);
+    }
     if (parts_.transport.figures_asked()) parts_.transport.tell_figures(texts_.figures(report()));
     if (ready_.report_requests) {
         const auto for_all = report();

@@ -67,6 +67,7 @@ private:
         bool report_requests = false;
         bool nodes = false;
         bool keys = false;
+        bool refusals = false;
     };
     /// One turn of the loop: waits, takes inputs from the ledger, the ring and the clients, and then starts the sync.
     void take_turn();

@@ -151,7 +151,7 @@ void Observer::look_at(const Token& token) {
 }
 
 void Observer::saw(const TransportCounters& counters, Instant now) {
-    const auto& [links, control, clients, guard, connections] = counters;
+    const auto& [links, control, clients, guard, refusals, connections] = counters;
     const auto refused = guard.refused - logged_.guard.refused;
     const auto cut = guard.cut - logged_.guard.cut;
     if (refused + cut > 0 && guard_log_.may_log(now)) {
@@ -162,35 +162,10 @@ void Observer::saw(const TransportCounters& counters, Instant now) {
             spdlog::warn("too much memory: cut off {} clients that send too fast or do not read their answers", cut);
         logged_.guard = guard;
     }
-    if (guard.strangers() != logged_strangers_ && strangers_log_.may_log(guard.last_stranger, now)) {
-        spdlog::warn(
-            "refused {} times, the last time from {}: a stranger. In all, {} connections had the wrong kind of "
-            "security or the key of another ring, and {} requests to the feed came without a key",
-            guard.strangers() - std::exchange(logged_strangers_, guard.strangers()), guard.last_stranger,
-            guard.bad_handshakes, guard.keyless_readers);
-    }
-    const auto for_keys = clients.without_key + clients.unknown_key + clients.wrong_name;
-    if (for_keys != logged_for_keys_ && keys_log_.may_log(clients.last_refused, now)) {
-        spdlog::warn(
-            "refused {} times, the last time from {}: clients need a key. In all, {} requests came without one, {} "
-            "connections with an unknown one, {} requests for client ids that the key is not for",
-            for_keys - std::exchange(logged_for_keys_, for_keys), clients.last_refused, clients.without_key,
-            clients.unknown_key, clients.wrong_name);
-    }
     if (clients.malformed != logged_.clients.malformed && dropped_log_.may_log(now)) {
         spdlog::warn("{} messages from clients were dropped: a request is one frame, or one after an empty frame",
                      clients.malformed - std::exchange(logged_.clients.malformed, clients.malformed));
     }
-    if (control.refused != logged_.control.refused && no_nodes_log_.may_log(control.last_refused, now)) {
-        spdlog::warn("refused {} times, the last time from {}: only nodes of this ring may connect to a cluster port",
-                     control.refused - std::exchange(logged_.control.refused, control.refused), control.last_refused);
-    }
-}
-
-bool LogLimitPerAddress::may_log(const std::string& address, Instant now) {
-    constexpr std::size_t lines_max = 10;
-    std::erase_if(named_, [now](const auto& one) { return now - one.second >= std::chrono::minutes{1}; });
-    return named_.size() < lines_max && named_.emplace(address, now).second;
 }
 
 std::optional<std::uint64_t> LogLimit::may_log(Instant now) {

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -76,21 +75,12 @@ private:
     std::uint64_t held_back_ = 0;
 };
 
-/// Limits log lines about strangers: one a minute for each address, and ten a minute in all.
-class LogLimitPerAddress {
-public:
-    [[nodiscard]] bool may_log(const std::string& address, Instant now);
-
-private:
-    std::map<std::string, Instant> named_;  ///< in the last minute, and when
-};
-
 class Observer {
 public:
     explicit Observer(NodeId self) : self_{self} {}
     void saw(const Input& input, Moment now);
     void saw(const Action& action, Moment now);
-    /// Logs the connections and requests that were refused, cut or dropped since the last such line.
+    /// Logs the connections that were cut and the messages that were dropped since the last such line.
     void saw(const TransportCounters& counters, Instant now);
     /// Call this after a step for whose input may_change_view() was true.
     void after(const NodeStatus& status, Moment now);
@@ -122,14 +112,9 @@ private:
     TokenSeen token_;
     std::optional<Instant> lap_began_;
     std::deque<ViewSeen> views_;
-    TransportCounters logged_;           ///< each counter as it was at the last log line about it
-    std::uint64_t logged_for_keys_ = 0;  ///< the same for the sum of all refusals because of keys
+    TransportCounters logged_;  ///< each counter as it was at the last log line about it
     LogLimit guard_log_;
     LogLimit dropped_log_;
-    LogLimitPerAddress keys_log_;
-    LogLimitPerAddress strangers_log_;
-    std::uint64_t logged_strangers_ = 0;
-    LogLimitPerAddress no_nodes_log_;
     LogLimit refused_log_;
     std::string reason_ = "start";  ///< the latest event that can end a view
     std::optional<Epoch> epoch_;

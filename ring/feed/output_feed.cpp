@@ -151,7 +151,7 @@ private:
             }
             const auto reader = client != nullptr ? client->name : peer_address(descriptor);
             if (keys_needed_ && client == nullptr) {
-                options_.guard.count_stranger(&GuardCounters::keyless_readers, reader);
+                options_.guard.refusals().add(&RefusalCounters::feed_without_key, reader, "readers need a key");
                 send(Refusal{request->connection, {FeedRefusal::key_needed, key_needed}});
             } else if (auto refused = readers_.add_request(request->connection, group_of(reader),
                                                            request->frame.bytes(), options_.now())) {

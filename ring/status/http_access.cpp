@@ -2,6 +2,7 @@
 
 #include "common/endpoint.hpp"
 #include "common/lines.hpp"
+#include "ring/transport/address.hpp"
 
 namespace anel {
 namespace {
@@ -15,7 +16,7 @@ bool is_from_here(const HttpRequest& request) {
     const auto asked = request.header("Host").value_or("");
     const bool ipv6 = asked.starts_with('[');
     const std::string name{asked.substr(ipv6 ? 1 : 0, ipv6 ? asked.find(']') - 1 : asked.find(':'))};
-    return request.from_loopback && (asked.empty() || name == "localhost" || is_numeric_host(name));
+    return is_loopback(request.address) && (asked.empty() || name == "localhost" || is_numeric_host(name));
 }
 
 /// Browsers say when a request comes from a page of another site. Such a page may link here, but can fetch nothing.
@@ -42,9 +43,13 @@ bool has_entry(std::string_view list, char separator, std::string_view entry) {
 
 }  // namespace
 
-std::optional<HttpAnswer> check_access(const HttpRequest& request, const std::string& token) {
+std::optional<HttpAnswer> check_access(const HttpRequest& request, const std::string& token, RefusalLog& refusals) {
     if (request.path == "/healthz" || request.path == "/readyz") return std::nullopt;
-    if (is_for_another_site(request)) return plain_answer(403, "requests from pages of other sites are refused");
+    if (is_for_another_site(request)) {
+        refusals.add(&RefusalCounters::http_other_site, request.address,
+                     "a page of another site asked for the status page");
+        return plain_answer(403, "requests from pages of other sites are refused");
+    }
     const auto cookie = "anel_token=" + token;
     if (has_entry(request.query, '&', "token=" + token)) {
         // From now on the browser has the token itself, and the address bar does not show it.
@@ -55,6 +60,7 @@ std::optional<HttpAnswer> check_access(const HttpRequest& request, const std::st
     const bool knows_token = same_token(request.header("Authorization").value_or(""), "Bearer " + token) ||
                              has_entry(request.header("Cookie").value_or(""), ';', cookie);
     if (knows_token || is_from_here(request)) return std::nullopt;
+    refusals.add(&RefusalCounters::http_without_token, request.address, "the status page needs its token");
     return plain_answer(401, "a token is needed: anel status --page prints a link that has it",
                         {{"WWW-Authenticate", "Bearer"}});
 }

@@ -11,7 +11,7 @@
 namespace anel {
 
 struct HttpRequest {
-    bool from_loopback = false;
+    std::string address;  ///< of the peer, numeric
     std::string_view path;
     std::string_view query;  ///< what follows the `?`
     /// The value of the first header with this name, in any case. None: there is no such header.
@@ -20,6 +20,7 @@ struct HttpRequest {
 
 /// The answer to a request that is not let in: a refusal, or a redirect that turns the token of a link into a cookie.
 /// None: it is let in.
-[[nodiscard]] std::optional<HttpAnswer> check_access(const HttpRequest& request, const std::string& token);
+[[nodiscard]] std::optional<HttpAnswer> check_access(const HttpRequest& request, const std::string& token,
+                                                     RefusalLog& refusals);
 
 }  // namespace anel

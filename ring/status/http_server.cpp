@@ -50,6 +50,9 @@ constexpr std::string_view headers_of_all_answers =
 /// Serves one request. It is closed when no operation holds it any more.
 struct HttpConnection {
     explicit HttpConnection(tcp::socket socket) : stream{std::move(socket)} {}
+    [[nodiscard]] std::string address() {
+        return std::string{without_ipv4_mapping(peer_address(stream.socket().native_handle()))};
+    }
     beast::tcp_stream stream;
     std::string received;
     http::request_parser<http::empty_body> parser;
@@ -85,9 +88,7 @@ HttpRequest request_of(HttpConnection& connection) {
     const auto& request = connection.parser.get();
     auto query = view_of(request.target());
     const auto path = take_until('?', query);
-    auto peer = peer_address(connection.stream.socket().native_handle());
-    if (peer.starts_with("::ffff:")) peer.erase(0, 7);  // IPv4 at a socket that accepts both
-    return {is_loopback(peer), path, query, [&request](const char* name) {
+    return {connection.address(), path, query, [&request](const char* name) {
                 const auto found = request.find(name);
                 return found == request.end() ? std::nullopt : std::optional{view_of(found->value())};
             }};
@@ -97,8 +98,9 @@ HttpRequest request_of(HttpConnection& connection) {
 /// runs on a thread of `workers_`.
 class Server final : public HttpServer {
 public:
-    Server(std::string token, PictureStream& pictures, Handler handler)
+    Server(std::string token, RefusalLog& refusals, PictureStream& pictures, Handler handler)
         : token_{std::move(token)},
+          refusals_{refusals},
           pictures_{pictures},
           handler_{std::move(handler)},
           workers_{threads_for_answers + pictures.viewers_max()} {}
@@ -170,7 +172,8 @@ private:
             connection->unfinished = false;
             if (!error) return answer(connection);
             if (error != asio::error::not_found) return;
-            reply(connection, plain_answer(431, fmt::format("a request may have {} bytes", request_bytes_max)));
+            refuse_malformed(connection,
+                             plain_answer(431, fmt::format("a request may have {} bytes", request_bytes_max)));
         };
         connection->stream.expires_after(io_timeout);
         asio::async_read_until(connection->stream, asio::dynamic_buffer(connection->received, request_bytes_max),
@@ -179,16 +182,22 @@ private:
 
     void answer(const Shared& connection) {
         if (const auto wrong = parse(*connection); !wrong.empty()) {
-            return reply(connection, plain_answer(400, "this is not an HTTP request: " + wrong));
+            return refuse_malformed(connection, plain_answer(400, "this is not an HTTP request: " + wrong));
         }
         const auto method = connection->parser.get().method();
         if (method != http::verb::get && method != http::verb::head) {
-            return reply(connection, plain_answer(405, "GET only", {{"Allow", "GET, HEAD"}}));
+            return refuse_malformed(connection, plain_answer(405, "GET only", {{"Allow", "GET, HEAD"}}));
         }
         const auto request = request_of(*connection);
-        if (const auto refusal = check_access(request, token_)) return reply(connection, *refusal);
+        if (const auto refusal = check_access(request, token_, refusals_)) return reply(connection, *refusal);
         if (request.path == "/events" && method == http::verb::get) return reply(connection, join(*connection));
         asio::post(workers_, [this, connection, path = request.path] { reply(connection, handle(path)); });
+    }
+
+    void refuse_malformed(const Shared& connection, const HttpAnswer& answer) {
+        refusals_.add(&RefusalCounters::http_malformed, connection->address(),
+                      "the status page takes only GET and HEAD of plain HTTP");
+        reply(connection, answer);
     }
 
     /// A page that cannot be made is no reason to end the node.
@@ -228,6 +237,7 @@ private:
     }
 
     std::string token_;
+    RefusalLog& refusals_;
     PictureStream& pictures_;
     Handler handler_;
     asio::io_context io_;  ///< before all that holds a socket
@@ -240,8 +250,9 @@ private:
 }  // namespace
 
 Result<std::unique_ptr<HttpServer>> HttpServer::start(const std::vector<std::string>& hosts, std::uint16_t port,
-                                                      std::string token, PictureStream& pictures, Handler handler) {
-    auto server = std::make_unique<Server>(std::move(token), pictures, std::move(handler));
+                                                      std::string token, RefusalLog& refusals, PictureStream& pictures,
+                                                      Handler handler) {
+    auto server = std::make_unique<Server>(std::move(token), refusals, pictures, std::move(handler));
     for (const auto& host : hosts) {
         auto error = server->listen(host == "*" ? "::" : host, port);
         // The machine may have no IPv6.

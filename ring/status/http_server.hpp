@@ -10,6 +10,7 @@
 
 #include "common/result.hpp"
 #include "ring/status/picture_stream.hpp"
+#include "ring/transport/guard/refusal_log.hpp"
 
 namespace anel {
 
@@ -36,10 +37,11 @@ public:
     /// @param token  Requests from other machines must have it, except those for `/healthz` and `/readyz`. It comes as
     /// a bearer token or as a cookie. A link with `?token=` sets the cookie.
     /// @param handler  answers all requests but `/events`, on threads of the server.
-    /// @param pictures  must outlive the server.
+    /// @param refusals, pictures  must outlive the server.
     [[nodiscard]] static Result<std::unique_ptr<HttpServer>> start(const std::vector<std::string>& hosts,
                                                                    std::uint16_t port, std::string token,
-                                                                   PictureStream& pictures, Handler handler);
+                                                                   RefusalLog& refusals, PictureStream& pictures,
+                                                                   Handler handler);
     virtual ~HttpServer() = default;  ///< closes the pictures, and waits for the handlers that are running
     HttpServer(const HttpServer&) = delete;
     HttpServer& operator=(const HttpServer&) = delete;

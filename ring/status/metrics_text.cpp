@@ -131,34 +131,44 @@ void put_ring_counters(Families& out, const RingCounters& ring) {
 }
 
 void put_transport_counters(Families& out, const TransportCounters& counters) {
-    const auto& [links, control, clients, guard, connections] = counters;
+    const auto& [links, control, clients, guard, refusals, connections] = counters;
     out.counter("connections_refused_total", "Connections that were closed because there were too many.",
                 guard.refused);
     out.counter("connections_cut_total", "Connections that were closed because too much of their data was unread.",
                 guard.cut);
-    out.counter("bad_handshakes_total",
-                "Connections with the wrong kind of security for their port, or with the key of another ring.",
-                guard.bad_handshakes);
-    out.counter("feed_without_key_total", "Requests that were refused because readers need a key.",
-                guard.keyless_readers);
     out.counter("client_answers_dropped_total", "Answers to clients that were gone or did not read.", clients.dropped);
     out.counter("client_malformed_total", "Messages from clients that were dropped because they were not requests.",
                 clients.malformed);
-    out.counter("client_without_key_total", "Requests that were refused because clients need a key.",
-                clients.without_key);
-    out.counter("client_unknown_key_total",
-                "Connections that were refused because their key is unknown or lacks the right.", clients.unknown_key);
-    out.counter("client_wrong_name_total", "Requests that were refused because the key is for other client ids.",
-                clients.wrong_name);
     out.counter("control_received_total", "Control messages from other nodes.", control.received);
     out.counter("control_malformed_total", "Control messages that could not be read.", control.malformed);
-    out.counter("control_refused_total", "Connections that were refused because no living node has their key.",
-                control.refused);
     out.counter("link_received_total", "Messages that came over links.", links.received);
     out.counter("link_sent_total", "Messages sent over links.", links.sent);
     out.counter("link_refused_total", "Messages that a link had no room for.", links.refused);
     out.counter("link_malformed_total", "Messages received over links that could not be read.", links.malformed);
     out.counter("link_dropped_total", "Links whose connection was lost.", links.dropped);
+}
+
+void put_refusals(Families& out, const RefusalCounters& refusals) {
+    out.counter("bad_handshakes_total",
+                "Connections with the wrong kind of security for their port, or with the key of another ring.",
+                refusals.bad_handshakes);
+    out.counter("control_refused_total", "Connections that were refused because no living node has their key.",
+                refusals.no_node);
+    out.counter("client_unknown_key_total",
+                "Connections that were refused because their key is unknown or lacks the right.", refusals.unknown_key);
+    out.counter("client_without_key_total", "Requests that were refused because clients need a key.",
+                refusals.without_key);
+    out.counter("client_wrong_name_total", "Requests that were refused because the key is for other client ids.",
+                refusals.wrong_name);
+    out.counter("feed_without_key_total", "Requests that were refused because readers need a key.",
+                refusals.feed_without_key);
+    out.counter("http_without_token_total", "HTTP requests that were refused because they need the page's token.",
+                refusals.http_without_token);
+    out.counter("http_other_site_total", "HTTP requests that were refused because a page of another site made them.",
+                refusals.http_other_site);
+    out.counter("http_malformed_total",
+                "HTTP requests that were too long, could not be read, or were neither GET nor HEAD.",
+                refusals.http_malformed);
 }
 
 void put_output_feed(Families& out, const FeedFigures& feed) {
@@ -183,6 +193,7 @@ std::string metrics_text(const Report& report, const ProcessInfo& process, std::
     put_histograms(out, report, process);
     put_ring_counters(out, report.ring);
     put_transport_counters(out, report.transport);
+    put_refusals(out, report.transport.refusals);
     put_output_feed(out, process.output_feed);
     return out.text();
 }

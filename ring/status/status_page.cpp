@@ -21,12 +21,12 @@ constexpr std::size_t lines_shown = 15;
 
 }  // namespace
 
-Result<void> StatusPage::start(zmq::context_t& context, const KeyPair& key) {
+Result<void> StatusPage::start(zmq::context_t& context, const KeyPair& key, RefusalLog& refusals) {
     const auto& settings = process_.settings;
     FileSystem files;
     const auto token = ANEL_TRY(page_token(files, settings.data));
-    http_ = ANEL_TRY(HttpServer::start(listening_hosts(settings.http_bind), settings.http_port, token, pictures_,
-                                       [this](std::string_view path) { return answer(path); }));
+    http_ = ANEL_TRY(HttpServer::start(listening_hosts(settings.http_bind), settings.http_port, token, refusals,
+                                       pictures_, [this](std::string_view path) { return answer(path); }));
     drawer_ = std::thread{[this, &context, key] { draw_pictures(context, key); }};
     return {};
 }

@@ -20,7 +20,8 @@ public:
     ~StatusPage();
 
     /// Listens at the HTTP port of the settings. @param key  of this node, for asking the other nodes
-    [[nodiscard]] Result<void> start(zmq::context_t& context, const KeyPair& key);
+    /// @param refusals  must outlive the page
+    [[nodiscard]] Result<void> start(zmq::context_t& context, const KeyPair& key, RefusalLog& refusals);
 
 private:
     /// Browsers that may show the page at the same time. Each of them occupies a thread of the HTTP server.

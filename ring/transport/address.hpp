@@ -17,6 +17,11 @@ namespace anel {
 
 /// An IPv4 or IPv6 address as text, without its port.
 [[nodiscard]] std::string numeric_host_of(const sockaddr* address);
+/// A socket for both IPv4 and IPv6 sees the peer 192.0.2.1 as ::ffff:192.0.2.1. This gives 192.0.2.1 for both.
+[[nodiscard]] inline std::string_view without_ipv4_mapping(std::string_view numeric_host) {
+    constexpr std::string_view prefix = "::ffff:";
+    return numeric_host.substr(numeric_host.starts_with(prefix) ? prefix.size() : 0);
+}
 /// The numeric address of this machine or container in its first network, IPv4 if it has one; 127.0.0.1 where there is
 /// no network.
 [[nodiscard]] std::string address_in_network();

@@ -7,8 +7,13 @@ bool ClientPort::admits(const Message& message) {
     const auto frame = message.request->frame.bytes();
     const auto refusal = has_keys() ? refusal_of_name(*message.client, frame) : refusal_without_key(frame);
     if (!refusal) return true;
-    ++(has_keys() ? counters_.wrong_name : counters_.without_key);
-    counters_.last_refused = peer_address(message.descriptor);
+    const auto address = peer_address(message.descriptor);
+    if (has_keys()) {
+        refusals().add(&RefusalCounters::wrong_name, address,
+                       "the key of " + message.client->name + " is for other client ids");
+    } else {
+        refusals().add(&RefusalCounters::without_key, address, "clients need a key");
+    }
     reply(message.request->connection, *refusal);
     return false;
 }

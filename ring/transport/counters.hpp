@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 
 namespace anel {
 
@@ -17,28 +16,31 @@ struct LinkCounters {
 struct ControlCounters {
     std::uint64_t received = 0;
     std::uint64_t malformed = 0;
-    std::uint64_t refused = 0;  ///< connections that did not come from a living node
-    std::string last_refused;   ///< the address of the last one
 };
 
 /// Both ports for clients count here.
 struct ClientCounters {
-    std::uint64_t dropped = 0;      ///< answers to clients that do not read or are gone
-    std::uint64_t malformed = 0;    ///< messages with several frames after the envelope, or an envelope without an end
-    std::uint64_t without_key = 0;  ///< requests that were refused because clients need a key
-    std::uint64_t wrong_name = 0;   ///< requests that were refused because the key is for other client ids
-    std::uint64_t unknown_key = 0;  ///< clients and readers whose key is unknown or lacks the right
-    std::string last_refused;       ///< the last address that was refused for one of these three reasons
+    std::uint64_t dropped = 0;    ///< answers to clients that do not read or are gone
+    std::uint64_t malformed = 0;  ///< messages with several frames after the envelope, or an envelope without an end
 };
 
 /// Of all ports.
 struct GuardCounters {
-    std::uint64_t refused = 0;          ///< cut because too many were connected
-    std::uint64_t cut = 0;              ///< cut because too much of their data was unread
-    std::uint64_t bad_handshakes = 0;   ///< with the wrong kind of security, or with the key of another ring
-    std::uint64_t keyless_readers = 0;  ///< requests to the feed that were refused because readers need a key
-    std::string last_stranger;          ///< the last address that was refused for one of these two reasons
-    [[nodiscard]] std::uint64_t strangers() const { return bad_handshakes + keyless_readers; }
+    std::uint64_t refused = 0;  ///< cut because too many were connected
+    std::uint64_t cut = 0;      ///< cut because too much of their data was unread
+};
+
+/// Of all ports, by reason.
+struct RefusalCounters {
+    std::uint64_t bad_handshakes = 0;      ///< with the wrong kind of security, or with the key of another ring
+    std::uint64_t no_node = 0;             ///< connections to a port for nodes whose key no living node has
+    std::uint64_t unknown_key = 0;         ///< clients and readers whose key is unknown or lacks the right
+    std::uint64_t without_key = 0;         ///< requests of clients that need a key
+    std::uint64_t wrong_name = 0;          ///< requests under a client id that the key is not for
+    std::uint64_t feed_without_key = 0;    ///< requests of readers that need a key
+    std::uint64_t http_without_token = 0;  ///< requests that need the status page's token
+    std::uint64_t http_other_site = 0;     ///< requests that a page of another site made a browser send
+    std::uint64_t http_malformed = 0;      ///< requests that are too long, cannot be read, or are neither GET nor HEAD
 };
 
 struct TransportCounters {
@@ -46,6 +48,7 @@ struct TransportCounters {
     ControlCounters control;
     ClientCounters clients;
     GuardCounters guard;
+    RefusalCounters refusals;
     std::uint64_t connections = 0;  ///< of clients, open now
 };
 

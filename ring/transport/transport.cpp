@@ -30,7 +30,7 @@ Transport::Transport(zmq::context_t& context, const TransportOptions& options, E
                          .frame_bytes_max = options.link_frame_bytes_max,
                          .key = options.key,
                          .heartbeat = options.heartbeat}},
-      admission_{context, counters_},
+      admission_{context, guard_.refusals()},
       own_host_{options.own_name, options.own_host} {}
 
 Result<std::unique_ptr<Transport>> Transport::open(zmq::context_t& context, const TransportOptions& options) {
@@ -92,7 +92,8 @@ std::optional<ClientArrived> Transport::next_from_client() {
 const TransportCounters& Transport::counters() {
     counters_.links = links_.counters();
     counters_.connections = client_connections_;
-    guard_.read_counters(counters_.guard);
+    counters_.guard = guard_.counters();
+    counters_.refusals = guard_.refusals().counters();
     return counters_;
 }
 

@@ -96,6 +96,7 @@ public:
     }
 
     [[nodiscard]] const TransportCounters& counters();
+    [[nodiscard]] RefusalLog& refusals() { return guard_.refusals(); }
     /// For the ports of the feed.
     [[nodiscard]] Guard& guard() { return guard_; }
 

@@ -38,7 +38,10 @@ say "all five clients with keys are served"
 
 # ---- strangers, from the host: the engine's network is open to it ---------------------------------------------
 
-node=$(state '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' cluster_sync_1)
+# A node logs an address only once a minute, so each kind of stranger goes to a node of its own.
+for number in 1 2 3 4 5; do
+    node[number]=$(state '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "cluster_sync_$number")
+done
 # refused "WHO" WORDS ARGS: this stranger sends, and is told WORDS.
 refused() {
     local who=$1 words=$2 told
@@ -48,44 +51,49 @@ refused() {
     say "refused: $who"
 }
 key=$ANEL_KEYS/client_1.key_secret
-refused "a client without a key" key_needed --nodes "$node:5000"
-refused "a client without a key, at the port for those with one" "handshake failed" --nodes "$node:6000"
-refused "a client with the id of another" wrong_name --nodes "$node:5000" --key "$key" --id client_2
+refused "a client without a key" key_needed --nodes "${node[2]}:5001"
+refused "a client without a key, at the port for those with one" "handshake failed" --nodes "${node[3]}:6002"
+refused "a client with the id of another" wrong_name --nodes "${node[4]}:5003" --key "$key" --id client_2
 
 (cd "$stage" && mkdir other && "$anel" key new client_1 --data other >/dev/null)
-refused "a client with the key of another ring" "ended the handshake" --nodes "$node:5000" --key "$stage/client_1.key_secret"
+refused "a client with the key of another ring" "ended the handshake" --nodes "${node[3]}:5002" --key "$stage/client_1.key_secret"
 
 "$anel" key remove client_5 --data "$ANEL_SHARED_DATA"
-refused "a client whose key was taken away" "does not let this key in" --nodes "$node:5000" --key "$ANEL_KEYS/client_5.key_secret"
+refused "a client whose key was taken away" "does not let this key in" --nodes "${node[1]}:5000" --key "$ANEL_KEYS/client_5.key_secret"
 
-carol=(--nodes "$node:5000" --key "$ANEL_KEYS/carol.key_secret")
+carol=(--nodes "${node[1]}:5000" --key "$ANEL_KEYS/carol.key_secret")
 "$anel" send "${carol[@]}" "from carol" >/dev/null || fail "a client whose public key is a secret is not served"
 rm "$ANEL_KEYS/carol.key"
 refused "a client whose secret was deleted on the host" "does not let this key in" "${carol[@]}"
 
 # With everything that it could find out: the address and the public key by which nodes know each other.
-public=$(sed -n 's/^key //p' "$ANEL_SHARED_DATA/.anel/nodes/0")
+public=$(sed -n 's/^key //p' "$ANEL_SHARED_DATA/.anel/nodes/4")
 /usr/bin/python3 - "$key" "$public" "$stage/spy.key_secret" <<'END'
 import re, sys
 client, public, spy = sys.argv[1:]
 with open(client, encoding="ascii") as file, open(spy, "w", encoding="ascii") as changed:
     changed.write(re.sub(r'server = ".*"', lambda _: f'server = "{public.strip()}"', file.read()))
 END
-refused "a client at a port for nodes" "" --nodes "$node:4100" --key "$stage/spy.key_secret"
+refused "a client at a port for nodes" "" --nodes "${node[5]}:4104" --key "$stage/spy.key_secret"
 
 # ---- what the ring says of them ---------------------------------------------------------------------------------
 
-metrics=$(/usr/bin/python3 - "http://$node:8080/metrics" "$(cat "$ANEL_SHARED_DATA/.anel/page.token")" <<'END'
+# noticed NUMBER COUNTER WORDS: this node has counted a stranger, and its log says WORDS.
+noticed() {
+    local metrics
+    metrics=$(/usr/bin/python3 - "http://${node[$1]}:8080/metrics" "$(cat "$ANEL_SHARED_DATA/.anel/page.token")" <<'END'
 import sys, urllib.request
 print(urllib.request.urlopen(urllib.request.Request(sys.argv[1], headers={"Authorization": f"Bearer {sys.argv[2]}"})).read().decode())
 END
-)
-for counter in client_without_key client_wrong_name client_unknown_key bad_handshakes control_refused; do
-    grep -qE "^anel_${counter}_total(\{.*\})? [1-9]" <<<"$metrics" || fail "anel_${counter}_total counts nobody"
-done
-for words in "clients need a key" "a stranger" "only nodes of this ring"; do
-    grep -qF "$words" <(ring logs --no-color cluster_sync_1 2>&1) || fail "the log does not say '$words'"
-done
+    )
+    grep -qE "^anel_$2_total(\{.*\})? [1-9]" <<<"$metrics" || fail "anel_$2_total counts nobody"
+    grep -qF "$3" <(ring logs --no-color "cluster_sync_$1" 2>&1) || fail "the log does not say '$3'"
+}
+noticed 1 client_unknown_key "the key is unknown"
+noticed 2 client_without_key "clients need a key"
+noticed 3 bad_handshakes "the wrong kind of security"
+noticed 4 client_wrong_name "the key of client_1 is for other client ids"
+noticed 5 control_refused "only nodes of this ring"
 ! grep -q stranger "$output" || fail "a stranger wrote to the output"
 wait_until 1 "a node is not healthy any more" healthy cluster_sync_{1,2,3,4,5}
 "$anel" verify "$ANEL_SHARED_DATA" || fail "anel verify finds a difference"

@@ -15,6 +15,7 @@ namespace {
 const std::string token = "4f1c9a0b7d2e4f1c9a0b7d2e4f1c9a0b";
 
 struct Page {
+    RefusalLog refusals;
     PictureStream pictures{0};
     std::atomic<bool> shown{false};  ///< something was asked for that needs the token
     std::uint16_t port = 9000;
@@ -23,10 +24,11 @@ struct Page {
     Page() {
         while (!server) {
             require(++port < 9100, "a port is free");
-            auto started = HttpServer::start({"127.0.0.1"}, port, token, pictures, [this](std::string_view path) {
-                if (path != "/healthz" && path != "/readyz") shown = true;
-                return HttpAnswer{};
-            });
+            auto started =
+                HttpServer::start({"127.0.0.1"}, port, token, refusals, pictures, [this](std::string_view path) {
+                    if (path != "/healthz" && path != "/readyz") shown = true;
+                    return HttpAnswer{};
+                });
             if (started) server = std::move(*started);
         }
     }

@@ -110,6 +110,11 @@ class Http(unittest.TestCase):
             for mode, expected in (("no-cors", 403), ("navigate", 200)):
                 site = {"Sec-Fetch-Site": "cross-site", "Sec-Fetch-Mode": mode}
                 self.assertEqual(ring.get("/status", headers=site)[0], expected)
+            with socket.create_connection(("127.0.0.1", ring.http[0])) as other:
+                other.sendall(b"POST / HTTP/1.1\r\n\r\n")
+                self.assertEqual(other.recv(12, socket.MSG_WAITALL), b"HTTP/1.1 405")
+            metrics = ring.metrics()
+            self.assertEqual([metrics[f"anel_http_{why}_total"] for why in ("without_token", "other_site", "malformed")], [16, 1, 1])
 
     def test_metrics_are_sound_documented_and_count(self):
         with HttpRing(1) as ring:

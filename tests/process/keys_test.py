@@ -174,10 +174,35 @@ class Keys(unittest.TestCase):
             for number, stranger in enumerate(strangers, 1):
                 sockets.enter_context(stranger())
                 wait_until(lambda: counted("bad_handshakes") == number, 30, f"stranger {number} is counted")
-            wait_until(lambda: ": a stranger." in ring.log_tail(0), 30, "they are logged")
+            wait_until(lambda: "the wrong kind of security" in ring.log_tail(0), 30, "they are logged")
             self.assertEqual(counted("feed_without_key"), 0)
             with anel.feed.Feed(ring.feed(0), offset=0) as feed:
                 wait_until(lambda: feed.read(0.1) is None and counted("feed_without_key"), 30, "the reader is counted")
+
+    def test_the_log_names_each_address_once_whatever_it_tries(self):
+        http, = free_ports(1)
+        with RingWithKeys(nodes=1, settings={"ANEL_HTTP_PORT": str(http)}) as ring:
+            ring.anel_key("new", "alice")
+            ring.wait_healthy()
+            node = ring.nodes[0]
+
+            def without_key(address, port=node.port):
+                with Raw(port, address=address) as stranger:
+                    stranger.read_greeting()
+                    stranger.send(b"hello")
+                    self.assertIn(b"key_needed", stranger.read_frame())
+
+            def without_token(address):
+                with Raw(http, greet=False, address=address) as stranger:
+                    stranger.socket.sendall(b"GET /?token=wrong HTTP/1.1\r\nHost: anel.example.org\r\n\r\n")
+                    self.assertEqual(stranger.read_exactly(12), b"HTTP/1.1 401")
+            tries = without_key, without_token, lambda address: without_key(address, int(node.environment["ANEL_FEED_PORT"]))
+            for first in range(3):
+                for attempt in tries[first:] + tries[:first]:
+                    attempt(f"127.0.1.{first + 1}")
+            wait_until(lambda: "refused 127.0.1.3" in ring.log_tail(0), 30, "the last one is logged")
+            self.assertEqual(re.findall(r"refused 127\.0\.1\.(\d): ([^;\n]+)", ring.log_tail(0, 100)),
+                             [("1", "clients need a key"), ("2", "the status page needs its token"), ("3", "readers need a key")])
 
     def bob_is_served_beside(self, crowd):
         """crowd: gives key and address for each of the connections that a node may have."""

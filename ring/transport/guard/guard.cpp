@@ -68,25 +68,6 @@ void Guard::count_read(int descriptor, std::uint64_t bytes, std::string_view key
     read.bytes += bytes;
 }
 
-void Guard::count(std::uint64_t GuardCounters::*counter) {
-    const std::lock_guard lock{counters_mutex_};
-    ++(counters_.*counter);
-    ++events_;
-}
-
-void Guard::count_stranger(std::uint64_t GuardCounters::*reason, std::string address) {
-    const std::lock_guard lock{counters_mutex_};
-    ++(counters_.*reason);
-    counters_.last_stranger = std::move(address);
-    ++events_;
-}
-
-void Guard::read_counters(GuardCounters& counters) const {
-    if (counters.refused + counters.cut + counters.strangers() == events_) return;
-    const std::lock_guard lock{counters_mutex_};
-    counters = counters_;
-}
-
 std::unique_lock<std::mutex> Guard::pause() {
     const std::lock_guard gate{gate_};
     wake_.put({});
@@ -160,7 +141,7 @@ bool Guard::cut_down(std::uint64_t bytes) {
     for (const auto& load : loads) {
         if (freed >= bytes || load.weight < *spared_below_ || !may_be_cause(all - freed)) break;
         freed += load.bytes;
-        count(&GuardCounters::cut);
+        ++cut_;
         load.port->cut(load.descriptor);
     }
     return true;

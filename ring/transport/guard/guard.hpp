@@ -15,12 +15,12 @@
 #include <cstdint>
 #include <mutex>
 #include <optional>
-#include <string>
+#include <string_view>
 #include <thread>
 #include <variant>
 #include <vector>
 
-#include "ring/transport/counters.hpp"
+#include "ring/transport/guard/refusal_log.hpp"
 #include "ring/transport/mailbox.hpp"
 
 namespace anel {
@@ -41,10 +41,9 @@ public:
     /// The node has read this many bytes of a connection.
     /// @param key  of their sender; empty: none
     void count_read(int descriptor, std::uint64_t bytes, std::string_view key = {});
-    /// Counts a peer that was refused outside the node's loop, and keeps its address for the log.
-    void count_stranger(std::uint64_t GuardCounters::*reason, std::string address);
-    /// Brings a copy of the counters up to date. Cheap if nothing has changed.
-    void read_counters(GuardCounters& counters) const;
+    [[nodiscard]] GuardCounters counters() const { return {.refused = refused_, .cut = cut_}; }
+    /// One for the whole node, so that an address is logged only once however many ports it tries.
+    [[nodiscard]] RefusalLog& refusals() { return refusals_; }
 
 private:
     friend class GuardedPort;
@@ -53,7 +52,6 @@ private:
         std::atomic<std::size_t> key;      ///< a hash of the last sender's key; 0: none
     };
     [[nodiscard]] Read& read_of(int descriptor);
-    void count(std::uint64_t GuardCounters::*counter);
     /// The thread does nothing while the caller holds this lock.
     [[nodiscard]] std::unique_lock<std::mutex> pause();
     void run();
@@ -63,10 +61,9 @@ private:
 
     ClientBounds bounds_;
     std::vector<Read> read_;  ///< by descriptor
-
-    mutable std::mutex counters_mutex_;
-    GuardCounters counters_;
-    std::atomic<std::uint64_t> events_{0};  ///< the sum of `counters_`
+    std::atomic<std::uint64_t> refused_{0};
+    std::atomic<std::uint64_t> cut_{0};
+    RefusalLog refusals_;
 
     std::mutex gate_;   ///< keeps the thread from taking `mutex_` again while pause() waits for it
     std::mutex mutex_;  ///< guards what follows. The thread holds it even while it sleeps

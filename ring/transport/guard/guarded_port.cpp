@@ -66,7 +66,7 @@ void GuardedPort::opened(int descriptor) {
     connections_.emplace(descriptor, std::move(known));
     if (open_ != nullptr) ++*open_;
     if (++uncut_ <= connections_max_) return;
-    guard_.count(&GuardCounters::refused);
+    ++guard_.refused_;
     cut(choose_victim(descriptor));
 }
 
@@ -75,7 +75,10 @@ void GuardedPort::closed(int descriptor) {
     const auto gone = connections_.extract(descriptor);
     if (gone.empty()) return;
     if (descriptor == followed_) followed_ended_();
-    if (failed) guard_.count_stranger(&GuardCounters::bad_handshakes, gone.mapped().address);
+    if (failed) {
+        guard_.refusals().add(&RefusalCounters::bad_handshakes, gone.mapped().address,
+                              "it has the wrong kind of security for the port, or the key of another ring");
+    }
     if (!gone.mapped().cut) forget(gone.mapped());
     if (open_ != nullptr) --*open_;
 }

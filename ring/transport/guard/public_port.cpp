@@ -48,6 +48,7 @@ std::optional<PublicPort::Message> PublicPort::receive() {
         options_.guard.count_read(descriptor, received->wire_bytes, received->key);
         const auto* client = client_of(received->key);
         if (has_keys_ && client == nullptr) {  // its key was removed since it connected
+            refusals().add(&RefusalCounters::unknown_key, peer_address(descriptor), "the key was removed or changed");
             cut_connection(descriptor, port_);
             continue;
         }

@@ -48,6 +48,9 @@ public:
     /// After the socket is closed, answers that are on their way are still sent for this long.
     void finish(std::chrono::milliseconds linger);
 
+protected:
+    [[nodiscard]] RefusalLog& refusals() { return options_.guard.refusals(); }
+
 private:
     /// Null: this key may not use the port.
     [[nodiscard]] const KnownClient* client_of(const std::string& key) const;

@@ -15,8 +15,8 @@ constexpr std::chrono::milliseconds look_every{20};
 
 }  // namespace
 
-ZapHandler::ZapHandler(zmq::context_t& context, TransportCounters& counters)
-    : socket_{open_socket(context, SocketKind::zap_handler, question_bytes_max)}, counters_{counters} {
+ZapHandler::ZapHandler(zmq::context_t& context, RefusalLog& refusals)
+    : socket_{open_socket(context, SocketKind::zap_handler, question_bytes_max)}, refusals_{refusals} {
     socket_.raw().bind("inproc://zeromq.zap.01");
 }
 
@@ -43,10 +43,12 @@ void ZapHandler::answer_about_client(const Question& question) {
     const bool may =
         known && (question.domain == zap_clients ? client->second.rights.push : client->second.rights.read);
     if (may) return send(question, "200", "OK", question.key);
-    ++counters_.clients.unknown_key;
-    counters_.clients.last_refused = question.address;
-    if (!known && !clients_.complete) return send(question, "300", "the keys cannot be read now");  // it tries again
-    send(question, "400", known ? "the key lacks this right" : "the key is unknown");
+    const bool may_be_good = !known && !clients_.complete;  // then it is told to try again
+    const auto* why = may_be_good ? "the keys cannot be read now"
+                      : known     ? "the key lacks this right"
+                                  : "the key is unknown";
+    refusals_.add(&RefusalCounters::unknown_key, question.address, why);
+    send(question, may_be_good ? "300" : "400", why);
 }
 
 void ZapHandler::answer(const Question& question) {
@@ -54,8 +56,7 @@ void ZapHandler::answer(const Question& question) {
     // been silent for long, so that its registration had run out.
     const bool known = !question.key.empty() && keys_.contains(question.key);
     if (known) return send(question, "200", "OK");
-    ++counters_.control.refused;
-    counters_.control.last_refused = question.address;
+    refusals_.add(&RefusalCounters::no_node, question.address, "only nodes of this ring may connect to a cluster port");
     send(question, "300", "no living node has this key");
 }
 

@@ -11,9 +11,9 @@
 #include <string>
 
 #include "ring/core/node_register.hpp"
-#include "ring/transport/counters.hpp"
 #include "ring/transport/frames.hpp"
 #include "ring/transport/guard/client_keys.hpp"
+#include "ring/transport/guard/refusal_log.hpp"
 #include "ring/transport/sockets.hpp"
 
 namespace anel {
@@ -21,7 +21,7 @@ namespace anel {
 class ZapHandler {
 public:
     /// A context has one handler. Throws zmq::error_t.
-    ZapHandler(zmq::context_t& context, TransportCounters& counters);
+    ZapHandler(zmq::context_t& context, RefusalLog& refusals);
 
     /// Sets the living nodes. From now on, only their keys are let in as nodes.
     void nodes_are(const Registrations& nodes);
@@ -52,7 +52,7 @@ private:
     bool readable_ = false;
     std::set<std::string> keys_;  ///< of nodes
     ClientKeys clients_;
-    TransportCounters& counters_;
+    RefusalLog& refusals_;
     std::optional<Question> unknown_;
     std::chrono::steady_clock::time_point next_look_{};
 };

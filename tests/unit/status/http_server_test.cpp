@@ -20,7 +20,7 @@ struct OnLoopback {
     explicit OnLoopback(const HttpServer::Handler& handler) {
         while (!server) {
             BOOST_REQUIRE(++port < 9200);
-            if (auto started = HttpServer::start({"127.0.0.1"}, port, "token", pictures, handler))
+            if (auto started = HttpServer::start({"127.0.0.1"}, port, "token", refusals, pictures, handler))
                 server = std::move(*started);
         }
     }
@@ -30,6 +30,7 @@ struct OnLoopback {
         BOOST_REQUIRE(connect(client.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0);
         BOOST_REQUIRE(send(client.get(), request.data(), request.size(), MSG_NOSIGNAL) > 0);
     }
+    RefusalLog refusals;
     PictureStream pictures{0};
     std::uint16_t port = 9100;
     std::unique_ptr<HttpServer> server;

@@ -22,18 +22,6 @@ BOOST_AUTO_TEST_CASE(says_a_line_again_only_after_some_seconds_and_how_many_it_h
     BOOST_TEST((limit.may_log(start + 60s) == 1U));
 }
 
-BOOST_AUTO_TEST_CASE(names_an_address_once_and_ten_addresses_in_any_minute) {
-    LogLimitPerAddress limit;
-    const Instant start{1000s};
-    BOOST_TEST(limit.may_log("192.0.2.1", start));
-    for (int host = 2; host <= 10; ++host) BOOST_TEST(limit.may_log(fmt::format("192.0.2.{}", host), start + 59s));
-    BOOST_TEST(!limit.may_log("192.0.2.11", start + 59s));
-    BOOST_TEST(!limit.may_log("192.0.2.2", start + 61s));
-    BOOST_TEST(limit.may_log("192.0.2.1", start + 61s));
-    BOOST_TEST(!limit.may_log("192.0.2.11", start + 61s));
-    BOOST_TEST(limit.may_log("192.0.2.2", start + 119s));
-}
-
 BOOST_AUTO_TEST_CASE(counts_requests_that_could_never_be_taken_and_no_others) {
     Observer observer{NodeId{0}};
     const auto answer = [&](ClientReply reply) {

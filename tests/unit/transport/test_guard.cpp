@@ -64,11 +64,7 @@ BOOST_AUTO_TEST_CASE(only_the_heavy_connection_is_cut_whichever_port_it_is_at) {
         for (; messages > 0; --messages) socket.send(zmq::buffer(std::string(bytes, 'x')), zmq::send_flags::dontwait);
         return socket;
     };
-    const auto cuts = [&] {
-        GuardCounters read;
-        guard.read_counters(read);
-        return read.cut;
-    };
+    const auto cuts = [&] { return guard.counters().cut; };
     const auto idle = sender_of(busy, 1, 1);
     while (!busy.next()) wait_for(busy);
     const auto light = std::array{sender_of(quiet, 1, 1500), sender_of(busy, 1, 1500)};

@@ -31,9 +31,8 @@ LinkOptions options(const KeyPair& key, PortRange ports = {}) {
 /// Two nodes' links, and what came in at each.
 struct LinkWorld {
     zmq::context_t context;
-    TransportCounters counters;
     Guard guard{{}};
-    ZapHandler admission{context, counters};
+    ZapHandler admission{context, guard.refusals()};
     KeyPair key_here = *new_key_pair();
     KeyPair key_there = *new_key_pair();
     Links here{context, guard, options(key_here)};
@@ -235,10 +234,8 @@ BOOST_AUTO_TEST_CASE(a_crowd_of_strangers_is_cut_while_the_node_is_busy_and_the_
     BOOST_REQUIRE(until([&] { return !at_there.empty(); }));
     std::list<Stranger> crowd;
     for (int count = 0; count < 60; ++count) crowd.emplace_back(port_of(address));
-    GuardCounters counted;
-    for (const auto end = std::chrono::steady_clock::now() + 5s; counted.refused < 60 - 16;) {
+    for (const auto end = std::chrono::steady_clock::now() + 5s; guard.counters().refused < 60 - 16;) {
         BOOST_REQUIRE(std::chrono::steady_clock::now() < end);
-        guard.read_counters(counted);
         std::this_thread::yield();
     }
     here.send(LinkId{2}, HopAck{Epoch{3}, Hop{1}});
@@ -258,12 +255,8 @@ BOOST_AUTO_TEST_CASE(the_peer_stays_when_a_crowd_has_its_address_and_lower_descr
     BOOST_REQUIRE(bind(low[0].get(), reinterpret_cast<const sockaddr*>(&elsewhere), sizeof elsewhere) == 0);
     BOOST_REQUIRE(connects(low[0].get(), port_of(address)));
     std::list<Stranger> crowd;
-    GuardCounters counted;
     for (int count = 0; count < 30; ++count) crowd.emplace_back(port_of(address));
-    BOOST_REQUIRE(until([&] {
-        guard.read_counters(counted);
-        return counted.refused > 0;
-    }));
+    BOOST_REQUIRE(until([&] { return guard.counters().refused > 0; }));
     here.send(LinkId{2}, HopAck{Epoch{3}, Hop{1}});
     BOOST_REQUIRE(until([&] { return at_there.size() == 2; }));
     BOOST_TEST(of<LinkDropped>(at_there).empty());

@@ -18,8 +18,8 @@ Registrations registered(const std::string& key) {
 
 struct ZapWorld {
     zmq::context_t context;
-    TransportCounters counters;
-    ZapHandler handler{context, counters};
+    RefusalLog refusals;
+    ZapHandler handler{context, refusals};
     Socket libzmq{zmq::socket_t{context, zmq::socket_type::req}};
     std::string key = new_key_pair()->shown;
 
@@ -139,7 +139,7 @@ BOOST_AUTO_TEST_CASE(clients_are_let_in_where_their_rights_allow_it) {
     BOOST_TEST(may(zap_readers));
     handler.clients_are({.needed = true, .clients = {}, .own = {}});
     BOOST_TEST(!may(zap_readers));
-    BOOST_TEST(counters.clients.unknown_key == 5);
+    BOOST_TEST(refusals.counters().unknown_key == 5);
     ask_for(key);
     take_turn();
     BOOST_REQUIRE(handler.waits_for_register());  // and a client is no node

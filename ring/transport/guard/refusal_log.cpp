@@ -1,0 +1,36 @@
+#include "ring/transport/guard/refusal_log.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "ring/transport/address.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::chrono::minutes period{1};
+constexpr std::size_t lines_per_period = 10;
+
+}  // namespace
+
+void RefusalLog::add(Reason reason, std::string_view address, std::string_view why, Clock::time_point now) {
+    address = without_ipv4_mapping(address);
+    const std::lock_guard lock{mutex_};
+    ++(counters_.*reason);
+    std::erase_if(logged_, [now](const auto& one) { return now - one.second >= period; });
+    if (logged_.size() == lines_per_period || !logged_.try_emplace(std::string{address}, now).second) {
+        ++left_out_;
+        return;
+    }
+    auto line = fmt::format("refused {}: {}", address, why);
+    if (left_out_ > 0) line += fmt::format("; {} other refusals since the last such line", std::exchange(left_out_, 0));
+    lines_.put(std::move(line));
+}
+
+RefusalCounters RefusalLog::counters() const {
+    const std::lock_guard lock{mutex_};
+    return counters_;
+}
+
+}  // namespace anel

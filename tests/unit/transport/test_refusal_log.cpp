@@ -1,0 +1,55 @@
+// Every refusal is counted, and the log names an address once a minute.
+#include <fmt/format.h>
+
+#include <boost/test/unit_test.hpp>
+#include <vector>
+
+#include "ring/transport/guard/refusal_log.hpp"
+
+using namespace anel;
+using namespace std::chrono_literals;
+
+namespace {
+
+struct LoggedRefusals {
+    std::vector<std::string> lines;
+    RefusalLog log;
+
+    bool is_logged(const std::string& address, std::chrono::seconds at,
+                   RefusalLog::Reason reason = &RefusalCounters::without_key) {
+        const auto before = lines.size();
+        log.add(reason, address, "why", RefusalLog::Clock::time_point{at});
+        for (const auto& line : log.take_lines()) lines.push_back(line);
+        return lines.size() > before;
+    }
+};
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_SUITE(a_refusal_log, LoggedRefusals)
+
+BOOST_AUTO_TEST_CASE(names_an_address_once_a_minute_whatever_the_reason_and_counts_all) {
+    BOOST_TEST(is_logged("192.0.2.1", 0s));
+    BOOST_TEST(!is_logged("192.0.2.1", 1s, &RefusalCounters::no_node));
+    BOOST_TEST(!is_logged("::ffff:192.0.2.1", 59s));  // as a socket for both IPv4 and IPv6 sees it
+    BOOST_TEST(is_logged("::ffff:192.0.2.1", 60s));
+    BOOST_TEST(is_logged("2001:db8::1", 60s));
+    const std::vector<std::string> expected{"refused 192.0.2.1: why",
+                                            "refused 192.0.2.1: why; 2 other refusals since the last such line",
+                                            "refused 2001:db8::1: why"};
+    BOOST_TEST(lines == expected, boost::test_tools::per_element());
+    BOOST_TEST(log.counters().without_key == 4U);
+    BOOST_TEST(log.counters().no_node == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(names_ten_addresses_in_any_minute) {
+    BOOST_TEST(is_logged("192.0.2.1", 0s));
+    for (int host = 2; host <= 10; ++host) BOOST_TEST(is_logged(fmt::format("192.0.2.{}", host), 59s));
+    BOOST_TEST(!is_logged("192.0.2.11", 59s));
+    BOOST_TEST(!is_logged("192.0.2.2", 61s));
+    BOOST_TEST(is_logged("192.0.2.1", 61s));
+    BOOST_TEST(!is_logged("192.0.2.11", 61s));
+    BOOST_TEST(is_logged("192.0.2.2", 119s));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
