@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <span>
 
@@ -80,6 +81,21 @@ Result<std::vector<std::string>> names_in(int parent, const char* path, const st
 
 std::string file_of(const std::string& name) { return fmt::format("{}{}", name, ending); }
 
+/// Refuses metadata with an unknown name, because a misspelt `rights` would restrict nothing.
+Result<void> check_metadata(const Certificate& certificate) {
+    // After the first four come the names that CZMQ's zmakecert writes.
+    constexpr std::array known{"ids",   "rights",       "rate",       "server",      "name",
+                               "email", "organization", "created-by", "date-created"};
+    for (const auto& [name, value] : certificate.metadata) {
+        if (std::ranges::find(known, name) != known.end()) continue;
+        return failure(
+            ErrorCode::malformed,
+            fmt::format("'{}' is unknown in the metadata; allowed: ids, rights, rate, or a line that begins with #",
+                        name));
+    }
+    return {};
+}
+
 Result<Certificate> read_client(const std::filesystem::path& file, bool is_secret) {
     std::error_code ignored;
     // Compose mounts each secret by itself, so the container still sees a file that was deleted on the host.
@@ -155,7 +171,7 @@ Result<std::vector<ClientFile>> client_files(const Folders& folders) {
         auto& file = files.emplace_back(ClientFile{name, folder / file_of(name), is_secret});
         file.rights = read_client(file.path, is_secret).and_then([&](const Certificate& certificate) {
             file.key = certificate.public_key;
-            return rights_of(certificate, name);
+            return check_metadata(certificate).and_then([&] { return rights_of(certificate, name); });
         });
         if (!file.rights || first_with.emplace(file.key, file.path.string()).second) return;
         file.rights = failure(ErrorCode::malformed, fmt::format("{} has the same key as {}: remove one of them",

@@ -219,6 +219,19 @@ class Keys(unittest.TestCase):
         os.symlink(shutil.move(original, self.folder), original)
         self.assertIn("alice.key is not a plain file", self.anel("key", "list", code=1))
 
+    def test_a_misspelt_restriction_lets_nobody_in(self):
+        self.anel("key", "new", "alice", "--rights", "read")
+        file = pathlib.Path(self.path("data", ".anel", "clients", "alice.key"))
+        text = file.read_text()
+        for name in "right", "Rights":
+            file.write_text(text.replace("rights =", f"{name} ="))
+            self.assertIn(f"alice is not let in: '{name}' is unknown in the metadata; allowed: ids, rights, rate",
+                          self.anel("key", "list", code=1))
+        # What zmakecert of CZMQ writes is no mistake.
+        names = "name", "email", "organization", "created-by", "date-created"
+        file.write_text(text.replace("metadata\n", "metadata\n" + "".join(f'    {name} = "x"\n' for name in names)))
+        self.assertIn("alice: may read as", self.anel("key", "list"))
+
     def test_no_file_is_overwritten(self):
         self.anel("key", "new", "alice")
         before = pathlib.Path(self.path("alice.key_secret")).read_bytes()
