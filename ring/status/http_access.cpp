@@ -53,9 +53,11 @@ std::optional<HttpAnswer> check_access(const HttpRequest& request, const std::st
     const auto cookie = "anel_token=" + token;
     if (has_entry(request.query, '&', "token=" + token)) {
         // From now on the browser has the token itself, and the address bar does not show it.
-        return plain_answer(
-            303, "the token is in a cookie now",
-            {{"Set-Cookie", cookie + "; Path=/; HttpOnly; SameSite=Lax"}, {"Location", std::string{request.path}}});
+        // Behind a proxy with TLS, a later visit to http:// must not send it unencrypted.
+        const auto* secure = request.header("X-Forwarded-Proto") == "https" ? "; Secure" : "";
+        return plain_answer(303, "the token is in a cookie now",
+                            {{"Set-Cookie", cookie + "; Path=/; HttpOnly; SameSite=Lax" + secure},
+                             {"Location", std::string{request.path}}});
     }
     const bool knows_token = same_token(request.header("Authorization").value_or(""), "Bearer " + token) ||
                              has_entry(request.header("Cookie").value_or(""), ';', cookie);
