@@ -4,7 +4,7 @@
 
 There are eight pairs at least. Each is one run without the strangers and one with them, on the same ring; the two take
 turns to be first. The strangers share the processors with the ring, so a part of what is lost is what they need
-themselves. All rows take 25 minutes, and the largest one 30 GB of disk.
+themselves. All rows take half an hour, and the largest one 30 GB of disk.
 """
 
 import functools
@@ -30,13 +30,19 @@ from tables import markdown  # noqa: E402
 SECONDS = 2
 CLIENTS = 5
 ENCRYPTED = "the port for clients with keys"
-# name: (what they do, how many at once, at which port if not PORT, for how many seconds if not SECONDS)
+WINDOW = 4096  # messages that a measuring client has on the way
+LIBRARY_WINDOW = 65_536  # the default of the C++ client, which is nearly all that a node allows
+# name: (what they do, how many at once, at which port if not PORT, for how many seconds if not SECONDS, the window if not WINDOW)
 ATTACKS = {
     "endless messages": (attackers.endless_message, 4),
     "endless small parts": (attackers.endless_small_parts, 4),
     "endless small parts, until they are cut": (attackers.endless_small_parts, 4, "PORT", 12),
     "endless small parts at the feed": (attackers.endless_small_parts, 4, "ANEL_FEED_PORT", 12),
-    "clients that push all they can": (functools.partial(attackers.greedy, pace=0), 4),
+    "a greedy client": (attackers.greedy, 1, "PORT", SECONDS, LIBRARY_WINDOW),
+    "greedy clients": (attackers.greedy, 4, "PORT", SECONDS, LIBRARY_WINDOW),
+    "a greedy client beside small windows": (attackers.greedy, 1),
+    "greedy clients beside small windows": (attackers.greedy, 4),
+    "clients that ignore busy": (functools.partial(attackers.ignores_busy, pace=0), 4),
     "answers that nobody reads": (attackers.never_reads, 1),
     "slow handshakes": (attackers.slow_handshakes, 4),
     "connections that come and go": (attackers.comes_and_goes, 2),
@@ -69,7 +75,7 @@ def share_left(pairs):
     return f"{100 * math.exp(mean):.0f} % ({100 * math.exp(mean - reach):.0f} to {100 * math.exp(mean + reach):.0f})"
 
 
-def measured(place, pairs, function, count, port="PORT", seconds=SECONDS):
+def measured(place, pairs, function, count, port="PORT", seconds=SECONDS, window=WINDOW):
     with tempfile.TemporaryDirectory(dir=place.work) as folder, RingWithFeed(place.binaries, folder=folder) as ring:
         ring.wait_healthy()
         node = ring.nodes[0]
@@ -87,7 +93,7 @@ def measured(place, pairs, function, count, port="PORT", seconds=SECONDS):
         def rates():
             """(messages of the measuring clients, bytes of the whole output), each per second"""
             before, begun = written(), time.monotonic()
-            clients = measure.on_ring(place, ring, seconds, clients=CLIENTS, batch=256)["messages_per_second"]
+            clients = measure.on_ring(place, ring, seconds, clients=CLIENTS, batch=256, window=window)["messages_per_second"]
             return clients, (written() - before) / (time.monotonic() - begun)
         rates()  # the first run has a file that is not there yet
         alone, beside, figures = [], [], []

@@ -10,7 +10,7 @@ import unittest
 
 import msgpack
 
-from parts.attackers import MIB, Attack, endless_message, endless_small_parts, greedy, never_reads, resident
+from parts.attackers import MIB, Attack, endless_message, endless_small_parts, ignores_busy, never_reads, resident
 from common import ANELD, BINARIES, Dealer, Ring, free_ports, main, push_text, wait_until
 from parts.zmtp import MORE, Raw
 
@@ -102,7 +102,7 @@ class Bounds(unittest.TestCase):
             ring.wait_healthy()
             bound = ring.status(0)["memory_bytes_max"]
             most = 0
-            functions = [endless_message, endless_small_parts, greedy, never_reads] * 2
+            functions = [endless_message, endless_small_parts, ignores_busy, never_reads] * 2
             with Attack(ring.nodes[0].port, *functions) as attack, Dealer(ring, 0, "honest", 3) as honest:
                 honest.hello()
                 until = time.monotonic() + 6

@@ -1,5 +1,6 @@
 """What strangers do to a node, each in a function that the threads of an Attack call over and over."""
 
+import contextlib
 import os
 import random
 import threading
@@ -13,6 +14,7 @@ from parts.zmtp import GREETING, MORE, Raw
 MIB = 1024 * 1024
 # Between two pieces of what never ends, so that what comes between two looks is bounded by more than the machine's speed.
 PACE = 0.02
+BATCH = 4  # messages in a large push
 
 
 def resident(node):
@@ -67,18 +69,40 @@ def endless_small_parts(attack):
             time.sleep(PACE)
 
 
-def greedy(attack, pace=PACE):
-    """Pushes without end, and waits for no ack."""
-    name = f"greedy {threading.get_ident()}"
+@contextlib.contextmanager
+def large_pushes(attack):
+    """A client with a new session, and a function by which it pushes a batch that begins at a client sequence."""
+    name = f"greedy {random.getrandbits(64)}"
+    batch = [[1, b"x" * 200_000]] * BATCH
     with Raw(attack.port) as client:
         client.read_greeting()
         client.send(msgpack.packb([1, "hello", name, 1, 0]))
         client.read_frame()
-        batch = [[1, bytes(200_000)]] * 4
+        yield client, lambda first: client.send(msgpack.packb([1, "push", name, 1, first, batch]))
+
+
+def greedy(attack):
+    """Keeps nearly its whole window on the way. After `busy` it sends again at once."""
+    with large_pushes(attack) as (client, push):
+        first, acked = 1, 0
+        while not attack.ending:
+            while first <= acked + 9 * BATCH:
+                push(first)
+                first += BATCH
+            _, kind, _, sequence, *_ = msgpack.unpackb(client.read_frame())
+            if kind == "ack":
+                acked = sequence
+            else:
+                first = sequence
+
+
+def ignores_busy(attack, pace=PACE):
+    """Pushes without end and reads no answer. After the first `busy` the node drops all of it."""
+    with large_pushes(attack) as (_, push):
         first = 1
         while not attack.ending:
-            client.send(msgpack.packb([1, "push", name, 1, first, batch]))
-            first += 4
+            push(first)
+            first += BATCH
             time.sleep(pace)
 
 
