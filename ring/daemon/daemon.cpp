@@ -176,8 +176,15 @@ bool Daemon::answer_question(const ClientArrived& arrived) {
 Report Daemon::report() const {
     auto node = parts_.node.status();
     if (node.readiness == Readiness::ready && !serves_keys_) node.readiness = Readiness::no_keys;
-    return {std::move(node),   observer_.counters(),        observer_.histograms(),         observer_.token(),
-            observer_.views(), parts_.transport.counters(), parts_.transport.keys_needed(), parts_.transport.is_open()};
+    return {std::move(node),
+            observer_.counters(),
+            observer_.histograms(),
+            observer_.token(),
+            observer_.views(),
+            parts_.transport.counters(),
+            parts_.transport.refusals().counters(),
+            parts_.transport.keys_needed(),
+            parts_.transport.is_open()};
 }
 
 void Daemon::step(Input input) {

@@ -28,6 +28,7 @@ struct Report {
     TokenSeen token;
     std::deque<ViewSeen> views;
     TransportCounters transport;
+    RefusalCounters refusals;
     bool keys_needed = false;  ///< clients without a key are refused
     bool open = false;         ///< see Transport::is_open()
 };

@@ -151,7 +151,7 @@ void Observer::look_at(const Token& token) {
 }
 
 void Observer::saw(const TransportCounters& counters, Instant now) {
-    const auto& [links, control, clients, guard, refusals, connections] = counters;
+    const auto& [links, control, clients, guard, connections] = counters;
     const auto refused = guard.refused - logged_.guard.refused;
     const auto cut = guard.cut - logged_.guard.cut;
     if (refused + cut > 0 && guard_log_.may_log(now)) {

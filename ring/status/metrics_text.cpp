@@ -131,7 +131,7 @@ void put_ring_counters(Families& out, const RingCounters& ring) {
 }
 
 void put_transport_counters(Families& out, const TransportCounters& counters) {
-    const auto& [links, control, clients, guard, refusals, connections] = counters;
+    const auto& [links, control, clients, guard, connections] = counters;
     out.counter("connections_refused_total", "Connections that were closed because there were too many.",
                 guard.refused);
     out.counter("connections_cut_total", "Connections that were closed because too much of their data was unread.",
@@ -193,7 +193,7 @@ std::string metrics_text(const Report& report, const ProcessInfo& process, std::
     put_histograms(out, report, process);
     put_ring_counters(out, report.ring);
     put_transport_counters(out, report.transport);
-    put_refusals(out, report.transport.refusals);
+    put_refusals(out, report.refusals);
     put_output_feed(out, process.output_feed);
     return out.text();
 }

@@ -48,7 +48,6 @@ struct TransportCounters {
     ControlCounters control;
     ClientCounters clients;
     GuardCounters guard;
-    RefusalCounters refusals;
     std::uint64_t connections = 0;  ///< of clients, open now
 };
 

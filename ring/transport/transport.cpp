@@ -93,7 +93,6 @@ const TransportCounters& Transport::counters() {
     counters_.links = links_.counters();
     counters_.connections = client_connections_;
     counters_.guard = guard_.counters();
-    counters_.refusals = guard_.refusals().counters();
     return counters_;
 }
 
