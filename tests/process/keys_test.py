@@ -183,7 +183,7 @@ class Keys(unittest.TestCase):
         http, = free_ports(1)
         with RingWithKeys(nodes=1, settings={"ANEL_HTTP_PORT": str(http)}) as ring:
             ring.anel_key("new", "alice")
-            ring.wait_healthy()
+            ring.wait_served("alice")
             node = ring.nodes[0]
 
             def without_key(address, port=node.port):
