@@ -27,7 +27,7 @@ void append_message(std::string& text, OutputFormat format, const OutputLine& li
 /// Appends what ends a round that has messages (classic: a line of 56 '#'; jsonl: nothing).
 void append_round_end(std::string& text, OutputFormat format);
 
-/// An estimate of how much append_message() adds to a payload, for reserving memory.
+/// An estimate of how much append_message() adds to a payload. It is rather too high.
 constexpr std::size_t usual_bytes_around_message(OutputFormat format) {
     return format == OutputFormat::classic ? 32 : 192;
 }

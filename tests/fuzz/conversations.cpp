@@ -55,6 +55,7 @@ private:
         config.client_limits = {.message_bytes = 100, .batch_bytes = 400, .window_bytes = 800};
         config.bid_bytes = 200;
         config.pending_bytes = 2000;
+        config.disk_allowance = 100;
         config.clients = config.sessions = 4;
         return config;
     }

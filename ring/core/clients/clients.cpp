@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/assert.hpp"
+#include "ring/core/output_format.hpp"
 
 namespace anel {
 namespace {
@@ -40,14 +41,19 @@ private:
 
 std::optional<Bid> Clients::make_bid(std::size_t room, bool token_is_empty, bool is_opener) {
     ANEL_ASSERT(in_bid_ == 0);
+    if (!has_work()) return std::nullopt;
     const auto limit = is_opener ? context_.config.opener_bid_bytes() : context_.config.bid_bytes;
     const bool all_fit = pending_bytes_ <= std::min(room, limit) && pending_messages_ <= limits::bid_messages_max;
     if (!all_fit) order_by_turns();
+    if (disk_queue_.held_back() > 0) {
+        std::stable_partition(queue_.begin(), queue_.end(),
+                              [](const Pending& pending) { return !pending.client->disk_share().is_hog(); });
+    }
     Bid bid{context_.config.self, {}, {}};
     ChunkPacker packer{bid};
     std::size_t bytes = 0;
     std::size_t messages = 0;
-    while (in_bid_ < queue_.size()) {
+    while (has_work()) {
         const auto& pending = queue_[in_bid_];
         turn_ = std::max(turn_, pending.turn);  // also if it does not fit, so that smaller ones cannot pass it for ever
         const std::size_t after = bytes + pending.frame.size();
@@ -94,6 +100,7 @@ void Clients::add_copies(Wake& wake) const {
     Bytes frames;
     for (const auto& pending : queue_) {
         if (pending.client->connection == own_connection()) continue;
+        if (pending.client->disk_share().is_hog()) break;
         if (pending.kind != Kind::push || frames.size() + pending.frame.size() > limits::wake_bid_bytes_max) break;
         wake.entries.push_back({pending.birth, static_cast<std::uint32_t>(pending.frame.size())});
         frames.insert(frames.end(), pending.frame.bytes().begin(), pending.frame.bytes().end());
@@ -116,10 +123,32 @@ void Clients::bid_round_closed(bool disk_full) {
     std::set<const Client*> told;
     for (const auto& pending : closed_bid_) {
         dequeued(pending);
-        if (!answer_if_decided(pending)) refuse_untaken(pending, disk_full, told);
+        if (answer_if_decided(pending)) note_undurable(pending);
+        else refuse_untaken(pending, disk_full, told);
     }
     closed_bid_.clear();
+    find_hogs();
     serve_own_client();
+}
+
+/// A request counts only while its client is owed an ack for the same round. So the client is not forgotten while the
+/// disk's queue points to it, and this node syncs the round itself if nobody else does. A remote ledger has no such
+/// queue: what it decides is durable.
+void Clients::note_undurable(const Pending& pending) {
+    auto& client = *pending.client;
+    const auto round = context_.tip.round;
+    if (client.ack_owed_for != round || round <= context_.durable || context_.config.remote_ledger) return;
+    // A frame has some bytes around each message, too. What is guessed too high here would be missing in the sum of the
+    // other clients, and make a hog of one that sends no more than they do.
+    const auto around = usual_bytes_around_message(context_.config.format) / 2;
+    disk_queue_.add(client.disk_share(), pending.frame.size() + around * pending.messages());
+}
+
+void Clients::find_hogs() {
+    disk_queue_.find_hogs(context_.sessions, [this](const SessionTable::Entry& entry) {
+        auto* client = find(entry.first, entry.second.instance);
+        return client ? &client->disk_share() : nullptr;
+    });
 }
 
 void Clients::bid_again() {
@@ -177,6 +206,7 @@ const Session* Clients::session_of(const Client& client) const {
 
 void Clients::apply_round(const RoundResult& result) {
     context_.advance(result);
+    disk_queue_.round_applied(result.round, result.output_bytes);
     own_client_.note_sequences(result);
     note_ended_sessions();
     for (const auto& change : result.changes) {
@@ -249,6 +279,8 @@ void Clients::drop_written() {
 }
 
 void Clients::durable_raised() {
+    disk_queue_.durable_raised(context_.durable);
+    find_hogs();
     while (!owed_.empty() && owed_.begin()->first <= context_.durable) {
         const auto ready = std::move(owed_.begin()->second);
         owed_.erase(owed_.begin());
@@ -301,6 +333,7 @@ void Clients::enqueue(Pending pending) {
         std::max(turn_, is_waiting ? turn : 0) + pending.cost() + bytes_per_message * pending.messages();
     if (client.key) client.key->bytes += pending.cost();
     client.pending_bytes += pending.cost();
+    ++client.disk_share().requests;
     if (pending.kind == Kind::bye) client.bye_waits = true;
     if (pending.kind == Kind::hello) ++hellos_;
     ++client.references;
@@ -311,6 +344,7 @@ void Clients::enqueue(Pending pending) {
 
 void Clients::dequeued(const Pending& pending) {
     pending.client->pending_bytes -= pending.cost();
+    --pending.client->disk_share().requests;
     if (pending.client->key) pending.client->key->bytes -= pending.cost();
     --pending.client->references;
     pending_bytes_ -= pending.cost();
@@ -360,6 +394,8 @@ void Clients::check_invariants() const {
     ANEL_ASSERT(in_bid_ <= queue_.size());
     // An answer is owed only while its round is not durable.
     ANEL_ASSERT(owed_.empty() || owed_.begin()->first > context_.durable);
+    // Requests wait for the disk only while an answer does, so their wait ends.
+    ANEL_ASSERT(disk_queue_.held_back() == 0 || !owed_.empty());
     // Every client is found by its key.
     ANEL_ASSERT(clients_.size() == by_key_.size());
 }

@@ -11,6 +11,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "ring/core/clients/disk_queue.hpp"
 #include "ring/core/clients/own_client.hpp"
 #include "ring/core/context.hpp"
 #include "ring/core/messages.hpp"
@@ -46,15 +47,16 @@ public:
     /// One frame of a client. It is refused at once, or answered when what the answer says is durable.
     void arrived(const Connection& connection, const Blob& frame, const Rate& rate = {});
 
-    /// Something waits that is in no bid.
-    [[nodiscard]] bool has_work() const { return in_bid_ < queue_.size(); }
+    /// Something waits that is in no bid, and does not have to wait for the disk first (disk_queue.hpp).
+    /// While this node has a bid in the open round, it may be false although there is work.
+    [[nodiscard]] bool has_work() const { return in_bid_ + disk_queue_.held_back() < queue_.size(); }
     /// Something is in a bid whose round is not closed.
     [[nodiscard]] bool has_bid() const { return in_bid_ > 0; }
 
     /// Makes a bid of waiting frames: at least one, and more up to `bid_bytes`. If not all fit, clients take turns.
     /// @param room  bytes that are left on the token. An empty token takes a first frame of any size.
     /// @param is_opener  the limit is opener_bid_bytes() instead
-    /// @return none if nothing waits or nothing fits: the vote is "none".
+    /// @return none if there is no work or nothing fits: the vote is "none".
     [[nodiscard]] std::optional<Bid> make_bid(std::size_t room, bool token_is_empty, bool is_opener = false);
 
     /// Copies the first pushes that wait into a wake, as many as fit. They stay in the queue.
@@ -126,6 +128,7 @@ private:
     struct KeyShare {
         std::size_t bytes = 0;
         std::uint64_t turn = 0;  ///< of their last request
+        DiskQueue::Share disk_share;
     };
     /// One instance of a client id at this node.
     struct Client {
@@ -144,10 +147,12 @@ private:
         Round ack_owed_for;            ///< the last round for which it was owed an ack
         Round end_owed_for;            ///< the last round after which it was to be told that its session is over
         std::size_t pending_bytes = 0;
+        DiskQueue::Share own_disk_share;
         KeyShare* key = nullptr;     ///< under which `pending_bytes` are counted; null: it has no key
         std::uint64_t turn = 0;      ///< of its last request
         std::size_t references = 0;  ///< from queue_, owed_ and to_judge_
         std::list<Client>::iterator self;
+        [[nodiscard]] DiskQueue::Share& disk_share() { return key ? key->disk_share : own_disk_share; }
     };
     enum class Kind { hello, push, bye };
     struct Pending {
@@ -206,6 +211,8 @@ private:
     // clients.cpp: bids, what became of them, and the answers
     void enqueue(Pending pending);
     void order_by_turns();
+    void note_undurable(const Pending& pending);
+    void find_hogs();
     void dequeued(const Pending& pending);
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
     void drop_written();
@@ -229,6 +236,7 @@ private:
 
     Context& context_;
     Rates rates_;
+    DiskQueue disk_queue_{context_.config.disk_allowance};
     OwnClient own_client_;
     std::deque<ClientReply> own_replies_;
 

@@ -138,6 +138,7 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     if (range.level == FaultLevel::crash || range.level == FaultLevel::all) draw_slept_hellos(plan, random);
     draw_rotation(plan.rotation, random);
     plan.config.remote_ledger = random.chance(0.25);
+    if (random.chance(0.5)) plan.config.disk_allowance = random.between(0, 500);
     return plan;
 }
 

@@ -154,6 +154,7 @@ BOOST_AUTO_TEST_CASE(a_small_message_does_not_wait_for_the_whole_window_of_anoth
         desk.round();
         BOOST_TEST(desk.context.sessions.find("tea")->last.value == round);
         BOOST_TEST(desk.context.sessions.find("bulk")->last.value == 5 * round);
+        desk.durable();
     }
 }
 
