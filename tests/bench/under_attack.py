@@ -4,7 +4,7 @@
 
 There are eight pairs at least. Each is one run without the strangers and one with them, on the same ring; the two take
 turns to be first. The strangers share the processors with the ring, so a part of what is lost is what they need
-themselves. All rows take half an hour, and the largest one 30 GB of disk.
+themselves. All rows take over half an hour, and the largest one 30 GB of disk.
 """
 
 import functools
@@ -43,6 +43,7 @@ ATTACKS = {
     "a greedy client beside small windows": (attackers.greedy, 1),
     "greedy clients beside small windows": (attackers.greedy, 4),
     "clients that ignore busy": (functools.partial(attackers.ignores_busy, pace=0), 4),
+    "the same senders, not connected": (attackers.floods_nobody, 4),
     "answers that nobody reads": (attackers.never_reads, 1),
     "slow handshakes": (attackers.slow_handshakes, 4),
     "connections that come and go": (attackers.comes_and_goes, 2),
@@ -52,6 +53,7 @@ ATTACKS = {
     "slow handshakes at the encrypted port": (attackers.slow_handshakes, 4, ENCRYPTED),
     "unknown keys at the encrypted port": (attackers.unknown_keys, 1, ENCRYPTED),
     "new sessions": (attackers.new_sessions, 1),
+    "new sessions beside large windows": (attackers.new_sessions, 1, "PORT", SECONDS, LIBRARY_WINDOW),
     "endless HTTP requests": (attackers.endless_request, 40),
 }
 

@@ -3,6 +3,7 @@
 import contextlib
 import os
 import random
+import socket
 import threading
 import time
 
@@ -15,6 +16,7 @@ MIB = 1024 * 1024
 # Between two pieces of what never ends, so that what comes between two looks is bounded by more than the machine's speed.
 PACE = 0.02
 BATCH = 4  # messages in a large push
+LARGE_BATCH = [[1, b"x" * 200_000]] * BATCH
 
 
 def resident(node):
@@ -73,12 +75,11 @@ def endless_small_parts(attack):
 def large_pushes(attack):
     """A client with a new session, and a function by which it pushes a batch that begins at a client sequence."""
     name = f"greedy {random.getrandbits(64)}"
-    batch = [[1, b"x" * 200_000]] * BATCH
     with Raw(attack.port) as client:
         client.read_greeting()
         client.send(msgpack.packb([1, "hello", name, 1, 0]))
         client.read_frame()
-        yield client, lambda first: client.send(msgpack.packb([1, "push", name, 1, first, batch]))
+        yield client, lambda first: client.send(msgpack.packb([1, "push", name, 1, first, LARGE_BATCH]))
 
 
 def greedy(attack):
@@ -104,6 +105,20 @@ def ignores_busy(attack, pace=PACE):
             push(first)
             first += BATCH
             time.sleep(pace)
+
+
+def floods_nobody(attack):
+    """Sends what ignores_busy() does, unpaced, to a socket of its own: what the senders alone take from a machine."""
+    with socket.create_server(("127.0.0.1", 0)) as server, Raw(server.getsockname()[1]) as client, server.accept()[0] as sink:
+        def discard(room=bytearray(4 * MIB)):
+            while sink.recv_into(room, 0, socket.MSG_TRUNC):  # which copies nothing
+                pass
+        reader = threading.Thread(target=discard, daemon=True)
+        reader.start()
+        while not attack.ending:
+            client.send(msgpack.packb([1, "push", "nobody", 1, 1, LARGE_BATCH]))
+        client.close()
+        reader.join()
 
 
 def never_reads(attack):
