@@ -48,7 +48,8 @@ class Bounds(unittest.TestCase):
                     crowd.append(Raw(node.port))
                     if number % 100 == 99:
                         crowd[-1].read_greeting()
-                for client in crowd[-1::-100]:
+                for client in crowd[::100]:
+                    client.read_greeting()
                     client.send(msgpack.packb([1, "hello", f"one of many {id(client)}", 1, 0]))
                 push_text(ring, 0, "beside thousands")
                 status = ring.status(0, 5)
@@ -141,6 +142,7 @@ class Bounds(unittest.TestCase):
             bound = ring.status(0)["memory_bytes_max"]
             most = 0
             with Raw(ring.nodes[0].port) as client, Attack(feed, endless_small_parts) as attack:
+                client.read_greeting()  # libzmq ends a connection whose first frame comes before its own READY is out
                 client.send(bytes(2000), MORE)  # the rest of its message is late
                 until = time.monotonic() + 60
                 while attack.cut < 3:
