@@ -3,6 +3,7 @@
 // no_checksums.cpp makes all checksums and hashes 0. Otherwise every changed input would end at the first checksum.
 #include <unistd.h>
 
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 
@@ -93,9 +94,15 @@ void read_segment(BytesView input) {
     data().write(".anel/journal/1", bytes);
     auto segment = Segment::open(data().files, data().folders.journal.get(), {1}, ledger, {'b'}, Access::read);
     require(segment && *segment, "a segment with a right header can be opened");
-    const auto slots = (*segment)->slots();
+    const auto slots = (*segment)->slots().value_or(0);
+    ReadAhead ahead;
+    std::uint64_t in_a_row = 0;
+    while ((*segment)->next(ahead)) ++in_a_row;
+    require(in_a_row >= slots, "the records that count can be read one after the other");
     Bytes buffer;
-    for (std::uint64_t slot = 1; slots && slot <= *slots; ++slot) static_cast<void>((*segment)->read(slot, buffer));
+    for (std::uint64_t slot = 1; slot <= slots + 1; ++slot) {
+        require((*segment)->read(slot, buffer) || slot > slots, "and each of them by itself");
+    }
 }
 std::vector<Bytes> segments() {
     Bytes all;
@@ -107,7 +114,12 @@ std::vector<Bytes> segments() {
         all.resize(start + header.length);
         before = position_after(header, before);
     }
-    return {all};
+    Bytes torn;
+    auto header = encode_record({.round = {1}, .first = {1}}, {}, torn);
+    header.length += 1U << 30U;  // a gigabyte that the file does not have, and that no reader may allocate
+    header.text_bytes += 1U << 30U;
+    std::memcpy(torn.data(), &header, sizeof header);
+    return {all, torn};
 }
 
 void read_checkpoint(BytesView input) {

@@ -28,6 +28,15 @@ Result<std::size_t> read_record(int fd, std::span<std::byte> into, std::uint64_t
     return read_at(fd, into, offset, "a record of the journal");
 }
 
+/// How many bytes to read for a record whose header says that it has `length`. A header may claim 2 GiB in a file that
+/// ends right after it. Short records are believed, which spares each of them a system call.
+Result<std::uint64_t> bytes_to_read(int fd, std::uint64_t offset, std::uint64_t length) {
+    constexpr std::uint64_t believed_bytes_max = 8 * 1024 * 1024;
+    if (length <= believed_bytes_max) return length;
+    const std::uint64_t end = ANEL_TRY(status_of(fd, "a segment of the journal")).bytes;
+    return std::min(length, std::max(end, offset + record_header_bytes) - offset);
+}
+
 }  // namespace
 
 Result<BootId> this_boot() {
@@ -130,7 +139,7 @@ Result<std::optional<RecordHeader>> Segment::valid_after(const Position& before,
     if (got < record_header_bytes) return std::optional<RecordHeader>{};
     const RecordHeader header = decode_header(buffer);
     if (fault_of(header, before)) return std::optional<RecordHeader>{};
-    buffer.resize(header.length);
+    buffer.resize(ANEL_TRY(bytes_to_read(fd(), before.file_offset, header.length)));
     got = ANEL_TRY(read_record(fd(), buffer, before.file_offset));
     if (got < header.length || !decode_record(header, buffer)) return std::optional<RecordHeader>{};
     return std::optional{header};
@@ -166,7 +175,7 @@ Result<RecordHeader> Segment::load(std::uint64_t slot, Bytes& buffer) {
     ANEL_ASSERT(slot >= 1);
     auto before = ANEL_TRY(position_at(slot - 1));
     auto after = ANEL_TRY(position_at(slot));
-    buffer.resize(after.file_offset - before.file_offset);
+    buffer.resize(ANEL_TRY(bytes_to_read(fd(), before.file_offset, after.file_offset - before.file_offset)));
     auto got = ANEL_TRY(read_record(fd(), buffer, before.file_offset));
     if (got < record_header_bytes) return damaged(slot, before.file_offset, "the file ends before it");
     buffer.resize(std::min(got, buffer.size()));
@@ -199,7 +208,8 @@ Result<Record> Segment::next(ReadAhead& ahead) {
     if (bytes.size() < record_header_bytes) return damaged(slot, offset, "the file ends before it");
     const RecordHeader header = decode_header(bytes);
     if (const auto fault = fault_of(header, end_)) return damaged(slot, offset, *fault);
-    bytes = ANEL_TRY(ahead.get(read, offset, header.length));
+    const auto length = ANEL_TRY(bytes_to_read(fd(), offset, header.length));
+    bytes = ANEL_TRY(ahead.get(read, offset, length));
     auto record = decode_record(header, bytes);
     if (!record) return damaged(slot, offset, record.error());
     append(header);
