@@ -37,8 +37,8 @@ void DiskQueue::durable_raised(Round durable) {
 }
 
 /// Looks at the rounds since the oldest part. The text of a single client of another node is not known here. But the
-/// sum of all text is, and the session table tells whose sessions these rounds have changed. Nor are the
-/// keys of those clients known, so each family of ids counts as one client.
+/// sum of all text is, and the session table tells whose sessions these rounds have changed. The keys of other nodes'
+/// clients are not known either, so each family of ids there counts as one client.
 void DiskQueue::find_hogs(const SessionTable& sessions, const ShareOf& share_of) {
     if (large_.empty()) return;
     const auto& oldest = parts_.front();

@@ -14,8 +14,10 @@ namespace anel {
 ///
 /// An ack waits until all earlier rounds are on the disk. So a client with megabytes in the disk's queue delays the
 /// acks of all others, however fair its turns in the bids were. A client is a hog if it has more than an allowance in
-/// the queue, and more than twice the mean of the ring's other clients that have something in it. A hog's requests are left out of
-/// bids until more is durable. This node's clients with one key count as one client.
+/// the queue, and more than twice the mean of the ring's other clients that have something in it.
+/// A hog's requests are left out of bids until more is durable.
+///
+/// This node's clients with one key count as one client.
 ///
 /// For example, the allowance is 2 MiB, and "bulk" has 3 MiB in the queue. It is no hog alone, or beside four clients
 /// with 2 MiB each. It is one beside five clients with 0.4 MiB each.
