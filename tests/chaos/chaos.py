@@ -182,7 +182,7 @@ def parse(arguments):
     parser = argparse.ArgumentParser(prog="./dev chaos", description=__doc__.split("\n", maxsplit=1)[0])
     parser.add_argument("--seconds", type=int, default=60, help="of faults, at least (default 60)")
     parser.add_argument("--seed", type=int, default=None, help="of the schedule (default: a random one)")
-    # By tests/compose/run.sh, which has started the ring.
+    # By tests/compose/demo_test.sh, which has started the ring.
     parser.add_argument("--project", help=argparse.SUPPRESS)
     parser.add_argument("--folder", help=argparse.SUPPRESS)
     options = parser.parse_args(arguments)

@@ -1,4 +1,4 @@
-"""The ring of the compose file, started by tests/compose/run.sh, as the faults of a chaos run see it."""
+"""The ring of the compose file, started by tests/compose/demo_test.sh, as the faults of a chaos run see it."""
 
 import os
 import subprocess

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What run.sh does within its container, as root: a life of the package.
+# What debian_test.sh does within its container, as root: a life of the package.
 set -euo pipefail
 package=$1
 data=/var/lib/anel

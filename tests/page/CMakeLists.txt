@@ -10,5 +10,5 @@ set_tests_properties(page.proxy PROPERTIES LABELS page TIMEOUT 120)
 
 # The page itself in a headless Chromium. `./dev test` installs one; without it the test is skipped and says why.
 add_test(NAME page.browser
-         COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/page_test.py $<TARGET_FILE_DIR:aneld> -v)
+         COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/browser_test.py $<TARGET_FILE_DIR:aneld> -v)
 set_tests_properties(page.browser PROPERTIES LABELS page TIMEOUT 400 SKIP_RETURN_CODE 77)

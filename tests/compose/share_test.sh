@@ -2,12 +2,12 @@
 # The ways to share a ring's output (compose/README.md), each on a real engine: readers of a named volume and without it,
 # two rings and a reader of both, finished files made into rows, and what a node says of a folder that it may not write.
 #
-#   share.sh BIN_DIR    the programs of BIN_DIR put into the image
+#   share_test.sh BIN_DIR    the programs of BIN_DIR put into the image
 #
 # Exit code 77: no engine answers and we may not start one. Takes down whatever it started, and only that.
 set -euo pipefail
 
-[ $# -eq 1 ] || { echo "usage: share.sh BIN_DIR" >&2; exit 2; }
+[ $# -eq 1 ] || { echo "usage: share_test.sh BIN_DIR" >&2; exit 2; }
 # shellcheck source=common.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/common.sh"
 

@@ -2,14 +2,14 @@
 # The demo in containers, from `up` to `up` again: healthy nodes, a right output.txt with the right owner, a stop
 # within seconds with exit code 0, and a file that is continued.
 #
-#   run.sh BIN_DIR               the programs of BIN_DIR put into the image (target `prebuilt`)
-#   run.sh --from-sources        the image as people build it (target `runtime`)
-#   run.sh BIN_DIR --chaos ARGS  chaos alone, with these arguments of tests/chaos/chaos.py
+#   demo_test.sh BIN_DIR               the programs of BIN_DIR put into the image (target `prebuilt`)
+#   demo_test.sh --from-sources        the image as people build it (target `runtime`)
+#   demo_test.sh BIN_DIR --chaos ARGS  chaos alone, with these arguments of tests/chaos/chaos.py
 #
 # Exit code 77: no engine answers and we may not start one. Takes down whatever it started, and only that.
 set -euo pipefail
 
-[ $# -eq 1 ] || [ "${2:-}" = --chaos ] || { echo "usage: run.sh BIN_DIR [--chaos ARGS] | --from-sources" >&2; exit 2; }
+[ $# -eq 1 ] || [ "${2:-}" = --chaos ] || { echo "usage: demo_test.sh BIN_DIR [--chaos ARGS] | --from-sources" >&2; exit 2; }
 # shellcheck source=common.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/common.sh"
 

@@ -1,6 +1,6 @@
 """The client protocol, from Python with Debian's python3-zmq and python3-msgpack.
 
-Usage: interop_test.py FOLDER_OF_BINARIES [unittest arguments]
+Usage: protocol_test.py FOLDER_OF_BINARIES [unittest arguments]
 """
 
 import sys

@@ -2,12 +2,12 @@
 # compose/docker-compose.secure.yml on a real engine: clients with keys write as ever, each kind of stranger is refused, counted
 # and logged, and no container may do more than it needs.
 #
-#   secure.sh BIN_DIR    the programs of BIN_DIR put into the image, and used by the strangers
+#   secure_test.sh BIN_DIR    the programs of BIN_DIR put into the image, and used by the strangers
 #
 # Exit code 77: no engine answers and we may not start one.
 set -euo pipefail
 
-[ $# -eq 1 ] || { echo "usage: secure.sh BIN_DIR" >&2; exit 2; }
+[ $# -eq 1 ] || { echo "usage: secure_test.sh BIN_DIR" >&2; exit 2; }
 anel=$1/anel
 # shellcheck source=common.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/common.sh"
