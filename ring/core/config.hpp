@@ -23,6 +23,7 @@ enum class OutputFormat { classic, jsonl };
 /// ms, and a node that is in no ring refuses its clients after 900 ms.
 struct Timing {
     Duration token_timeout;  ///< the token is overdue when neither it nor its holder gave a sign of life for this long
+    Duration silence;        ///< if this is longer, a ring that works waits this long instead (Context::overdue_after)
     Duration hop_resend;     ///< how long a hop may go without an ack before it is sent again
     Duration keep_token;     ///< a holder that keeps the token sends it round after this long without work
     Duration wake_resend;    ///< how long a wake may go unanswered before it is sent to all members
@@ -45,9 +46,10 @@ struct Timing {
     Duration heartbeat_timeout;  ///< a connection that is silent for this long is closed
     Duration leave_patience;     ///< how long a leaving node tries to finish the requests that it accepted
 
-    [[nodiscard]] static constexpr Timing from(Duration token_timeout) {
+    [[nodiscard]] static constexpr Timing from(Duration token_timeout, Duration silence = {}) {
         return Timing{
             .token_timeout = token_timeout,
+            .silence = silence,
             .hop_resend = token_timeout / 6,
             .keep_token = token_timeout / 100,
             .wake_resend = token_timeout / 15,
@@ -67,7 +69,7 @@ struct Timing {
             .bids_travel = token_timeout * 200,
             .asleep = token_timeout / 2,
             .heartbeat = token_timeout * 10 / 3,
-            .heartbeat_timeout = token_timeout * 10,
+            .heartbeat_timeout = std::max(token_timeout * 10, silence),
             .leave_patience = std::min<Duration>(token_timeout * 10, leave_patience_max),
         };
     }

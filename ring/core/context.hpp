@@ -49,10 +49,12 @@ struct Context {
     }
 
     Patience patience{};
-    /// How long a silence may last before it ends the epoch.
-    [[nodiscard]] Duration overdue_after() const {
+    /// The token time-out, or more for a while after it has proved too short.
+    [[nodiscard]] Duration adapted_timeout() const {
         return config.timing.token_timeout * patience.times(now.steady, config.timing.token_timeout);
     }
+    /// How long a silence may last before it ends an epoch that has its token.
+    [[nodiscard]] Duration overdue_after() const { return std::max(adapted_timeout(), config.timing.silence); }
 
     [[nodiscard]] LinkId new_link() { return last_link = last_link.next(); }
     LinkId last_link{};

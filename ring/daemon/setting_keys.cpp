@@ -252,6 +252,8 @@ const std::vector<Key>& setting_keys() {
         milliseconds({"token_timeout_ms", "ANEL_TOKEN_TIMEOUT_MS"}, {60, 60'000},
                      at(node, &NodeConfig::timing, &Timing::token_timeout),
                      "time after which a missing token is overdue; all other times follow from it"),
+        milliseconds({"silence_ms", "ANEL_SILENCE_MS"}, {0, 600'000}, at(node, &NodeConfig::timing, &Timing::silence),
+                     "how long a ring waits for a silent member, if that is longer than the token time-out"),
         bytes({"message_bytes", "ANEL_MESSAGE_BYTES"}, {kib, 32 * mib},
               at(node, &NodeConfig::client_limits, &limits::ClientLimits::message_bytes),
               "largest message that a client may send"),

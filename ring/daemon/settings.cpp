@@ -47,7 +47,7 @@ void compute(Settings& settings) {
     node.checkpoint_bytes = node.segment_bytes / 2;
     node.checkpoint_rounds = node.segment_bytes * usual.checkpoint_rounds / usual.segment_bytes;
 
-    node.timing = Timing::from(node.timing.token_timeout);
+    node.timing = Timing::from(node.timing.token_timeout, node.timing.silence);
 
     if (settings.ledger.empty()) return;
     node.remote_ledger = true;

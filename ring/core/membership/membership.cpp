@@ -269,7 +269,7 @@ void Membership::look_after_missing() {
 /// How long an epoch may take until its first token. The coordinator waits a little longer than the others, so that a
 /// member whose link does not work can say so first.
 Duration Membership::start_patience() const {
-    const auto timeout = context_.overdue_after();
+    const auto timeout = context_.adapted_timeout();
     return coordinates() ? timeout * 5 / 4 : timeout;
 }
 

@@ -43,6 +43,24 @@ BOOST_AUTO_TEST_CASE(a_dead_node_costs_the_others_no_patience) {
     BOOST_TEST((ring.status(0).overdue_after == ring.hosts[{0}].config.timing.token_timeout));
 }
 
+BOOST_AUTO_TEST_CASE(a_ring_that_is_told_to_bear_long_silences_forms_quickly_and_waits_for_a_silent_member) {
+    SmallRing ring{3};
+    for (auto& [id, host] : ring.hosts) host.config.timing = Timing::from(300ms, 10s);
+    ring.boot_all();
+    ring.run(500ms);
+    check_one_ring(ring, 3);
+    check_service(ring, "one");
+    const auto epoch = ring.status(0).view->epoch;
+    ring.cut = {{2}};
+    ring.say(1, "one", push("one1", 7, 2, {"without it"}));
+    ring.run(9s);
+    BOOST_TEST((ring.status(0).phase == Phase::operational));
+    BOOST_TEST((ring.status(0).view->epoch == epoch));
+    ring.run(2s);
+    BOOST_TEST(ring.status(0).view->members.size() == 2U);
+    BOOST_TEST(times(ring, "without it") == 1U);
+}
+
 // The writer told its round and its sync never ends, because it is frozen since or its disk is. Nobody has work, so
 // nobody misses the token.
 BOOST_AUTO_TEST_CASE(an_ack_comes_though_the_sync_of_the_writer_never_ends) {
