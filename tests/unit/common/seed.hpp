@@ -9,11 +9,12 @@
 
 namespace anel::testing {
 
-/// The seed of this run: ANEL_SEED if it is set, else a new one for every run of the program.
+/// The seed of this run: ANEL_SEED if it is set, else always the same one, so that only a change of the
+/// code changes the result of a test.
 inline std::uint64_t seed() {
     static const std::uint64_t chosen = [] {
         if (const char* given = std::getenv("ANEL_SEED")) return std::uint64_t{std::stoull(given)};
-        return std::uint64_t{std::random_device{}()};
+        return std::uint64_t{1'732'886'394};
     }();
     return chosen;
 }

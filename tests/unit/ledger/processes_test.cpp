@@ -12,6 +12,7 @@
 
 #include "ring/inspect/audit.hpp"
 #include "ring/ledger/journal/segment.hpp"
+#include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"
 
@@ -167,10 +168,8 @@ BOOST_AUTO_TEST_CASE(every_slot_of_a_shared_segment_is_decided_once) {
 }
 
 BOOST_AUTO_TEST_CASE(that_are_killed_and_stopped_at_random_break_no_promise) {
-    const std::uint64_t seed =
-        std::getenv("ANEL_SEED") != nullptr ? std::stoull(std::getenv("ANEL_SEED")) : std::random_device{}();
-    BOOST_TEST_INFO_SCOPE("replay with ANEL_SEED=" << seed);
-    std::mt19937_64 random{seed};
+    ANEL_TELL_SEED();
+    std::mt19937_64 random{testing::seed()};
     const Folder folder;
     const Shared shared;
     std::array<int, 3> nodes{};
