@@ -7,6 +7,8 @@
 #include <functional>
 #include <vector>
 
+#include "tests/unit/temporary_folder.hpp"
+
 namespace test_disk {
 
 /// Called once, before a lock is asked for: what happens to a process that is stopped just there.
@@ -19,14 +21,9 @@ inline std::atomic<int> data_sync_error{0};          ///< what the next fdatasyn
 inline std::atomic<std::uintmax_t> synced_bytes{0};  ///< the size of the file when the last fdatasync began
 
 struct Folder {
-    Folder() {
-        std::string pattern = "/tmp/anel-outbox-XXXXXX";
-        BOOST_REQUIRE(mkdtemp(pattern.data()) != nullptr);
-        path = pattern;
-    }
-    ~Folder() { std::filesystem::remove_all(path); }
     [[nodiscard]] std::filesystem::path file() const { return path / "outbox"; }
-    std::filesystem::path path;
+    anel::testing::TemporaryFolder temporary{"outbox"};
+    std::filesystem::path path = temporary.path();
 };
 
 }  // namespace test_disk

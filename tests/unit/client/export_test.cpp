@@ -8,6 +8,7 @@
 #include "client/command/export/pieces.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "tests/unit/client/disk.hpp"
+#include "tests/unit/temporary_folder.hpp"
 #include "tests/unit/why.hpp"
 
 using namespace anel;
@@ -40,13 +41,7 @@ Told rows_of(const std::string& bytes, RowFormat format, std::size_t step = 1'00
 }
 
 struct Places {
-    Places() {
-        std::string pattern = "/tmp/anel-export-XXXXXX";
-        BOOST_REQUIRE(mkdtemp(pattern.data()) != nullptr);
-        path = pattern;
-        std::filesystem::create_directory(pieces());
-    }
-    ~Places() { std::filesystem::remove_all(path); }
+    Places() { std::filesystem::create_directory(pieces()); }
     [[nodiscard]] std::filesystem::path pieces() const { return path / "pieces"; }
     [[nodiscard]] std::filesystem::path target() const { return path / "rows"; }
     void write(const std::string& name, const std::string& text) const { std::ofstream{pieces() / name} << text; }
@@ -54,7 +49,8 @@ struct Places {
         std::ifstream file{target() / name};
         return {std::istreambuf_iterator<char>{file}, {}};
     }
-    std::filesystem::path path;
+    testing::TemporaryFolder temporary{"export"};
+    std::filesystem::path path = temporary.path();
 };
 
 std::vector<std::uint64_t> numbers(const Places& places) {

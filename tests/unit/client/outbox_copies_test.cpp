@@ -10,6 +10,7 @@
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/token/round_builder.hpp"
 #include "tests/unit/client/world.hpp"
+#include "tests/unit/temporary_folder.hpp"
 
 // Ring and client have values of one name, Input say: here they are the client's.
 namespace anel::client {
@@ -197,14 +198,7 @@ private:
 /// Places for outbox files, with a process at each or none.
 class Places {
 public:
-    explicit Places(std::uint64_t seed) : random_{seed} {
-        std::string pattern = "/tmp/anel-copies-XXXXXX";
-        BOOST_REQUIRE(mkdtemp(pattern.data()) != nullptr);
-        folder_ = pattern;
-    }
-    ~Places() { std::filesystem::remove_all(folder_); }
-    Places(const Places&) = delete;
-    Places& operator=(const Places&) = delete;
+    explicit Places(std::uint64_t seed) : random_{seed} {}
 
     void turn() {
         const auto place = random_() % processes_.size();
@@ -254,7 +248,7 @@ public:
 private:
     static constexpr int dying = 60;
 
-    [[nodiscard]] std::string file(std::size_t place) const { return folder_ / std::to_string(place); }
+    [[nodiscard]] std::string file(std::size_t place) const { return folder_.path() / std::to_string(place); }
     void start(std::size_t place) {
         processes_[place].emplace(ring_, told_, file(place), std::to_string(++started_), random_);
     }
@@ -262,7 +256,7 @@ private:
     void copy() {
         const auto from = random_() % processes_.size();
         const auto to = random_() % processes_.size();
-        const auto old = folder_ / "old";
+        const auto old = folder_.path() / "old";
         if (!std::filesystem::exists(file(from)) || processes_[to] || from == to) return;
         if (random_() % 3 == 0 && std::filesystem::exists(old)) {
             overwrite(old, file(to));
@@ -296,7 +290,7 @@ private:
     }
 
     std::mt19937_64 random_;
-    std::filesystem::path folder_;
+    testing::TemporaryFolder folder_{"copies"};
     Ring ring_;
     Told told_;
     std::array<std::optional<Process>, 3> processes_;

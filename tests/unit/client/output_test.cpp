@@ -5,6 +5,7 @@
 
 #include "client/command/watch/follower.hpp"
 #include "client/command/watch/output_reader.hpp"
+#include "tests/unit/temporary_folder.hpp"
 
 using namespace anel::command;
 
@@ -21,16 +22,9 @@ std::string round_text(int number, int messages = 2) {
 }
 
 struct File {
-    File() {
-        std::string pattern = "/tmp/anel-output-XXXXXX";
-        BOOST_REQUIRE(mkdtemp(pattern.data()) != nullptr);
-        folder = pattern;
-        path = folder / "output.txt";
-    }
-    ~File() { std::filesystem::remove_all(folder); }
     void append(const std::string& text) const { std::ofstream{path, std::ios::app} << text; }
-    std::filesystem::path folder;
-    std::filesystem::path path;
+    anel::testing::TemporaryFolder folder{"output"};
+    std::filesystem::path path = folder.path() / "output.txt";
 };
 
 std::string read_all(Follower& follower, Follower::Change expected = Follower::Change::none) {
@@ -90,8 +84,8 @@ BOOST_AUTO_TEST_CASE(a_file_is_followed_over_creation_growth_and_replacement) {
     BOOST_TEST(read_all(follower) == "one\n");
     file.append("two\n");
     BOOST_TEST(read_all(follower) == "two\n");
-    std::ofstream{file.folder / "other"} << "new\n";
-    std::filesystem::rename(file.folder / "other", file.path);
+    std::ofstream{file.folder.path() / "other"} << "new\n";
+    std::filesystem::rename(file.folder.path() / "other", file.path);
     BOOST_TEST(read_all(follower, Follower::Change::replaced).empty());
     BOOST_TEST(read_all(follower) == "new\n");
     std::filesystem::resize_file(file.path, 0);

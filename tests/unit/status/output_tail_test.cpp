@@ -1,25 +1,19 @@
 #define BOOST_TEST_DYN_LINK
-#include <unistd.h>
-
 #include <boost/test/unit_test.hpp>
-#include <cstdlib>
 #include <fstream>
 
 #include "ring/status/output_tail.hpp"
+#include "tests/unit/temporary_folder.hpp"
 
 using namespace anel;
 
 namespace {
 
 struct File {
-    File() {
-        std::string pattern = "/tmp/anel-tail-XXXXXX";
-        close(mkstemp(pattern.data()));
-        path = pattern;
-    }
-    ~File() { unlink(path.c_str()); }
+    File() { write(""); }
     void write(const std::string& text) const { std::ofstream{path, std::ios::binary} << text; }
-    std::string path;
+    testing::TemporaryFolder folder{"tail"};
+    std::string path = (folder.path() / "output.txt").string();
 };
 
 }  // namespace

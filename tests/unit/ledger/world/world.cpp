@@ -15,16 +15,7 @@
 
 namespace anel::test {
 
-Folder::Folder(const std::filesystem::path& below) {
-    std::string name = (below / "anel-ledger-XXXXXX").string();
-    BOOST_REQUIRE(::mkdtemp(name.data()) != nullptr);
-    path_ = name;
-}
-Folder::~Folder() {
-    std::error_code ignored;
-    std::filesystem::remove_all(path_, ignored);
-}
-std::string Folder::output() const { return output_of(path_); }
+std::string Folder::output() const { return output_of(path()); }
 
 std::string content_of(const std::filesystem::path& file) {
     std::error_code missing;
@@ -53,7 +44,7 @@ std::string output_of(const std::filesystem::path& folder) {
 
 std::vector<std::uint64_t> Folder::numbers(const char* folder) const {
     std::vector<std::uint64_t> found;
-    for (const auto& entry : std::filesystem::directory_iterator{path_ / ".anel" / folder}) {
+    for (const auto& entry : std::filesystem::directory_iterator{path() / ".anel" / folder}) {
         found.push_back(std::stoull(entry.path().filename().string()));
     }
     std::sort(found.begin(), found.end());

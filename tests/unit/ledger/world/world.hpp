@@ -8,6 +8,7 @@
 
 #include "ring/ledger/file_ledger.hpp"
 #include "tests/fail_points/fail_points.hpp"
+#include "tests/unit/temporary_folder.hpp"
 
 namespace anel::test {
 
@@ -16,19 +17,12 @@ namespace anel::test {
 /// All files of the output, joined.
 [[nodiscard]] std::string output_of(const std::filesystem::path& folder);
 
-/// A folder that is gone with this object.
-class Folder {
+/// A folder for a ledger. It is gone with this object.
+class Folder : public testing::TemporaryFolder {
 public:
-    explicit Folder(const std::filesystem::path& below = std::filesystem::temp_directory_path());
-    Folder(const Folder&) = delete;
-    Folder& operator=(const Folder&) = delete;
-    ~Folder();
-    [[nodiscard]] const std::filesystem::path& path() const { return path_; }
+    Folder() : TemporaryFolder{"ledger"} {}
     [[nodiscard]] std::string output() const;
     [[nodiscard]] std::vector<std::uint64_t> numbers(const char* folder) const;
-
-private:
-    std::filesystem::path path_;
 };
 
 /// Fail points that are disarmed with this object.
