@@ -11,6 +11,7 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <functional>
+#include <iostream>
 #include <thread>
 
 #include "ring/inspect/backup.hpp"
@@ -50,15 +51,28 @@ std::string text_from_process(const std::function<std::string()>& say) {
 }
 void write(const std::filesystem::path& path, std::string_view text) { std::ofstream{path} << text; }
 
+/// Says that this test, or a part of it, cannot run here. Whoever runs the tests lists the lines of this form.
+void tell_skipped(std::string_view reason) {
+    const std::string& test_case = boost::unit_test::framework::current_test_case().p_name.get();
+    std::cout << "skipped: " << test_case << ": " << reason << '\n' << std::flush;
+}
+
+/// The first call gives this process a mount namespace of its own. So its mounts end with it, even if it is killed.
+bool has_private_mounts() {
+    static const bool entered =
+        ::unshare(CLONE_NEWNS) == 0 && ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0;
+    return entered;
+}
+
 /// A file system mounted on a folder, where this process may do that.
 class Mount {
 public:
     Mount(const std::filesystem::path& at, const char* options, unsigned long flags = 0) : at_{at} {
-        mounted_ = ::mount("tmpfs", at.c_str(), "tmpfs", flags, options) == 0;
+        mounted_ = has_private_mounts() && ::mount("tmpfs", at.c_str(), "tmpfs", flags, options) == 0;
     }
     /// A bind mount: a file or folder seen in a second place, on the same disk.
     Mount(const std::filesystem::path& from, const std::filesystem::path& at) : at_{at} {
-        mounted_ = ::mount(from.c_str(), at.c_str(), nullptr, MS_BIND, nullptr) == 0;
+        mounted_ = has_private_mounts() && ::mount(from.c_str(), at.c_str(), nullptr, MS_BIND, nullptr) == 0;
     }
     Mount(const Mount&) = delete;
     Mount& operator=(const Mount&) = delete;
@@ -69,7 +83,7 @@ public:
     }
     [[nodiscard]] bool mounted() const {
         if (!mounted_) {
-            BOOST_TEST_MESSAGE("skipped: may not mount here");
+            tell_skipped("may not mount here");
         }
         return mounted_;
     }
@@ -93,6 +107,7 @@ BOOST_AUTO_TEST_CASE(missing_or_not_a_folder) {
 
 BOOST_AUTO_TEST_CASE(not_writable_by_this_user_names_both_users_and_the_ways_out) {
     if (::geteuid() != 0) {
+        tell_skipped("only root can become another user");
         return;
     }
     const Folder folder;
@@ -123,6 +138,7 @@ BOOST_AUTO_TEST_CASE(not_writable_by_this_user_names_both_users_and_the_ways_out
 // folder has to be given away, and the host's users have no number in it.
 BOOST_AUTO_TEST_CASE(a_container_with_numbers_of_its_own_names_those_of_the_host) {
     if (::geteuid() != 0) {
+        tell_skipped("only root can become another user");
         return;
     }
     const Folder folder;
@@ -138,7 +154,7 @@ BOOST_AUTO_TEST_CASE(a_container_with_numbers_of_its_own_names_those_of_the_host
         return ledger ? "it was opened" : ledger.error().text;
     });
     if (text == "skipped") {
-        BOOST_TEST_MESSAGE("skipped: may not make a user namespace here");
+        tell_skipped("may not make a user namespace here");
         return;
     }
     BOOST_TEST(text == fmt::format("data folder {0} (owner uid 65534, mode 700) cannot be written by uid 1000: on the "
@@ -165,6 +181,7 @@ BOOST_AUTO_TEST_CASE(refused_although_owner_and_mode_allow_it_names_selinux) {
 
 BOOST_AUTO_TEST_CASE(inner_files_of_another_user_name_both_users) {
     if (::geteuid() != 0) {
+        tell_skipped("only root can become another user");
         return;
     }
     const Folder folder;
