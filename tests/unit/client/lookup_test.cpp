@@ -16,6 +16,7 @@
 #include "client/client.hpp"
 #include "client/resolver.hpp"
 #include "common/descriptor.hpp"
+#include "tests/unit/wait_until.hpp"
 
 namespace {
 
@@ -43,17 +44,12 @@ Names names;
 /// This name takes as long as the test wants.
 constexpr const char* slow_name = "slow.example";
 std::atomic<bool> may_end{false};
-
-/// Waits for what comes soon, or the test's time-out ends it.
-template <class Condition>
-void wait_until(Condition condition) {
-    while (!condition()) std::this_thread::sleep_for(1ms);
-}
+std::atomic<bool> never_let_end{false};  ///< the test did not get as far as to set `may_end`
 
 /// The answer to one question, however long it takes.
 Result<std::string> ask(Resolver& resolver, const Endpoint& address) {
     std::optional<Result<std::string>> answer;
-    wait_until([&] { return (answer = resolver.endpoint_of(address)).has_value(); });
+    testing::wait_until([&] { return (answer = resolver.endpoint_of(address)).has_value(); });
     return *answer;
 }
 
@@ -72,7 +68,7 @@ extern "C" int getaddrinfo(const char* host, const char* service, const addrinfo
         ++names.asked[name];
         address = names.addresses[name];
     }
-    while (name == slow_name && !may_end) std::this_thread::sleep_for(1ms);
+    if (name == slow_name && !testing::comes_true([] { return may_end.load(); })) never_let_end = true;
     return address.empty() ? EAI_NONAME : lookup(address.c_str(), service, hints, found);
 }
 
@@ -96,7 +92,8 @@ BOOST_AUTO_TEST_CASE(a_name_that_nobody_knows_is_named_with_the_reason) {
 
 BOOST_AUTO_TEST_CASE(a_client_says_which_name_cannot_be_resolved) {
     Client client{{.nodes = {"missing.example:1"}}};
-    wait_until([&] { return client.trouble().starts_with("the name 'missing.example' cannot be resolved: Name"); });
+    testing::wait_until(
+        [&] { return client.trouble().starts_with("the name 'missing.example' cannot be resolved: Name"); });
 }
 
 BOOST_AUTO_TEST_CASE(while_one_name_is_looked_up_the_other_nodes_are_tried) {
@@ -104,7 +101,7 @@ BOOST_AUTO_TEST_CASE(while_one_name_is_looked_up_the_other_nodes_are_tried) {
     names.set("quick.example", "127.0.0.1");
     const client::Timing timing{.answer_timeout = 40ms};
     Client client{{.nodes = {std::string{slow_name} + ":1", "quick.example:1"}, .timing = timing}};
-    wait_until([&] { return names.times("quick.example") >= 2; });
+    testing::wait_until([&] { return names.times("quick.example") >= 2 && names.times(slow_name) > 0; });
     BOOST_TEST(names.times(slow_name) == 1);  // the same question is not asked twice at once
     may_end = true;
 }
@@ -114,8 +111,9 @@ BOOST_AUTO_TEST_CASE(a_client_does_not_wait_for_a_lookup_and_that_writes_into_no
     const auto before = names.times(slow_name);
     auto client = Client::start({.nodes = {std::string{slow_name} + ":1"}});
     BOOST_REQUIRE(client);
-    wait_until([&] { return names.times(slow_name) > before; });
+    testing::wait_until([&] { return names.times(slow_name) > before; });
     client->reset();
+    BOOST_TEST(!never_let_end);
     std::vector<Descriptor> others;
     for (int file = 0; file < 32; ++file) others.emplace_back(::memfd_create("others", MFD_CLOEXEC));
     may_end = true;

@@ -6,6 +6,7 @@
 #include "client/client.hpp"
 #include "common/client_protocol.hpp"
 #include "tests/unit/client/disk.hpp"
+#include "tests/unit/wait_until.hpp"
 
 using namespace anel;
 using namespace anel::client;
@@ -18,7 +19,7 @@ class PlayedNode {
 public:
     PlayedNode() {
         socket_.set(zmq::sockopt::linger, 0);
-        socket_.set(zmq::sockopt::rcvtimeo, 20'000);
+        socket_.set(zmq::sockopt::rcvtimeo, testing::patience_ms);
         socket_.bind("tcp://127.0.0.1:*");
     }
     std::string address() { return socket_.get(zmq::sockopt::last_endpoint).substr(std::strlen("tcp://")); }
@@ -26,10 +27,11 @@ public:
     /// Reads requests until one of this kind has come.
     template <class Request>
     void await() {
-        for (zmq::message_t frame;;) {
+        testing::wait_until([&] {
+            zmq::message_t frame;
             BOOST_REQUIRE(socket_.recv(peer_) && socket_.recv(frame));
-            if (std::holds_alternative<Request>(decode_taken({frame.data<std::byte>(), frame.size()}).value())) return;
-        }
+            return std::holds_alternative<Request>(decode_taken({frame.data<std::byte>(), frame.size()}).value());
+        });
     }
     void say(const ClientReply& reply) {
         const auto bytes = encode(reply);
@@ -80,7 +82,7 @@ BOOST_AUTO_TEST_CASE(a_large_outbox_has_what_was_told_as_kept_when_the_session_e
         auto outcomes = push_much(client);
         node.welcome();
         node.say(Reject{"tea", {0}, RejectCode::conflict, "why"});
-        for (auto& outcome : outcomes) kept += is_kept(outcome.get()) ? 1 : 0;
+        for (auto& outcome : outcomes) kept += is_kept(testing::awaited(outcome)) ? 1 : 0;
     }
     BOOST_TEST(kept > 0U);
     BOOST_TEST(Client{wanted}.restored() == kept);
@@ -89,13 +91,13 @@ BOOST_AUTO_TEST_CASE(a_large_outbox_has_what_was_told_as_kept_when_the_session_e
 BOOST_AUTO_TEST_CASE(a_large_outbox_is_rewritten_once_when_most_of_it_is_settled) {
     const int before = data_syncs;
     Client client{wanted};
-    const auto outcomes = push_much(client);
+    auto outcomes = push_much(client);
     node.welcome();
     for (std::uint64_t last = 1; last <= outcomes.size(); ++last) {
         node.ack(last);
-        outcomes[last - 1].wait();
+        testing::awaited(outcomes[last - 1]);
     }
-    BOOST_TEST(client.close(20s));
+    BOOST_TEST(client.close(testing::patience));
     BOOST_TEST(data_syncs == before + 1);
     BOOST_TEST(std::filesystem::file_size(folder.file()) < 21'000'000U);
 }
@@ -116,7 +118,7 @@ BOOST_AUTO_TEST_CASE(a_message_whose_sync_failed_is_not_told_as_kept) {
     data_sync_error = EIO;
     BOOST_TEST(!is_kept(client.send("b", 1, 0s)));
     BOOST_TEST(client.ended());
-    BOOST_TEST(is_kept(first.get()));
+    BOOST_TEST(is_kept(testing::awaited(first)));
 }
 
 BOOST_AUTO_TEST_CASE(a_push_of_a_callback_is_synced_when_it_returns) {
@@ -128,7 +130,7 @@ BOOST_AUTO_TEST_CASE(a_push_of_a_callback_is_synced_when_it_returns) {
     }));
     node.welcome();
     node.ack(1);
-    BOOST_TEST(on_disk.get_future().get());
+    BOOST_TEST(testing::awaited(on_disk.get_future()));
 }
 
 BOOST_AUTO_TEST_CASE(a_slow_callback_does_not_count_against_the_node) {
@@ -141,7 +143,7 @@ BOOST_AUTO_TEST_CASE(a_slow_callback_does_not_count_against_the_node) {
     node.ack(1);
     node.await<PushRequest>();
     node.ack(2);
-    BOOST_TEST(client.flush(20s));
+    BOOST_TEST(client.flush(testing::patience));
 }
 
 BOOST_AUTO_TEST_CASE(pushes_that_race_with_close_are_synced) {
@@ -166,7 +168,7 @@ BOOST_AUTO_TEST_CASE(a_callback_may_flush_and_close) {
     BOOST_REQUIRE(client.push("a", 1, [&](const Outcome&) { closed.set_value(client.flush(1h) && client.close(1h)); }));
     node.welcome();
     node.ack(1);
-    BOOST_TEST(closed.get_future().get());
+    BOOST_TEST(testing::awaited(closed.get_future()));
 }
 
 BOOST_AUTO_TEST_CASE(two_threads_may_close_at_once) {
@@ -184,19 +186,19 @@ BOOST_AUTO_TEST_CASE(close_fails_if_an_outcome_is_unknown) {
     BOOST_REQUIRE(client.post("a", 1));
     node.welcome();
     node.say(Reject{"tea", {0}, RejectCode::conflict, "why"});
-    BOOST_TEST(!client.close(20s));
+    BOOST_TEST(!client.close(testing::patience));
 }
 
 BOOST_AUTO_TEST_CASE(close_tells_whether_the_bye_is_durable) {
     for (const auto& answer : std::vector<ClientReply>{Byed{"tea"}, Reject{"tea", {0}, RejectCode::conflict, "why"}}) {
         Client client{wanted};
         BOOST_REQUIRE(client.post("a", 1));
-        auto closed = std::async(std::launch::async, [&] { return client.close(20s, Farewell::bye); });
+        auto closed = std::async(std::launch::async, [&] { return client.close(testing::patience, Farewell::bye); });
         node.welcome();
         node.ack(1);
         node.await<ByeRequest>();
         node.say(answer);
-        BOOST_TEST(closed.get() == std::holds_alternative<Byed>(answer));
+        BOOST_TEST(testing::awaited(closed) == std::holds_alternative<Byed>(answer));
     }
 }
 
@@ -214,7 +216,7 @@ BOOST_AUTO_TEST_CASE(a_message_has_left_the_outbox_when_it_is_told_as_refused) {
     }));
     node.welcome();
     node.say(Reject{"tea", {1}, RejectCode::too_large, "why"});
-    BOOST_TEST(file_bytes.get_future().get() < 1000U);
+    BOOST_TEST(testing::awaited(file_bytes.get_future()) < 1000U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -7,10 +7,10 @@
 #include <cerrno>
 #include <cstring>
 #include <set>
-#include <thread>
 
 #include "tests/unit/ledger/world/power_cut.hpp"
 #include "tests/unit/ledger/world/site.hpp"
+#include "tests/unit/wait_until.hpp"
 
 using namespace anel;
 using namespace anel::test;
@@ -117,17 +117,18 @@ private:
     }
     bool durable() {
         node_->sync(segment_, {site_.book.rounds()}, false);
-        while (!sync_failed_) {
-            auto words = node_->segment_state(segment_);
-            if (!words) {
-                return ended(words.error());
+        std::optional<bool> goes_on;
+        testing::wait_until([&] {
+            if (sync_failed_) {
+                goes_on = ended(sync_error_);
+            } else if (auto words = node_->segment_state(segment_); !words) {
+                goes_on = ended(words.error());
+            } else if (words->durable.value == site_.book.rounds()) {
+                goes_on = true;
             }
-            if (words->durable.value == site_.book.rounds()) {
-                return true;
-            }
-            std::this_thread::yield();
-        }
-        return ended(sync_error_);
+            return goes_on.has_value();
+        });
+        return goes_on.value();
     }
     bool checkpoint() {
         node_->checkpoint(site_.book.snapshot());

@@ -4,10 +4,10 @@
 
 #include <atomic>
 #include <boost/test/unit_test.hpp>
-#include <thread>
 
 #include "ring/inspect/audit.hpp"
 #include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/wait_until.hpp"
 #include "tests/unit/why.hpp"
 
 using namespace anel;
@@ -91,11 +91,6 @@ std::size_t open_files(const Folder& folder) {
     return found;
 }
 
-/// A hang fails by the test's own time limit.
-void wait_until_none_is_open(const Folder& folder) {
-    while (open_files(folder) > 0) std::this_thread::yield();
-}
-
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(are_not_written_again_by_checkpoints_and_new_epochs) {
@@ -112,7 +107,7 @@ BOOST_AUTO_TEST_CASE(are_closed_when_a_checkpoint_covers_them_whichever_node_mad
     const Folder folder;
     Ring ring{folder, nullptr};
     for (int turn = 0; turn < 4; ++turn) ring.turn(true);
-    wait_until_none_is_open(folder);
+    testing::wait_until([&] { return open_files(folder) == 0; });
 }
 
 BOOST_AUTO_TEST_CASE(free_their_space_when_they_are_removed_also_where_no_checkpoint_can_be_made) {
@@ -121,7 +116,7 @@ BOOST_AUTO_TEST_CASE(free_their_space_when_they_are_removed_also_where_no_checkp
     for (int turn = 0; turn < 4; ++turn) ring.turn(false);
     BOOST_TEST(open_files(folder) > 0U);
     for (const auto& file : finished_in(folder)) fs::remove(file);
-    wait_until_none_is_open(folder);
+    testing::wait_until([&] { return open_files(folder) == 0; });
     ring.turn(true);
     BOOST_TEST(!audit(folder.path())->difference);
 }

@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/wait_until.hpp"
 
 using namespace anel;
 using namespace anel::test;
@@ -185,9 +186,7 @@ BOOST_AUTO_TEST_CASE(a_sync_tells_that_rounds_are_durable) {
     must_append(*ledger, grant.segment, make_round(1));
     must_append(*ledger, grant.segment, make_round(2));
     ledger->sync(grant.segment, {1}, false);
-    while (heard < 2) {
-        std::this_thread::yield();
-    }
+    testing::wait_until([&] { return heard >= 2; });
     BOOST_TEST(ledger->segment_state(grant.segment)->durable.value == 2U);
 }
 
@@ -238,7 +237,7 @@ BOOST_AUTO_TEST_CASE(a_caller_without_other_work_syncs_a_small_round_itself_if_t
     const auto syncs_here = [&](bool is_idle, std::size_t filler = 0) {
         must_append(*ledger, segment, make_round(++rounds, "a", filler));
         ledger->sync(segment, {rounds}, is_idle);
-        while (heard < rounds) std::this_thread::yield();
+        testing::wait_until([&] { return heard >= rounds; });
         return disk.asked_by.load() == std::this_thread::get_id();
     };
     const auto does_so_soon = [&] {  // a busy machine may make a quick sync look slow, but not each time
@@ -269,9 +268,7 @@ BOOST_AUTO_TEST_CASE(a_failed_sync_is_told_once_and_never_tried_again) {
     {
         const Armed armed{"segment.sync=error:EIO"};
         ledger->sync(grant.segment, {1}, false);
-        while (errors == 0) {
-            std::this_thread::yield();
-        }
+        testing::wait_until([&] { return errors > 0; });
     }
     ledger->sync(grant.segment, {1}, false);
     BOOST_TEST((ledger->write_record(grant.segment, make_round(2)).error().code == ErrorCode::sync_failed));

@@ -5,9 +5,9 @@
 #include <atomic>
 #include <boost/test/unit_test.hpp>
 #include <mutex>
-#include <thread>
 
 #include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/wait_until.hpp"
 
 using namespace anel;
 using namespace anel::test;
@@ -105,9 +105,7 @@ std::uint64_t durable_after(const std::function<void(FileLedger&, SegmentNumber)
     options.durable = [&](const tl::expected<Round, Error>&) { told = true; };
     auto slow = must_open(options);
     slow->sync(segment, {1}, false);
-    while (!told) {
-        std::this_thread::yield();
-    }
+    testing::wait_until([&] { return told.load(); });
     return other->segment_state(segment)->durable.value;
 }
 
@@ -160,9 +158,7 @@ BOOST_AUTO_TEST_CASE(a_trimmed_segment_has_lost_its_name_for_good_before_its_byt
     must_append(*ledger, segment, make_round(4));
     must_checkpoint(*ledger, 4);
     const std::string cut = "shorten journal/1 (deleted)";
-    while (!files.has(cut)) {
-        std::this_thread::yield();
-    }
+    testing::wait_until([&] { return files.has(cut); });
     const auto calls = files.take();
     const auto removed = std::find(calls.begin(), calls.end(), "unlink journal/1");
     const auto synced = std::find(removed, calls.end(), "sync journal");
@@ -203,14 +199,14 @@ BOOST_AUTO_TEST_CASE(a_sync_vouches_only_for_what_was_decided_before_it_began) {
 
 BOOST_AUTO_TEST_CASE(a_slow_sync_takes_nothing_back_that_a_quicker_one_vouched_for) {
     std::atomic<bool> decided{false};
+    std::atomic<bool> overtaken{false};
     const auto durable = durable_after([&](FileLedger& other, SegmentNumber segment) {
         decided = append(other, segment, make_round(2)).has_value();
         other.sync(segment, {2}, false);
-        while (other.segment_state(segment)->durable.value < 2) {
-            std::this_thread::yield();
-        }
+        overtaken = testing::comes_true([&] { return other.segment_state(segment)->durable.value >= 2; });
     });
     BOOST_TEST(decided.load());
+    BOOST_TEST(overtaken.load());
     BOOST_TEST(durable == 2U);
 }
 

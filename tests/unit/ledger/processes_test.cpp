@@ -14,6 +14,7 @@
 #include "ring/ledger/journal/segment.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/wait_until.hpp"
 #include "tests/unit/why.hpp"
 
 using namespace anel;
@@ -51,7 +52,11 @@ int give_up(int code, const Error& error) {
     return code;
 }
 
-/// A node that takes the ledger whenever it can and writes until somebody else takes it.
+/// With fewer rounds than this the struggle would show little.
+constexpr std::uint64_t enough_rounds = 101;
+
+/// A node that takes the ledger whenever it can and writes until somebody else takes it. It ends when
+/// shared[0] is set, and sets shared[1] when the ledger has enough rounds.
 int struggle(const Folder& folder, std::uint64_t self, const Shared& shared) {
     auto ledger = FileLedger::open(options_for(folder));
     if (!ledger) {
@@ -60,6 +65,7 @@ int struggle(const Folder& folder, std::uint64_t self, const Shared& shared) {
     const std::string who = std::to_string(self);
     Round applied;
     while (shared[0] == 0) {
+        renew_deadline();
         auto history = (*ledger)->read(applied);
         if (!history) {
             return give_up(2, history.error());
@@ -87,6 +93,7 @@ int struggle(const Folder& folder, std::uint64_t self, const Shared& shared) {
                 break;
             }
             applied = applied.next();
+            if (applied.value >= enough_rounds) shared[1] = 1;
             (*ledger)->sync(segment, applied, false);
             if (turn % 50 == 40) {
                 (*ledger)->checkpoint(make_snapshot(applied.value));
@@ -198,6 +205,7 @@ BOOST_AUTO_TEST_CASE(that_are_killed_and_stopped_at_random_break_no_promise) {
             }
         }
     }
+    BOOST_TEST(testing::comes_true([&] { return shared[1] != 0; }));
     shared[0] = 1;
     for (const int node : nodes) {
         BOOST_TEST(wait_process(node) == 0);
@@ -208,7 +216,7 @@ BOOST_AUTO_TEST_CASE(that_are_killed_and_stopped_at_random_break_no_promise) {
     auto report = audit(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
     BOOST_TEST(!report->difference, *report->difference);
-    BOOST_TEST(report->last_round.value > 100U);
+    BOOST_TEST(report->last_round.value >= enough_rounds);
     // The text is in order, every round once.
     const auto output = folder.output();
     std::size_t at = 0;

@@ -5,6 +5,7 @@
 
 #include "ring/ledger/disk/fail_points.hpp"
 #include "tests/unit/replicated/machine.hpp"
+#include "tests/unit/wait_until.hpp"
 
 namespace anel::testing {
 namespace {
@@ -14,7 +15,7 @@ struct HangingDisk {
     HangingDisk() {
         hangs = true;
         fail_points::hook = [](std::string_view place) {
-            if (place == "record.write") hangs.wait(true);
+            if (place == "record.write" && !comes_true([] { return !hangs; })) hangs = false;
             return fail_points::Effect{};
         };
     }
@@ -22,8 +23,8 @@ struct HangingDisk {
     HangingDisk& operator=(const HangingDisk&) = delete;
     ~HangingDisk() {
         fail_points::hook = nullptr;
-        hangs = false;
-        hangs.notify_all();
+        const bool has_hung_to_the_end = hangs.exchange(false);
+        BOOST_TEST(has_hung_to_the_end, "the test has waited for the disk that hangs");
     }
     static inline std::atomic<bool> hangs;
 };
@@ -228,14 +229,14 @@ BOOST_FIXTURE_TEST_CASE(not_more_than_a_limit_waits_for_the_disk, TwoMachines) {
         written = std::async(std::launch::async, [&] { return one.write().has_value(); });
         BOOST_TEST((written.wait_for(std::chrono::milliseconds{100}) == std::future_status::timeout));
     }
-    BOOST_TEST(written.get());
+    BOOST_TEST(awaited(written));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_copy_that_cannot_be_written_ends_an_idle_node_too, TwoMachines) {
     one.lead();
     std::filesystem::remove(two.folder.path() / "output.txt");
     one.must_write();
-    two.has_failed.wait(false);
+    wait_until([&] { return two.has_failed.load(); });
     BOOST_TEST(two.failed.find("output.txt") != std::string::npos);
     BOOST_TEST((two.ledger->read({}).error().code == ErrorCode::modified_externally));
 }

@@ -33,7 +33,6 @@ struct Machine {
                                            if (result) return;
                                            failed = result.error().text;
                                            has_failed = true;
-                                           has_failed.notify_all();
                                        }});
         if (!opened) return tl::unexpected{opened.error()};
         ledger = std::move(*opened);

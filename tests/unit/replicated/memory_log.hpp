@@ -106,8 +106,8 @@ public:
         const std::lock_guard lock{engine_.mutex};
         next_ = position;
     }
-    [[nodiscard]] std::optional<Entry> next(std::chrono::milliseconds patience) override {
-        const auto until = std::chrono::steady_clock::now() + patience;
+    [[nodiscard]] std::optional<Entry> next(std::chrono::milliseconds at_most) override {
+        const auto until = std::chrono::steady_clock::now() + at_most;
         do {
             {
                 const std::lock_guard lock{engine_.mutex};

@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "common/descriptor.hpp"
+#include "tests/unit/wait_until.hpp"
 
 using namespace anel;
 
@@ -27,6 +28,8 @@ struct OnLoopback {
     void ask(const Descriptor& client) const {
         const sockaddr_in at{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
         const std::string_view request = "GET /healthz HTTP/1.1\r\n\r\n";
+        const timeval at_most{testing::patience.count(), 0};
+        BOOST_REQUIRE(setsockopt(client.get(), SOL_SOCKET, SO_RCVTIMEO, &at_most, sizeof at_most) == 0);
         BOOST_REQUIRE(connect(client.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0);
         BOOST_REQUIRE(send(client.get(), request.data(), request.size(), MSG_NOSIGNAL) > 0);
     }
@@ -69,5 +72,6 @@ BOOST_AUTO_TEST_CASE(requests_beyond_a_limit_wait_in_the_kernel_and_all_are_answ
     for (const auto& client : clients) page.ask(client);
     for (const auto& client : clients) BOOST_TEST(status_line_of(client) == "HTTP/1.1 200");
     page.server.reset();
-    BOOST_TEST(most - before < 50);
+    // The server has 48 connections at most. Each of its 8 threads may still be closing one that no longer counts.
+    BOOST_TEST(most - before <= 48 + 8);
 }

@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "ring/status/picture_stream.hpp"
+#include "tests/unit/wait_until.hpp"
 
 using anel::PictureStream;
 
@@ -40,7 +41,9 @@ BOOST_AUTO_TEST_CASE(the_publisher_sleeps_while_nobody_looks_and_all_end_when_it
     auto viewer = pictures.join();
     BOOST_TEST(viewer->next().has_value());
     std::thread closer{[&] { pictures.close(); }};
-    BOOST_TEST(!viewer->next().has_value());
+    std::optional<std::string> last;
+    anel::testing::wait_until([&] { return (last = viewer->next()) != ": still here\n\n"; });
+    BOOST_TEST(!last.has_value());
     closer.join();
     publisher.join();
     viewer.reset();

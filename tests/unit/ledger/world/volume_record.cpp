@@ -12,6 +12,7 @@
 #include "common/assert.hpp"
 #include "common/result.hpp"
 #include "ring/ledger/journal/segment.hpp"
+#include "tests/unit/wait_until.hpp"
 
 namespace anel::test {
 namespace {
@@ -173,7 +174,9 @@ int VolumeRecord::sync(int fd, off_t begin) {
     if (hold_ == Hold::wanted && files_[file].path == hold_path_) {
         hold_ = Hold::held;
         changed_.notify_all();
-        changed_.wait(lock, [this] { return hold_ == Hold::none; });
+        // A test that has failed releases nothing, and then waits for this thread to end.
+        changed_.wait_for(lock, testing::patience, [this] { return hold_ != Hold::held; });
+        if (hold_ == Hold::held) hold_ = Hold::none;
     }
     look();
     events_.emplace_back(Synced{file, from, false, static_cast<std::uint64_t>(begin)});
@@ -275,10 +278,12 @@ void VolumeRecord::hold(std::string path) {
 }
 void VolumeRecord::wait_held() {
     std::unique_lock lock{mutex_};
-    changed_.wait(lock, [this] { return hold_ == Hold::held; });
+    const bool has_begun = changed_.wait_for(lock, testing::patience, [this] { return hold_ == Hold::held; });
+    BOOST_REQUIRE_MESSAGE(has_begun, "no sync of " << hold_path_ << " has begun");
 }
 void VolumeRecord::release() {
     const std::scoped_lock guard{mutex_};
+    BOOST_REQUIRE_MESSAGE(hold_ == Hold::held, "the test has waited for the sync of " << hold_path_ << " that it held");
     hold_ = Hold::none;
     changed_.notify_all();
 }

@@ -1,17 +1,19 @@
 #include "tests/unit/ledger/world/world.hpp"
-#include "tests/unit/why.hpp"
 
 #include <fmt/format.h>
+#include <signal.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
-#include <chrono>
 #include <fstream>
 #include <set>
 #include <sstream>
-#include <thread>
+
+#include "tests/unit/wait_until.hpp"
+#include "tests/unit/why.hpp"
 
 namespace anel::test {
 
@@ -123,15 +125,11 @@ void must_append(FileLedger& ledger, SegmentNumber segment, const RoundRecord& r
 }
 void must_sync(FileLedger& ledger, SegmentNumber segment, std::uint64_t round) {
     ledger.sync(segment, {round}, false);
-    // Until the word says so; a hang fails by the test's own time limit.
-    while (true) {
+    testing::wait_until([&] {
         auto words = ledger.segment_state(segment);
         BOOST_REQUIRE_MESSAGE(words.has_value(), why(words));
-        if (words->durable.value >= round) {
-            return;
-        }
-        std::this_thread::yield();
-    }
+        return words->durable.value >= round;
+    });
 }
 void must_checkpoint(FileLedger& ledger, std::uint64_t round) {
     ledger.checkpoint(make_snapshot(round));
@@ -142,6 +140,9 @@ int start_process(const std::function<int()>& work) {
     const int pid = ::fork();
     BOOST_REQUIRE(pid >= 0);
     if (pid == 0) {
+        ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+        ::signal(SIGALRM, SIG_DFL);
+        renew_deadline();
         int code = 99;
         try {
             code = work();
@@ -158,6 +159,7 @@ int wait_process(int pid) {
     }
     return WIFEXITED(status) ? WEXITSTATUS(status) : -WTERMSIG(status);
 }
+void renew_deadline() { ::alarm(static_cast<unsigned>(testing::patience.count())); }
 int in_process(const std::function<int()>& work) { return wait_process(start_process(work)); }
 
 BootId boot(char name) {

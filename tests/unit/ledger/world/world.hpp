@@ -51,10 +51,13 @@ void must_append(FileLedger& ledger, SegmentNumber segment, const RoundRecord& r
 void must_sync(FileLedger& ledger, SegmentNumber segment, std::uint64_t round);
 void must_checkpoint(FileLedger& ledger, std::uint64_t round);
 
-/// Runs `work` in a process of its own; returns its exit code, or -signal.
+/// Runs `work` in a process of its own; returns its exit code, or -signal. SIGALRM ends the process if it takes longer
+/// than the patience of tests, and it does not outlive this one.
 int in_process(const std::function<int()>& work);
 [[nodiscard]] int start_process(const std::function<int()>& work);
 int wait_process(int pid);
+/// In such a process: it does not hang, so its time begins anew.
+void renew_deadline();
 
 /// 40 bytes of a boot that is not ours.
 [[nodiscard]] BootId boot(char name);
