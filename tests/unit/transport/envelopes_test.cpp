@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "ring/transport/frames.hpp"
+#include "tests/unit/wait_until.hpp"
 
 using namespace anel;
 using namespace std::chrono_literals;
@@ -18,7 +19,7 @@ struct Desk {
     Desk() {
         port.raw().bind("tcp://127.0.0.1:*");
         peer.set(zmq::sockopt::linger, 0);
-        peer.set(zmq::sockopt::rcvtimeo, 10'000);
+        peer.set(zmq::sockopt::rcvtimeo, testing::patience_ms);
         peer.connect(port.raw().get(zmq::sockopt::last_endpoint));
     }
     Received take(const Message& message) {
@@ -31,7 +32,7 @@ struct Desk {
             PollSet set;
             bool ready = false;
             set.add(port, ready);
-            set.wait(10'000ms);
+            set.wait(testing::patience);
             BOOST_REQUIRE_MESSAGE(ready, "nothing came");
         }
     }

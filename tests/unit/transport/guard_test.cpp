@@ -3,11 +3,11 @@
 #include <netinet/in.h>
 
 #include <boost/test/unit_test.hpp>
-#include <future>
 #include <thread>
 
 #include "ring/transport/client_port.hpp"
 #include "ring/transport/frames.hpp"
+#include "tests/unit/wait_until.hpp"
 
 using namespace anel;
 using namespace std::chrono_literals;
@@ -16,11 +16,12 @@ BOOST_AUTO_TEST_SUITE(guard)
 
 namespace {
 
-/// Begins the port's next turn, when it has news.
-void wait_for(PublicPort& port) {
+/// Takes the port's next turn, when it has news.
+std::optional<ClientArrived> next_of(ClientPort& port) {
     PollSet set;
     port.watch(set);
-    set.wait(std::nullopt);
+    set.wait(testing::patience);
+    return port.next();
 }
 
 }  // namespace
@@ -38,7 +39,7 @@ BOOST_AUTO_TEST_CASE(an_encrypted_message_counts_as_many_bytes_as_the_kernel_rec
     for (const std::size_t bytes : {1U, 0U, 222U, 223U, 900U}) {
         sender.raw().send(zmq::buffer(std::string(bytes, 'x')), zmq::send_flags::none);
         std::optional<Received> received;
-        while (!(received = receive_from_peer(port, 1000, true))) std::this_thread::sleep_for(1ms);
+        testing::wait_until([&] { return (received = receive_from_peer(port, 1000, true)).has_value(); });
         tcp_info info{};
         socklen_t length = sizeof info;
         BOOST_REQUIRE(getsockopt(received->descriptor, IPPROTO_TCP, TCP_INFO, &info, &length) == 0);
@@ -66,20 +67,20 @@ BOOST_AUTO_TEST_CASE(only_the_heavy_connection_is_cut_whichever_port_it_is_at) {
     };
     const auto cuts = [&] { return guard.counters().cut; };
     const auto idle = sender_of(busy, 1, 1);
-    while (!busy.next()) wait_for(busy);
+    testing::wait_until([&] { return next_of(busy).has_value(); });
     const auto light = std::array{sender_of(quiet, 1, 1500), sender_of(busy, 1, 1500)};
-    while (connections < 3) std::this_thread::sleep_for(1ms);
+    testing::wait_until([&] { return connections >= 3; });
     const auto heavy = sender_of(busy, 40, 100'000);
-    while (cuts() == 0) std::this_thread::sleep_for(1ms);
+    testing::wait_until([&] { return cuts() > 0; });
     // The guard sees a connection end only after it has cut all that it wanted to.
-    while (connections == 4) std::this_thread::sleep_for(1ms);
+    testing::wait_until([&] { return connections != 4; });
     BOOST_TEST(cuts() == 1U);
 
     // However often it comes back while memory stays too high, the light ones together are too light to be the cause.
     for (std::uint64_t times = 2; times <= 12; ++times) {
         const auto again = sender_of(busy, 40, 100'000);
-        while (cuts() < times) std::this_thread::sleep_for(1ms);
-        while (connections > 3) std::this_thread::sleep_for(1ms);
+        testing::wait_until([&] { return cuts() >= times; });
+        testing::wait_until([&] { return connections <= 3; });
         BOOST_REQUIRE(cuts() == times);
     }
 }
@@ -91,6 +92,7 @@ BOOST_AUTO_TEST_CASE(a_message_of_very_many_frames_is_dropped_over_several_turns
     ClientCounters counters;
     ClientPort port{context, {"127.0.0.1", 0}, {SocketKind::client_port, 1000, guard, 10, connections}, counters};
     zmq::socket_t sender{context, zmq::socket_type::dealer};
+    sender.set(zmq::sockopt::linger, 0);
     sender.connect(tcp_address("127.0.0.1", port.port()));
     for (int frames = 0; frames < 100'000; ++frames) sender.send(zmq::const_buffer{}, zmq::send_flags::sndmore);
     sender.send(zmq::str_buffer("its end is no request"));
@@ -99,10 +101,10 @@ BOOST_AUTO_TEST_CASE(a_message_of_very_many_frames_is_dropped_over_several_turns
     // message, such as that of the connection, make for one or two more turns.
     int turns = 0;
     std::optional<ClientArrived> arrived;
-    for (; !arrived; ++turns) {
-        wait_for(port);
-        arrived = port.next();
-    }
+    testing::wait_until([&] {
+        ++turns;
+        return (arrived = next_of(port)).has_value();
+    });
     BOOST_TEST(turns > 6);
     BOOST_TEST(arrived->frame.text() == "next");
     BOOST_TEST(counters.malformed == 1U);
@@ -119,10 +121,11 @@ BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_heard_of_yet_is_not_tak
               peer{context, zmq::socket_type::dealer} {}
         /// @return the descriptor of the new connection
         int connect() {
+            peer.set(zmq::sockopt::linger, 0);
             peer.connect(address);
             peer.send(zmq::str_buffer("x"), zmq::send_flags::none);
             std::optional<Received> received;
-            while (!(received = receive_from_peer(socket, 1000, false))) std::this_thread::sleep_for(1ms);
+            testing::wait_until([&] { return (received = receive_from_peer(socket, 1000, false)).has_value(); });
             return received->descriptor;
         }
         Socket socket;
@@ -130,7 +133,7 @@ BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_heard_of_yet_is_not_tak
         GuardedPort port;
         zmq::socket_t peer;
     };
-    std::promise<void> held;
+    std::atomic<bool> held{false};
     std::atomic<bool> followed{false};
     std::atomic<bool> ended{false};
     Connected other{context, guard};
@@ -138,18 +141,18 @@ BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_heard_of_yet_is_not_tak
     // The guard's thread stays in this call while the link's peer connects. It stays a little longer, so that follow()
     // comes before its next look at the ports.
     other.port.follow(other.connect(), [&] {
-        held.set_value();
-        while (!followed) std::this_thread::sleep_for(1ms);
+        held = true;
+        static_cast<void>(testing::comes_true([&] { return followed.load(); }));
         std::this_thread::sleep_for(50ms);
     });
     other.peer.close();
-    held.get_future().wait();
+    testing::wait_until([&] { return held.load(); });
     const int descriptor = link.connect();
     followed = true;
     link.port.follow(descriptor, [&] { ended = true; });
     BOOST_TEST(!ended);
     link.peer.close();
-    while (!ended) std::this_thread::sleep_for(1ms);
+    testing::wait_until([&] { return ended.load(); });
 }
 
 BOOST_AUTO_TEST_CASE(a_week_of_heartbeats_weighs_nothing_and_a_week_of_silence_excuses_nothing) {

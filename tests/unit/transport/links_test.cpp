@@ -15,7 +15,9 @@
 #include "ring/transport/guard/zap_handler.hpp"
 #include "ring/transport/links.hpp"
 #include "ring/transport/wire/codec.hpp"
+#include "tests/unit/transport/no_handshake_limit.hpp"
 #include "tests/unit/transport/random_messages.hpp"
+#include "tests/unit/wait_until.hpp"
 
 using namespace anel;
 using namespace std::chrono_literals;
@@ -23,13 +25,20 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::size_t bytes_max = 4 * 1024 * 1024;
+/// No heartbeat ends a link while a test waits, so each drop has the cause that the test gave it.
+constexpr Heartbeat slow_heartbeat{.timeout = 2 * testing::patience};
 
 LinkOptions options(const KeyPair& key, PortRange ports = {}) {
-    return {.bind_host = "127.0.0.1", .ports = ports, .frame_bytes_max = bytes_max, .key = key};
+    return {.bind_host = "127.0.0.1",
+            .ports = ports,
+            .frame_bytes_max = bytes_max,
+            .key = key,
+            .heartbeat = slow_heartbeat};
 }
 
 /// Two nodes' links, and what came in at each.
 struct LinkWorld {
+    std::optional<testing::NoHandshakeLimit> no_limit{std::in_place};
     zmq::context_t context;
     Guard guard{{}};
     ZapHandler admission{context, guard.refusals()};
@@ -40,28 +49,35 @@ struct LinkWorld {
     std::vector<Input> at_here;
     std::vector<Input> at_there;
 
-    bool until(const std::function<bool()>& happened, std::chrono::milliseconds patience = 5s) {
-        const auto end = std::chrono::steady_clock::now() + patience;
-        while (!happened()) {
-            if (std::chrono::steady_clock::now() > end) return false;
-            PollSet set;
-            admission.watch(set);
-            here.watch(set);
-            there.watch(set);
-            set.wait(20ms);
-            admission.receive();
-            if (admission.waits_for_register()) {
-                admission.nodes_are(
-                    {{NodeId{1}, {.incarnation = {}, .nodes = {}, .clients = {}, .key = key_here.shown}}});
-            }
-            here.receive(at_here);
-            there.receive(at_there);
+    void turn() {
+        PollSet set;
+        admission.watch(set);
+        here.watch(set);
+        there.watch(set);
+        set.wait(20ms);
+        admission.receive();
+        if (admission.waits_for_register()) {
+            admission.nodes_are({{NodeId{1}, {.incarnation = {}, .nodes = {}, .clients = {}, .key = key_here.shown}}});
         }
-        return true;
+        here.receive(at_here);
+        there.receive(at_there);
+    }
+    /// Takes turns until something has happened. @return false: it never did.
+    [[nodiscard]] bool until(const std::function<bool()>& happened) {
+        return testing::comes_true([&] {
+            if (happened()) return true;
+            turn();
+            return false;
+        });
+    }
+    void take_turns_for(std::chrono::milliseconds span) {
+        const auto end = std::chrono::steady_clock::now() + span;
+        while (std::chrono::steady_clock::now() < end) turn();
     }
     /// A bare socket of the node whose links are `here`.
     Socket connected_to(const std::string& address) {
-        auto socket = open_socket(context, SocketKind::link_out, bytes_max, {}, {key_here, key_there.shown});
+        auto socket =
+            open_socket(context, SocketKind::link_out, bytes_max, slow_heartbeat, {key_here, key_there.shown});
         socket.raw().connect(address.substr(0, address.find(' ')));
         return socket;
     }
@@ -163,7 +179,7 @@ BOOST_AUTO_TEST_CASE(closing_one_end_drops_the_other_at_once) {
     here.send(LinkId{1}, hello);
     BOOST_REQUIRE(until([&] { return !at_there.empty(); }));
     here.close(LinkId{1});
-    BOOST_REQUIRE(until([&] { return !of<LinkDropped>(at_there).empty(); }, 1s));
+    BOOST_REQUIRE(until([&] { return !of<LinkDropped>(at_there).empty(); }));
     BOOST_TEST(of<LinkDropped>(at_there)[0].link.value == 2);
     BOOST_TEST(at_here.empty());
 
@@ -171,18 +187,22 @@ BOOST_AUTO_TEST_CASE(closing_one_end_drops_the_other_at_once) {
     here.send(LinkId{3}, hello);
     BOOST_REQUIRE(until([&] { return of<LinkArrived>(at_there).size() == 2; }));
     there.close(LinkId{4});
-    BOOST_REQUIRE(until([&] { return !of<LinkDropped>(at_here).empty(); }, 1s));
+    BOOST_REQUIRE(until([&] { return !of<LinkDropped>(at_here).empty(); }));
     BOOST_TEST(of<LinkDropped>(at_here)[0].link.value == 3);
 }
 
 BOOST_AUTO_TEST_CASE(what_was_sent_before_the_end_is_told_before_the_drop) {
-    here.connect(LinkId{1}, there.bind(LinkId{2}, "127.0.0.1"));
-    here.send(LinkId{1}, hello);
+    auto connected = connected_to(there.bind(LinkId{2}, "127.0.0.1"));
+    auto& socket = connected.raw();
+    // A link that is closed drops what libzmq has not sent yet. This socket sends all of it first.
+    socket.set(zmq::sockopt::linger, testing::patience_ms);
+    socket.send(to_message(encode_link(hello)), zmq::send_flags::none);
     BOOST_REQUIRE(until([&] { return !at_there.empty(); }));
-    for (std::uint64_t hop = 1; hop <= 20; ++hop) here.send(LinkId{1}, HopAck{Epoch{3}, Hop{hop}});
-    std::this_thread::sleep_for(50ms);
-    here.close(LinkId{1});
-    BOOST_REQUIRE(until([&] { return !of<LinkDropped>(at_there).empty(); }, 1s));
+    for (std::uint64_t hop = 1; hop <= 20; ++hop) {
+        socket.send(to_message(encode_link(HopAck{Epoch{3}, Hop{hop}})), zmq::send_flags::none);
+    }
+    socket.close();
+    BOOST_REQUIRE(until([&] { return !of<LinkDropped>(at_there).empty(); }));
     BOOST_TEST(at_there.size() == 22);
     BOOST_TEST(std::holds_alternative<LinkDropped>(at_there.back()));
 }
@@ -192,6 +212,7 @@ BOOST_AUTO_TEST_CASE(connecting_to_nobody_or_to_no_number_is_a_drop) {
     there.close(LinkId{1});
     BOOST_REQUIRE(
         until([&] { return !connects(Descriptor{socket(AF_INET, SOCK_STREAM, 0)}.get(), port_of(address)); }));
+    no_limit.reset();  // another process may listen at that port by now
     here.connect(LinkId{2}, address);
     BOOST_REQUIRE(until([&] { return !at_here.empty(); }));
     BOOST_TEST(of<LinkDropped>(at_here)[0].link.value == 2);
@@ -217,14 +238,14 @@ BOOST_AUTO_TEST_CASE(strangers_that_come_and_go_do_not_end_a_link) {
     for (int count = 0; count < 20; ++count) {
         const Stranger stranger{port_of(address)};
         stranger.say(std::string(1000, static_cast<char>(count)));
-        until([] { return false; }, 10ms);
+        take_turns_for(10ms);
     }
     here.send(LinkId{2}, HopAck{Epoch{3}, Hop{1}});
     BOOST_REQUIRE(until([&] { return at_there.size() == 2; }));
     BOOST_TEST(of<LinkDropped>(at_there).empty());
     BOOST_TEST(at_here.empty());
     here.close(LinkId{2});
-    BOOST_REQUIRE(until([&] { return !of<LinkDropped>(at_there).empty(); }, 1s));
+    BOOST_REQUIRE(until([&] { return !of<LinkDropped>(at_there).empty(); }));
 }
 
 BOOST_AUTO_TEST_CASE(a_crowd_of_strangers_is_cut_while_the_node_is_busy_and_the_peer_stays) {
@@ -234,10 +255,7 @@ BOOST_AUTO_TEST_CASE(a_crowd_of_strangers_is_cut_while_the_node_is_busy_and_the_
     BOOST_REQUIRE(until([&] { return !at_there.empty(); }));
     std::list<Stranger> crowd;
     for (int count = 0; count < 60; ++count) crowd.emplace_back(port_of(address));
-    for (const auto end = std::chrono::steady_clock::now() + 5s; guard.counters().refused < 60 - 16;) {
-        BOOST_REQUIRE(std::chrono::steady_clock::now() < end);
-        std::this_thread::yield();
-    }
+    testing::wait_until([&] { return guard.counters().refused >= 60 - 16; });
     here.send(LinkId{2}, HopAck{Epoch{3}, Hop{1}});
     BOOST_REQUIRE(until([&] { return at_there.size() == 2; }));
     BOOST_TEST(of<LinkDropped>(at_there).empty());
@@ -270,7 +288,9 @@ BOOST_AUTO_TEST_CASE(a_stranger_that_comes_first_does_not_become_the_peer) {
     plain.set(zmq::sockopt::linger, 0);
     plain.connect(address.substr(0, address.find(' ')));
     plain.send(to_message(encode_link(hello)), zmq::send_flags::dontwait);
+    no_limit.reset();
     stranger.connect(LinkId{5}, address);
+    no_limit.emplace();
     stranger.send(LinkId{5}, hello);
     std::vector<Input> at_stranger;
     BOOST_REQUIRE(until([&] {
@@ -315,17 +335,15 @@ BOOST_AUTO_TEST_CASE(a_range_of_ports_is_kept_and_its_end_is_told) {
     for (int attempt = 0; attempt < 10; ++attempt) {
         std::uint16_t first = 0;
         {
-            Links probe{context, guard, options(key_here)};
+            zmq::context_t of_probe;  // its end waits until libzmq has closed the port
+            Links probe{of_probe, guard, options(key_here)};
             first = port_of(probe.bind(LinkId{1}, "127.0.0.1"));
         }
         Links ranged{context, guard, options(key_here, {first, static_cast<std::uint16_t>(first + 1)})};
         std::set<std::uint16_t> ports;
-        // libzmq closes the probe's port a moment later.
-        const auto end = std::chrono::steady_clock::now() + 1s;
-        for (std::uint64_t link = 1; ports.size() < 2 && std::chrono::steady_clock::now() < end; ++link) {
-            if (const auto address = ranged.bind(LinkId{link}, "127.0.0.1"); !address.empty())
-                ports.insert(port_of(address));
-            else std::this_thread::yield();
+        for (std::uint64_t link = 1; link <= 2; ++link) {
+            const auto address = ranged.bind(LinkId{link}, "127.0.0.1");
+            if (!address.empty()) ports.insert(port_of(address));
         }
         for (const auto port : ports) BOOST_TEST((port == first || port == first + 1));
         if (ports.size() < 2) continue;  // somebody else on this machine has one of the two

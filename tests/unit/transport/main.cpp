@@ -1,2 +1,16 @@
 #define BOOST_TEST_MODULE transport
+#include <dlfcn.h>
+#include <zmq.h>
+
 #include <boost/test/unit_test.hpp>
+
+#include "tests/unit/transport/no_handshake_limit.hpp"
+
+/// It stands in front of libzmq's own.
+extern "C" int zmq_setsockopt(void* handle, int option, const void* value, std::size_t bytes) {
+    using Set = int(void*, int, const void*, std::size_t);
+    static const auto of_libzmq = reinterpret_cast<Set*>(::dlsym(RTLD_NEXT, "zmq_setsockopt"));
+    const bool is_limit = option == ZMQ_HANDSHAKE_IVL || option == ZMQ_CONNECT_TIMEOUT;
+    const int unlimited = 0;
+    return of_libzmq(handle, option, is_limit && anel::testing::NoHandshakeLimit::lives ? &unlimited : value, bytes);
+}

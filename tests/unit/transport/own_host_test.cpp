@@ -3,6 +3,7 @@
 
 #include "ring/daemon/clock.hpp"
 #include "ring/transport/own_host.hpp"
+#include "tests/unit/wait_until.hpp"
 
 using namespace anel;
 using namespace std::chrono_literals;
@@ -35,7 +36,7 @@ BOOST_AUTO_TEST_CASE(a_look_up_wakes_the_wait_and_is_heard) {
     BOOST_TEST(host.numeric() == "127.0.0.9");  // nothing waited for the answer
     PollSet set;
     host.watch(set);
-    set.wait(10s);
+    set.wait(testing::patience);
     host.receive();
     BOOST_TEST(host.numeric() == "127.0.0.1");
 }

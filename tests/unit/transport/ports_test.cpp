@@ -12,6 +12,8 @@
 #include "common/descriptor.hpp"
 #include "ring/daemon/clock.hpp"
 #include "ring/transport/transport.hpp"
+#include "tests/unit/transport/no_handshake_limit.hpp"
+#include "tests/unit/wait_until.hpp"
 #include "tests/unit/why.hpp"
 
 using namespace anel;
@@ -34,29 +36,37 @@ std::uint16_t free_port() {
     }
 }
 
+/// Opens it with a free port for clients, and with another one if some other process was quicker.
+std::unique_ptr<Transport> open_transport(zmq::context_t& context, TransportOptions options) {
+    std::unique_ptr<Transport> transport;
+    testing::wait_until([&] {
+        options.client_port = free_port();
+        auto opened = Transport::open(context, options);
+        if (!opened && opened.error().code == ErrorCode::address_in_use) return false;
+        BOOST_REQUIRE_MESSAGE(opened, why(opened));
+        transport = std::move(*opened);
+        return true;
+    });
+    return transport;
+}
+
 constexpr std::size_t client_frame_bytes = 100'000;
 
 struct Shell {
-    Shell(NodeId self, Incarnation incarnation, std::uint16_t control_port = 0) : id{self}, client_port{free_port()} {
+    Shell(NodeId self, Incarnation incarnation, std::uint16_t control_port = 0) : id{self} {
         const TransportOptions options{.self = self,
                                        .incarnation = incarnation,
                                        .bind_host = "127.0.0.1",
                                        .own_name = {},
                                        .own_host = "127.0.0.1",
-                                       .client_port = client_port,
                                        .control_port = control_port,
                                        .link_ports = {},
                                        .client_frame_bytes_max = client_frame_bytes,
                                        .link_frame_bytes_max = 1'000'000,
-                                       .key = *new_key_pair()};
-        auto opened = Transport::open(*context, options);
-        // Sockets of this process that were closed a moment ago may still be there.
-        for (int tries = 0; !opened && tries < 200; ++tries) {
-            std::this_thread::sleep_for(10ms);
-            opened = Transport::open(*context, options);
-        }
-        BOOST_REQUIRE_MESSAGE(opened, why(opened));
-        transport = std::move(*opened);
+                                       .key = *new_key_pair(),
+                                       .heartbeat = {.timeout = 2 * testing::patience}};
+        transport = open_transport(*context, options);
+        client_port = parse_endpoint(transport->registration().clients)->port;
     }
     void turn() {
         transport->wait(5ms, {});
@@ -69,7 +79,7 @@ struct Shell {
         }
     }
     NodeId id;
-    std::uint16_t client_port;
+    std::uint16_t client_port = 0;
     std::unique_ptr<zmq::context_t> context = std::make_unique<zmq::context_t>();
     std::unique_ptr<Transport> transport;
     Registrations living;
@@ -77,19 +87,26 @@ struct Shell {
     std::vector<ClientArrived> clients;
 };
 
-bool until(std::vector<Shell*> shells, const std::function<bool()>& happened, std::chrono::milliseconds patience = 5s) {
-    const auto end = steady_now() + patience;
-    while (!happened()) {
-        if (steady_now() > end) return false;
+/// Lets the shells take turns until something has happened. @return false: it never did.
+[[nodiscard]] bool until(const std::vector<Shell*>& shells, const std::function<bool()>& happened) {
+    return testing::comes_true([&] {
+        if (happened()) return true;
+        for (auto* shell : shells) shell->turn();
+        return false;
+    });
+}
+
+/// Time for what should not happen.
+void take_turns_for(const std::vector<Shell*>& shells, std::chrono::milliseconds span) {
+    for (const auto end = steady_now() + span; steady_now() < end;) {
         for (auto* shell : shells) shell->turn();
     }
-    return true;
 }
 
 zmq::socket_t client(zmq::context_t& context, zmq::socket_type type, std::uint16_t port) {
     zmq::socket_t socket{context, type};
     socket.set(zmq::sockopt::linger, 0);
-    socket.set(zmq::sockopt::rcvtimeo, 5000);
+    socket.set(zmq::sockopt::rcvtimeo, testing::patience_ms);
     socket.connect(tcp_address("127.0.0.1", port));
     return socket;
 }
@@ -131,24 +148,23 @@ BOOST_AUTO_TEST_CASE(a_node_started_again_is_reached_again) {
     zero.transport->perform(SendControl{NodeId{1}, Join{Epoch{1}}});
     BOOST_REQUIRE(until({&zero, &*one}, [&] { return !one->inputs.empty(); }));
     one.reset();
+    // No time-out can end a connection now. So the message arrives only if it does not wait for one.
+    const testing::NoHandshakeLimit no_limit;
     one.emplace(make(1, 12));
     introduce(zero, *one);
-    const auto before = steady_now();
     zero.transport->perform(SendControl{NodeId{1}, Join{Epoch{3}}});
     BOOST_REQUIRE(until({&zero, &*one}, [&] { return !one->inputs.empty(); }));
-    BOOST_TEST((steady_now() - before < 500ms));
 }
 
 BOOST_AUTO_TEST_CASE(a_node_at_the_address_of_another_one_is_not_taken_for_it) {
     auto zero = make(0, 10);
-    std::optional<Shell> one{make(1, 11)};
+    std::optional<Shell> one{make(1, 11, free_port())};
     introduce(zero, *one);
     const auto port = parse_endpoint(one->transport->registration().nodes)->port;
     one.reset();
     auto two = make(2, 12, port);
     zero.transport->perform(SendControl{NodeId{1}, Join{Epoch{1}}});
-    until(
-        {&zero, &two}, [] { return false; }, 100ms);
+    take_turns_for({&zero, &two}, 100ms);
     introduce(zero, two);
     zero.transport->perform(SendControl{NodeId{2}, Join{Epoch{2}}});
     BOOST_REQUIRE(until({&zero, &two}, [&] { return !two.inputs.empty(); }));
@@ -168,33 +184,30 @@ BOOST_AUTO_TEST_CASE(a_node_that_the_register_does_not_have_is_not_heard_until_i
         return one.transport->newcomer_waits();
     }));
     one.transport->nodes_are({});
-    until(
-        {&zero, &one}, [] { return false; }, 300ms);
+    take_turns_for({&zero, &one}, 300ms);
     BOOST_TEST(one.inputs.empty());
     one.living = registered;
     BOOST_REQUIRE(until({&zero, &one}, [&] { return !one.inputs.empty(); }));
 }
 
 BOOST_AUTO_TEST_CASE(a_link_is_told_with_what_our_own_name_means_now) {
-    const auto transport = Transport::open(context, {.self = NodeId{1},
-                                                     .incarnation = Incarnation{11},
-                                                     .bind_host = "127.0.0.1",
-                                                     .own_name = "localhost",
-                                                     .own_host = "127.0.0.9",
-                                                     .client_port = free_port(),
-                                                     .control_port = 0,
-                                                     .link_ports = {},
-                                                     .key = *new_key_pair()});
-    BOOST_REQUIRE_MESSAGE(transport, why(transport));
+    const auto transport = open_transport(context, {.self = NodeId{1},
+                                                    .incarnation = Incarnation{11},
+                                                    .bind_host = "127.0.0.1",
+                                                    .own_name = "localhost",
+                                                    .own_host = "127.0.0.9",
+                                                    .link_ports = {},
+                                                    .key = *new_key_pair()});
     std::vector<Input> inputs;
     LinkId link;
     const auto told = [&] {
-        return (*transport)->perform(BindLink{link = LinkId{link.value + 1}}, steady_now()).address;
+        transport->perform(CloseLink{link});  // or a long wait would use up all sockets
+        return transport->perform(BindLink{link = LinkId{link.value + 1}}, steady_now()).address;
     };
     BOOST_TEST(told().starts_with("tcp://127.0.0.9:"));
-    BOOST_TEST(until({}, [&] {
-        (*transport)->wait(20ms, {});
-        (*transport)->receive_from_ring(inputs);
+    BOOST_TEST(testing::comes_true([&] {
+        transport->wait(20ms, {});
+        transport->receive_from_ring(inputs);
         return told().starts_with("tcp://127.0.0.1:");
     }));
 }
@@ -261,7 +274,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_comes_back_under_its_name_is_served_though_it
         zmq::socket_t socket{context, zmq::socket_type::dealer};
         socket.set(zmq::sockopt::routing_id, "the same name");
         socket.set(zmq::sockopt::linger, 0);
-        socket.set(zmq::sockopt::rcvtimeo, 5000);
+        socket.set(zmq::sockopt::rcvtimeo, testing::patience_ms);
         socket.set(zmq::sockopt::reconnect_ivl, -1);  // it would come back and take its name again
         socket.connect(tcp_address("127.0.0.1", zero.client_port));
         return socket;
@@ -300,8 +313,7 @@ BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_cuts_the_sender_off_and_nobody_else)
     good.send(zmq::message_t{client_frame_bytes}, zmq::send_flags::none);
     BOOST_REQUIRE(until({&zero}, [&] { return !zero.clients.empty(); }));
     BOOST_TEST(zero.clients[0].frame.size() == client_frame_bytes);
-    until(
-        {&zero}, [] { return false; }, 100ms);
+    take_turns_for({&zero}, 100ms);
     BOOST_TEST(zero.clients.size() == 1);
 }
 
@@ -312,15 +324,20 @@ BOOST_AUTO_TEST_CASE(a_client_that_does_not_read_or_is_gone_costs_dropped_answer
         dealer.set(zmq::sockopt::rcvhwm, 1);
         dealer.send(zmq::str_buffer("hello"), zmq::send_flags::none);
         BOOST_REQUIRE(until({&zero}, [&] { return !zero.clients.empty(); }));
+        BOOST_REQUIRE(until({&zero}, [&] { return zero.transport->counters().connections == 1; }));
         const StatusReply large{std::string(100'000, 'x')};
         for (int count = 0; count < 2000; ++count) {
             zero.transport->perform(ReplyClient{zero.clients[0].connection, large});
         }
         BOOST_TEST(zero.transport->counters().clients.dropped > 0);  // and not one of them was waited for
     }
+    // The guard hears of the end of a connection before the socket does.
+    BOOST_REQUIRE(until({&zero}, [&] { return zero.transport->counters().connections == 0; }));
+    BOOST_REQUIRE(testing::comes_true([&] {
+        zero.turn();
+        return !zero.transport->perform(ReplyClient{zero.clients[0].connection, TextOk{Sequence{1}}});
+    }));
     const auto dropped = zero.transport->counters().clients.dropped;
-    until(
-        {&zero}, [] { return false; }, 200ms);
     zero.transport->perform(ReplyClient{zero.clients[0].connection, TextOk{Sequence{1}}});
     zero.transport->perform(ReplyClient{Connection{"nobody", {}}, TextOk{Sequence{1}}});
     BOOST_TEST(zero.transport->counters().clients.dropped == dropped + 2);
@@ -331,7 +348,11 @@ BOOST_AUTO_TEST_CASE(both_client_ports_are_heard_in_turn) {
     const auto key = *new_key_pair();
     const ClientKeys keys{.needed = false, .clients = {{key.shown, {"alice", {.ids = {"*"}}}}}, .own = own};
     std::optional<Shell> zero{make(0, 10)};
-    while (!zero->transport->clients_are(keys)) zero.emplace(make(0, 10));  // its second port was in use
+    testing::wait_until([&] {
+        if (zero->transport->clients_are(keys)) return true;
+        zero.emplace(make(0, 10));  // its second port was in use
+        return false;
+    });
     auto plain = client(context, zmq::socket_type::dealer, zero->client_port);
     auto keyed = open_socket(context, SocketKind::control_peer, 1000, {0ms, 0ms}, {key, own.shown});
     keyed.raw().connect("tcp://" + to_text(*encrypted({"127.0.0.1", zero->client_port})));
@@ -351,7 +372,7 @@ BOOST_AUTO_TEST_CASE(both_client_ports_are_heard_in_turn) {
         std::this_thread::sleep_for(200ms);
         return came_first.size() == 2;
     };
-    BOOST_TEST(until({&*zero}, both_came_first, 20s));
+    BOOST_TEST(until({&*zero}, both_came_first));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

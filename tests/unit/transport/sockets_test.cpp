@@ -5,6 +5,8 @@
 
 #include "ring/transport/frames.hpp"
 #include "ring/transport/sockets.hpp"
+#include "tests/unit/transport/no_handshake_limit.hpp"
+#include "tests/unit/wait_until.hpp"
 
 using namespace anel;
 using namespace std::chrono_literals;
@@ -17,7 +19,7 @@ bool waits_for_message(Socket& socket) {
     PollSet set;
     bool ready = false;
     set.add(socket, ready);
-    set.wait(5000ms);
+    set.wait(testing::patience);
     return ready;
 }
 
@@ -34,7 +36,7 @@ BOOST_AUTO_TEST_CASE(a_peer_that_reads_its_answers_at_once_loses_none) {
     reader.raw().set(zmq::sockopt::linger, 0);
     reader.raw().connect(desk.raw().get(zmq::sockopt::last_endpoint));
     zmq::pollitem_t standing{reader.raw().handle(), 0, ZMQ_POLLOUT, 0};
-    BOOST_REQUIRE_EQUAL(zmq::poll(&standing, 1, 5000ms), 1);
+    BOOST_REQUIRE_EQUAL(zmq::poll(&standing, 1, testing::patience), 1);
 
     for (int question = 0; question < 50; ++question) {
         zmq::message_t frame{std::string{"?"}};
@@ -104,6 +106,7 @@ BOOST_AUTO_TEST_CASE(sockets_between_nodes_speak_curve_and_none_opens_without_ke
 /// libzmq lets everybody in then, unless it is told not to.
 BOOST_AUTO_TEST_CASE(a_node_without_a_zap_handler_lets_nobody_in) {
     zmq::context_t context;
+    const testing::NoHandshakeLimit no_limit;
     const auto key = *new_key_pair();
     for (const auto& [bound_kind, kind] : {std::pair{SocketKind::link_in, SocketKind::link_out},
                                            std::pair{SocketKind::control_port, SocketKind::control_peer}}) {

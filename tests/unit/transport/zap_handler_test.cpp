@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "ring/transport/guard/zap_handler.hpp"
+#include "tests/unit/wait_until.hpp"
 
 using namespace anel;
 using namespace std::chrono_literals;
@@ -42,7 +43,7 @@ struct ZapWorld {
     void take_turn() {
         PollSet set;
         handler.watch(set);
-        set.wait(5000ms);
+        set.wait(testing::patience);
         handler.receive();
     }
     /// The status of the answer, which has to be there.

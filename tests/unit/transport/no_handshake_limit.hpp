@@ -1,0 +1,20 @@
+// Keeps a busy machine from ending the connections of a test before they stand.
+#pragma once
+
+#include <atomic>
+
+namespace anel::testing {
+
+/// Our sockets have one second to connect and one for their handshake, and a link is not tried again. Sockets that are
+/// opened while this object lives have no such limits: see zmq_setsockopt() in main.cpp.
+///
+/// A node whose key is refused learns that only by the limit, so its socket must be opened without this.
+struct NoHandshakeLimit {
+    NoHandshakeLimit() { lives = true; }
+    NoHandshakeLimit(const NoHandshakeLimit&) = delete;
+    NoHandshakeLimit& operator=(const NoHandshakeLimit&) = delete;
+    ~NoHandshakeLimit() { lives = false; }
+    static inline std::atomic<bool> lives{false};
+};
+
+}  // namespace anel::testing
