@@ -77,6 +77,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_cannot_serve_now_is_left) {
     BOOST_TEST((cursor.offset() == 7U));
 }
 
+// The trap: a reader gets a byte twice, or misses one.
 BOOST_AUTO_TEST_CASE(whatever_nodes_answer_what_was_taken_is_the_output) {
     ANEL_TELL_SEED();
     std::mt19937_64 random{testing::seed()};

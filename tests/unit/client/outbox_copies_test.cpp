@@ -301,6 +301,7 @@ private:
 
 BOOST_AUTO_TEST_SUITE(outbox_copies)
 
+// The trap: two processes use copies of one outbox, or one process uses an old copy.
 BOOST_AUTO_TEST_CASE(an_ack_is_true_and_no_message_is_lost_or_doubled_whoever_has_a_copy_of_its_outbox) {
     std::size_t durable = 0;
     std::size_t unknown = 0;

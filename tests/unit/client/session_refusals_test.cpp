@@ -48,6 +48,7 @@ BOOST_AUTO_TEST_CASE(who_has_pushed_nothing_and_is_told_conflict_says_hello_agai
     BOOST_TEST(is_durable(world, 1));
 }
 
+// The trap: a vague error makes a client send a message again under a new number.
 BOOST_AUTO_TEST_CASE(a_hello_that_is_told_conflict_leaves_what_was_sent_unknown) {
     World world{3, {}, 4, 64};
     world.begin();

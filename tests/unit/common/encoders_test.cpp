@@ -110,6 +110,7 @@ const std::vector<Refused> refused{
 
 }  // namespace
 
+// The trap: an encoder packs a whole number as a float, 64 random bits as a negative number, or text as bin.
 BOOST_AUTO_TEST_CASE(whole_numbers_may_come_as_floats) {
     const auto request = read<HelloRequest>(hello(float64(0x1p53), float32(16), float64(4'294'967'296)));
     BOOST_TEST((request == HelloRequest{"tea", {std::uint64_t{1} << 53U}, {16}, {4'294'967'296}}));

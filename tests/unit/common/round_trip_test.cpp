@@ -130,6 +130,7 @@ BOOST_AUTO_TEST_CASE(reject_codes_have_names_of_their_own_and_five_are_final) {
         BOOST_TEST(!reject_code_named(unknown).has_value());
 }
 
+// The trap: text in some script is taken for msgpack.
 BOOST_AUTO_TEST_CASE(a_frame_is_plain_text_unless_it_begins_like_msgpack_and_like_no_text) {
     BOOST_TEST(is_plain_text({}));
     for (unsigned byte = 0; byte < 256; ++byte) {

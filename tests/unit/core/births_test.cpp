@@ -39,8 +39,10 @@ BOOST_AUTO_TEST_CASE(a_welcome_tells_the_birth_and_a_hello_that_names_it_goes_on
     BOOST_TEST((again.birth == birth));
 }
 
-// A hello lies unread in the socket of a frozen node. Its client goes on at node 1 and pushes; before it hears of an ack,
-// another instance takes the session over and ends it. The node wakes up and cannot tell that hello from a new one.
+// The trap: a hello waits unread in the socket of a frozen node until its session has ended elsewhere, creates it again
+// with the count 0, and its client continues in the new session. Here the client goes on at node 1 and pushes; before
+// it hears of an ack, another instance takes the session over and ends it. The node wakes up and cannot tell that hello
+// from a new one.
 BOOST_AUTO_TEST_CASE(a_hello_that_slept_in_a_socket_makes_no_session_in_which_its_client_writes_twice) {
     Desk desk;
     desk.decide({bid_of(1, {{0, hello("id", 7)}})});

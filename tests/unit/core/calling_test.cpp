@@ -16,6 +16,7 @@ constexpr Duration moment{1};
 
 }  // namespace
 
+// The trap: all candidates call at once, and nobody answers.
 BOOST_DATA_TEST_CASE(of_candidates_that_hear_nothing_of_each_other_the_kth_waits_k_times,
                      boost::unit_test::data::xrange(std::uint64_t{5}), candidate) {
     SmallRing ring{5};

@@ -6,6 +6,7 @@ using namespace anel::testing;
 
 BOOST_AUTO_TEST_SUITE(clients)
 
+// The trap: a node that slept welcomes a client with the help of an old session table.
 BOOST_AUTO_TEST_CASE(a_welcome_comes_only_after_the_hello_is_decided_durable_and_the_table_is_fresh) {
     Desk desk;
     desk.arrive("c", hello("id", 7));
@@ -55,6 +56,7 @@ BOOST_AUTO_TEST_CASE(a_push_before_the_welcome_or_over_another_connection_is_ref
     BOOST_TEST(!desk.clients.has_work());
 }
 
+// Two traps: an ack comes before the round is durable; a slow sync holds up the sockets.
 BOOST_AUTO_TEST_CASE(an_ack_waits_until_its_round_is_durable) {
     Desk desk;
     desk.greet("c", "id", 7);
@@ -116,6 +118,7 @@ BOOST_AUTO_TEST_CASE(a_gap_is_refused_once_and_names_the_expected_sequence) {
     BOOST_TEST(desk.context.sessions.find("id")->last.value == 4U);
 }
 
+// The trap: two clients use one id and give one number to different messages.
 BOOST_AUTO_TEST_CASE(of_two_instances_that_greet_at_two_nodes_in_one_round_one_is_told_conflict) {
     Desk desk;
     desk.arrive("c", hello("id", 7));
@@ -148,6 +151,7 @@ BOOST_AUTO_TEST_CASE(after_a_takeover_the_older_instance_is_told_conflict) {
     BOOST_TEST(!desk.clients.has_work());
 }
 
+// The trap: a session is taken over in the very round that wrote its last messages, and its client sends them again.
 BOOST_AUTO_TEST_CASE(what_was_written_in_the_round_of_a_takeover_is_acked_before_the_rest_is_refused) {
     Desk desk;
     desk.greet("c", "id", 7);
@@ -405,6 +409,7 @@ BOOST_AUTO_TEST_CASE(after_a_view_change_what_is_written_is_dropped_and_the_rest
     BOOST_TEST(desk.clients.idle());
 }
 
+// The trap: a bid counts as seen before it is decided, and is refused when it comes again.
 BOOST_AUTO_TEST_CASE(a_bid_that_was_not_decided_is_bid_again_in_the_same_order) {
     Desk desk;
     desk.greet("c", "id", 7);
@@ -451,7 +456,8 @@ BOOST_AUTO_TEST_CASE(an_ack_has_the_envelope_of_the_last_request) {
     BOOST_TEST(replies.front().connection.envelope == second);
 }
 
-/// Its hello may be an old one that lay in the proxy, and the push another old one: together they would be written anew.
+// The trap: a proxy still has an old hello of one socket and an old push of another, and together they are written
+// again.
 BOOST_AUTO_TEST_CASE(a_push_of_another_socket_behind_the_same_proxy_is_refused) {
     Desk desk;
     desk.clients.arrived({"proxy", {"\3one\0", 5}}, hello("id", 7));

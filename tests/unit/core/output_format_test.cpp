@@ -192,6 +192,7 @@ BOOST_AUTO_TEST_CASE(classic_is_the_reference_format_byte_for_byte) {
                "########################################################\n");
 }
 
+// The trap: a payload looks like a line of the file.
 BOOST_AUTO_TEST_CASE(a_payload_cannot_forge_a_line_of_the_file) {
     std::string text;
     const std::string forged = "x\n" + std::string(56, '#') + "\nContainer 1 \nMensagem: forged";

@@ -130,7 +130,8 @@ BOOST_DATA_TEST_CASE(one_node_is_enough, data::xrange(std::uint64_t{5}), last) {
     check_service(ring, "after");
 }
 
-/// The frozen ones live, so they may have a ring that the last one cannot see. Nothing says so for a while.
+// The trap: most nodes are frozen, and the others wait for them. The frozen ones live, so they may have a ring that the
+// last one cannot see. Nothing says so for a while.
 BOOST_AUTO_TEST_CASE(a_node_goes_on_without_more_than_half_that_are_frozen) {
     SmallRing ring{5};
     ring.boot_all();

@@ -7,6 +7,7 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(ring)
 
+// The trap: the token grows with the queue.
 BOOST_AUTO_TEST_CASE(under_a_token_that_is_always_full_every_node_gets_its_turn) {
     NodeConfig config;
     config.token_bytes = 3000;
@@ -86,6 +87,7 @@ BOOST_AUTO_TEST_CASE(the_token_comes_to_rest_where_the_work_is) {
     BOOST_TEST(ring.status(1).parked);
 }
 
+// The trap: an idle ring uses the processor.
 BOOST_AUTO_TEST_CASE(an_idle_ring_is_silent_for_an_hour) {
     SmallRing ring{3};
     ring.boot_all();

@@ -41,8 +41,9 @@ std::size_t under_way(const SmallRing& ring) {
 
 }  // namespace
 
-// The holder decides another node's bid and dies before a word of it goes round. Who bid must learn it from the
-// ledger before it bids again, or both messages stand in the file twice.
+// The trap: the holder decides another node's bid and dies before it tells anybody, and the bidder bids it again. The
+// bidder must learn of the round from the ledger first, or its messages stand in the file twice. That goes for a plain
+// text too.
 BOOST_AUTO_TEST_CASE(what_a_holder_decided_before_it_died_is_answered_and_not_bid_again) {
     auto ring = standing_ring();
     const auto holder = parked_at(ring);
@@ -70,8 +71,8 @@ BOOST_AUTO_TEST_CASE(what_a_holder_decided_before_it_died_is_answered_and_not_bi
     if (ring.hosts[NodeId{bidder}].node) BOOST_TEST(ring.told<Ack>(bidder, "c").size() == 1U);
 }
 
-// Nodes 0 and 2 do not reach each other, both reach 1. If a candidate could take a working ring apart, the two would
-// depose each other for ever.
+// The trap: two nodes that cannot talk to each other end each other's epochs for ever. They would, if a candidate could
+// take a working ring apart. Here nodes 0 and 2 do not reach each other, and both reach 1.
 BOOST_AUTO_TEST_CASE(two_nodes_that_cannot_talk_do_not_depose_each_other_for_ever) {
     SmallRing ring{3};
     ring.apart.insert({NodeId{0}, NodeId{2}});
@@ -86,8 +87,9 @@ BOOST_AUTO_TEST_CASE(two_nodes_that_cannot_talk_do_not_depose_each_other_for_eve
     BOOST_TEST(ring.running() == 3U);
 }
 
-// A node answers each call, but no link of it ever stands, or each to it is refused at once, before or after its
-// predecessor's own link stood: views with it fail. It is left out for longer and longer.
+// The trap: a member answers each call, but no link to it works, so views with it fail. Either no link of it ever
+// stands, or each to it is refused at once, before or after its predecessor's own link stood. It is left out for longer
+// and longer.
 BOOST_DATA_TEST_CASE(a_member_that_answers_and_cannot_be_linked_does_not_stop_the_others,
                      boost::unit_test::data::make({false, true}) * boost::unit_test::data::make({0U, 1U, 2U}), refused,
                      bad) {
@@ -110,8 +112,9 @@ BOOST_DATA_TEST_CASE(a_member_that_answers_and_cannot_be_linked_does_not_stop_th
     BOOST_TEST(ring.status(good).view->members.size() == 3U);
 }
 
-// No link from one node to its successor stands, and the word of it is lost but at the node itself: it alone leaves the
-// other out. It may not ask that one, which coordinates, to be admitted: it would not answer the call, and ask again.
+// The trap: only one member leaves the coordinator out, and asks it again and again to join, although it would not
+// answer the call. Here no link from one node to its successor stands, and the word of it is lost except at the node
+// itself, so it alone leaves the other out.
 BOOST_AUTO_TEST_CASE(who_leaves_the_coordinator_out_does_not_take_its_ring_apart) {
     SmallRing ring{3};
     ring.one_way.insert({NodeId{2}, NodeId{0}});
@@ -127,8 +130,8 @@ BOOST_AUTO_TEST_CASE(who_leaves_the_coordinator_out_does_not_take_its_ring_apart
     BOOST_TEST(ring.running() == 2U);
 }
 
-// What one node sends over links does not arrive, all else does. It accuses whoever is its successor; were it never left
-// out itself, no view with it would stand, and all would be in vain.
+// The trap: no link of one member works, and it accuses all the others in turn. What it sends over links does not
+// arrive, all else does. If it were never left out itself, no view would stand.
 BOOST_DATA_TEST_CASE(a_member_whose_own_links_lead_nowhere_does_not_stop_the_others,
                      boost::unit_test::data::make({3U, 5U}) * boost::unit_test::data::make({0U, 1U, 2U}), count, bad) {
     SmallRing ring{count};
@@ -152,8 +155,9 @@ BOOST_DATA_TEST_CASE(a_member_whose_own_links_lead_nowhere_does_not_stop_the_oth
     BOOST_TEST(ring.running() == count);
 }
 
-// A hello over a link and its answer take a little longer than a time-out. Each node then accuses its successor, whose link
-// did not stand; were that no silence from which patience grows, there would be no ring as long as links are slow.
+// The trap: links are slower than a time-out, and each node accuses its successor. Here a hello over a link and its
+// answer take a little too long. If that did not count as a silence from which patience grows, there would be no ring
+// as long as links are slow.
 BOOST_DATA_TEST_CASE(a_ring_whose_links_are_slow_becomes_patient, boost::unit_test::data::make({3U, 5U}), count) {
     SmallRing ring{count};
     ring.link_delay = 160ms;
@@ -165,7 +169,8 @@ BOOST_DATA_TEST_CASE(a_ring_whose_links_are_slow_becomes_patient, boost::unit_te
     BOOST_TEST(ring.told<TextOk>(0, "t").size() == 1U);
 }
 
-// What was meant for an earlier life of this node, or belongs to an epoch that is over, is not believed.
+// The trap: calls and views are believed although they belong to an older ring, or were meant for an earlier life of
+// this node.
 BOOST_AUTO_TEST_CASE(views_of_another_incarnation_and_suspicions_of_an_older_epoch_change_nothing) {
     auto ring = standing_ring();
     const auto before = ring.status(1);
@@ -211,7 +216,7 @@ BOOST_AUTO_TEST_CASE(who_left_an_epoch_unheard_says_so_when_told_that_it_goes_on
     BOOST_TEST(ring.status(0).view->members.size() == 3U);
 }
 
-// The one word that a round is durable gets lost, and then nothing happens any more. Who waits looks for itself.
+// The trap: the last durable notice is lost while the ring is idle. A node that waits for it must look for itself.
 BOOST_AUTO_TEST_CASE(an_ack_comes_though_the_durable_notice_was_lost_on_an_idle_ring) {
     auto ring = standing_ring();
     const auto bidder = (parked_at(ring) + 1) % 3;
@@ -227,8 +232,9 @@ BOOST_AUTO_TEST_CASE(an_ack_comes_though_the_durable_notice_was_lost_on_an_idle_
     BOOST_TEST(ring.told<TextOk>(bidder, "t").size() == 1U);
 }
 
-// A text is refused because the disk is full, and a copy of it that came with a wake is decided when there is room. The
-// node gives the number of the refused text to the next one, which must not be told that it is written.
+// The trap: a copy of a refused text is still under way when its number is given to another text. Here the text is
+// refused because the disk is full, and the copy, which came with a wake, is decided when there is room. The other text
+// must not be told that it is written.
 BOOST_AUTO_TEST_CASE(a_text_after_a_full_disk_is_not_acked_for_one_whose_copy_came_late) {
     Desk desk;
     const auto say = [&](const std::string& from, const std::string& text) {
@@ -267,8 +273,8 @@ BOOST_AUTO_TEST_CASE(a_wake_brings_the_pushes_of_clients_past_the_texts_of_the_n
     BOOST_TEST((wake.frames == push("id", 7, 1, {"x"})));
 }
 
-// The first copy of message 1 lies at node 2, its client failed over to node 1 and pushed 1 and 2 there, all at one
-// time. The copy of node 2 may not end up behind message 2.
+// The trap: messages of one client are at two nodes with the same timestamp. The first copy of message 1 lies at node
+// 2; its client failed over to node 1 and pushed 1 and 2 there. The copy of node 2 must not end up after message 2.
 BOOST_AUTO_TEST_CASE(a_client_that_failed_over_keeps_its_order_within_one_round) {
     Desk desk;
     desk.decide({bid_of(1, {{0, hello("id", 7)}})});
@@ -283,9 +289,9 @@ BOOST_AUTO_TEST_CASE(a_client_that_failed_over_keeps_its_order_within_one_round)
     BOOST_TEST(desk.output.find("first", first + 1) == std::string::npos);
 }
 
-// A hello sleeps in node 0. Its client goes on at node 1 and pushes; before it hears of an ack, another instance takes the
-// session over and ends it. The hello must not bring the session back: the client would be welcomed with the count 0, and
-// its messages be written twice.
+// The trap: a hello waits in a frozen node until its session has ended elsewhere, and creates it again with the count
+// 0. The client's messages would then be written twice. Here the hello sleeps in node 0. Its client goes on at node 1
+// and pushes; before it hears of an ack, another instance takes the session over and ends it.
 BOOST_DATA_TEST_CASE(a_hello_that_slept_does_not_bring_an_ended_session_back,
                      boost::unit_test::data::make({"in the queue", "in a bid", "not judged yet"}), where) {
     const std::string place{where};

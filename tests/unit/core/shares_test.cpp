@@ -6,6 +6,7 @@ using namespace anel::testing;
 
 BOOST_AUTO_TEST_SUITE(shares)
 
+// The trap: half of a push is taken.
 BOOST_AUTO_TEST_CASE(a_full_window_is_busy_once_and_drops_until_the_expected_batch_comes) {
     Desk desk{small_limits()};
     desk.greet("c", "id", 7);

@@ -101,6 +101,7 @@ BOOST_AUTO_TEST_CASE(a_token_gets_the_vote_and_the_bid_and_goes_one_hop_further)
     BOOST_TEST(stand.clients.has_bid());
 }
 
+// The trap: there are two holders in one epoch.
 BOOST_AUTO_TEST_CASE(a_duplicate_token_changes_nothing) {
     Stand stand;
     stand.with_work();
@@ -116,6 +117,8 @@ BOOST_AUTO_TEST_CASE(a_duplicate_token_changes_nothing) {
     BOOST_TEST(stand.token_handler.holds());
 }
 
+// Two traps: a time-out is wrong, so there is a second token while the first one travels; tokens that were queued for a
+// dead successor reach its next life.
 BOOST_AUTO_TEST_CASE(a_token_of_another_epoch_changes_nothing) {
     Stand stand;
     for (const std::uint64_t epoch : {0, 2}) {
@@ -127,6 +130,7 @@ BOOST_AUTO_TEST_CASE(a_token_of_another_epoch_changes_nothing) {
     BOOST_TEST(stand.token_handler.holds());
 }
 
+// The trap: "sent" is taken for "delivered".
 BOOST_AUTO_TEST_CASE(a_hop_is_resent_as_it_was_until_its_own_ack_comes) {
     Stand stand;
     stand.take(stand.open_by_other(5));
@@ -475,6 +479,7 @@ BOOST_AUTO_TEST_CASE(a_wake_brings_no_hello_and_nothing_from_behind_one) {
     BOOST_TEST(wake.frames.empty());
 }
 
+// The trap: the holder rests with the token, and its core is stuck while its sockets work.
 BOOST_AUTO_TEST_CASE(work_without_a_token_wakes_the_holder_until_it_answers_and_then_suspects_it) {
     Stand stand;
     stand.with_work();

@@ -32,6 +32,7 @@ Blob bid_by(Desk& desk) {
 
 }  // namespace
 
+// The trap: the node that writes a round cannot read a request that a client packed in an unusual way.
 BOOST_AUTO_TEST_CASE(a_push_of_floats_and_binary_text_is_bid_as_it_came_and_acked) {
     Desk desk;
     desk.greet("c", "tea", instance);

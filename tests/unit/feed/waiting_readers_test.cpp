@@ -133,6 +133,7 @@ BOOST_AUTO_TEST_CASE(places_are_bounded) {
     BOOST_TEST(world.readers.waiting() == 3U);
 }
 
+// The trap: a reader that does not read fills the memory.
 BOOST_AUTO_TEST_CASE(without_room_readers_wait_in_their_order) {
     World world;
     world.must_ask("a", {"", 0, 100});

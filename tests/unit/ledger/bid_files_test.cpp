@@ -54,6 +54,7 @@ struct Full : FileSystem {
 
 }  // namespace
 
+// The trap: a stranger's token announces a bid that is larger than any memory.
 BOOST_AUTO_TEST_CASE(others_read_what_a_node_put_last_however_many_chunks_it_had) {
     Shared shared;
     auto bidder = shared.of(1);

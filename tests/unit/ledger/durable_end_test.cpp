@@ -44,6 +44,7 @@ std::uint64_t size_up_to(std::uint64_t round) {
 
 }  // namespace
 
+// The trap: a reader sees text that is not durable, or not written yet.
 BOOST_AUTO_TEST_CASE(what_is_written_counts_once_it_is_durable) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));

@@ -378,6 +378,7 @@ BOOST_AUTO_TEST_CASE(what_the_file_system_lacks_is_named) {
     has(refusal(options, ErrorCode::folder_unusable), "FALLOC_FL_KEEP_SIZE");
 }
 
+// The trap: nodes have different formats.
 BOOST_AUTO_TEST_CASE(of_another_format) {
     const Folder folder;
     static_cast<void>(must_open(options_for(folder)));
@@ -415,6 +416,7 @@ BOOST_AUTO_TEST_CASE(an_output_that_is_not_empty_is_adopted_only_when_told) {
     }
 }
 
+// The trap: the file is edited, shortened or replaced.
 BOOST_AUTO_TEST_CASE(outside_hands_are_noticed_at_the_start) {
     const auto prepare = [](const Folder& folder) {
         auto ledger = must_open(options_for(folder));

@@ -63,6 +63,7 @@ BOOST_AUTO_TEST_CASE(a_removed_file_is_given_back_in_steps) {
     BOOST_TEST(files.cuts == (std::vector<off_t>{Freeing::step_bytes + 1, 1, 0}), boost::test_tools::per_element());
 }
 
+// The trap: a trimmed segment is cut while somebody reads it, or before its name is gone for good.
 BOOST_AUTO_TEST_CASE(a_removed_file_that_somebody_reads_or_has_mapped_keeps_its_bytes) {
     for (const bool mapped : {false, true}) {
         BOOST_TEST_CONTEXT((mapped ? "mapped" : "open")) {

@@ -108,6 +108,7 @@ BOOST_AUTO_TEST_CASE(a_taken_slot_fences_who_comes_second) {
     BOOST_TEST((second->write_record(grant.segment, make_round(1)).error().code == ErrorCode::fenced));
 }
 
+// The trap: a candidate that slept seals a healthy epoch.
 BOOST_AUTO_TEST_CASE(a_newer_epoch_is_told_and_not_sealed) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
@@ -118,6 +119,8 @@ BOOST_AUTO_TEST_CASE(a_newer_epoch_is_told_and_not_sealed) {
     BOOST_TEST(!ledger->segment_state(grant.segment)->sealed);
 }
 
+// Three traps: the offset of a round is computed from the length of the file; text that is written again is appended,
+// as O_APPEND does whatever the offset; a reader sees zeros where space is reserved but nothing is written.
 BOOST_AUTO_TEST_CASE(a_candidate_writes_the_round_its_holder_left_unwritten) {
     const Folder folder;
     auto holder = must_open(options_for(folder));
@@ -133,6 +136,7 @@ BOOST_AUTO_TEST_CASE(a_candidate_writes_the_round_its_holder_left_unwritten) {
     BOOST_TEST(folder.output() == text_of(1) + text_of(2));
 }
 
+// The trap: an epoch lasts for months, and its only segment cannot be trimmed.
 BOOST_AUTO_TEST_CASE(rotation_goes_on_in_the_same_epoch) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
@@ -304,6 +308,7 @@ BOOST_AUTO_TEST_CASE(a_full_disk_seals_nothing) {
     BOOST_TEST(!ledger->segment_state(grant.segment)->sealed);
 }
 
+// The trap: a write is short, or the disk is full in the middle of a record.
 BOOST_AUTO_TEST_CASE(short_writes_are_continued) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
@@ -315,6 +320,7 @@ BOOST_AUTO_TEST_CASE(short_writes_are_continued) {
     BOOST_TEST(ledger->read({0})->rounds.size() == 2U);
 }
 
+// The trap: a decided record cannot be read back.
 BOOST_AUTO_TEST_CASE(a_damaged_record_stops_the_ring) {
     for (const int where : {8192 + 4, 8192 + 40, 8192 + 100, 8192 + 200}) {
         const Folder folder;
@@ -354,6 +360,7 @@ BOOST_AUTO_TEST_CASE(hands_from_outside_are_noticed_before_the_next_decide) {
     BOOST_TEST((ledger->write_record(grant.segment, make_round(2)).error().code == ErrorCode::modified_externally));
 }
 
+// The trap: numbers begin again after a restart.
 BOOST_AUTO_TEST_CASE(a_ledger_goes_on_after_all_nodes_restarted) {
     const Folder folder;
     std::uint64_t id = 0;

@@ -111,6 +111,7 @@ std::uint64_t durable_after(const std::function<void(FileLedger&, SegmentNumber)
 
 }  // namespace
 
+// The trap: acked rounds are in a segment whose name was never synced.
 BOOST_AUTO_TEST_CASE(a_grant_makes_durable_what_it_builds_on_before_it_has_a_name) {
     const Folder folder;
     auto holder = must_open(options_for(folder));

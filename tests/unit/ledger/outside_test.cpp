@@ -171,6 +171,7 @@ BOOST_AUTO_TEST_CASE(while_the_ring_runs_are_noticed_before_the_next_decide) {
     }
 }
 
+// The trap: somebody appends to the file.
 BOOST_AUTO_TEST_CASE(that_append_are_refused_until_their_text_is_gone_and_nothing_is_written_over_it) {
     for (const bool reboot : {false, true}) {
         BOOST_TEST_CONTEXT((reboot ? "the machine was started again" : "only the ring was")) {

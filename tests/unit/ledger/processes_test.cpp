@@ -114,6 +114,7 @@ int struggle(const Folder& folder, std::uint64_t self, const Shared& shared) {
 
 }  // namespace
 
+// The trap: two candidates are granted one epoch.
 BOOST_AUTO_TEST_CASE(of_candidates_at_once_one_wins) {
     for (int turn = 0; turn < 30; ++turn) {
         const Folder folder;

@@ -47,6 +47,7 @@ BOOST_AUTO_TEST_CASE(a_node_takes_the_lowest_id_that_no_living_node_has) {
     BOOST_TEST(Registered(folder, NodeId{63}).id.value == 63);
 }
 
+// The trap: two nodes take one id.
 BOOST_AUTO_TEST_CASE(an_id_that_a_living_node_has_is_refused) {
     const Folder folder;
     const Registered one{folder, NodeId{1}};
@@ -58,6 +59,7 @@ BOOST_AUTO_TEST_CASE(an_id_that_a_living_node_has_is_refused) {
     BOOST_TEST(refused.error().text.starts_with("id = 1: a living node has it"));
 }
 
+// The trap: a node that died is waited for, or one that was started is not seen.
 BOOST_AUTO_TEST_CASE(nodes_see_each_other_from_sign_on_to_the_end_of_their_lives) {
     const Folder folder;
     Registered zero{folder};

@@ -234,6 +234,7 @@ void power_goes_at(const std::string& point, bool repaired) {
 
 }  // namespace
 
+// The trap: a node that slept gives output.txt's name to an older file, or makes a removed file again.
 BOOST_AUTO_TEST_CASE(a_holder_that_sleeps_at_any_call_of_its_rotation_takes_no_name_from_a_newer_file) {
     int calls = 0;
     const auto rotate = [](FileLedger& ledger, SegmentNumber segment) -> Result<void> {
@@ -335,6 +336,8 @@ BOOST_AUTO_TEST_CASE(who_watches_the_old_file_sees_it_move_also_where_the_one_th
     }
 }
 
+// The trap: the power fails between a new file's segment and its name, the file before is torn, and the next node
+// passes the name on.
 BOOST_AUTO_TEST_CASE(behind_a_power_cut_a_torn_file_is_whole_again_before_its_name_passes) {
     for (const char* point : {"grant.linked", "output.before_turn"}) {
         BOOST_TEST_CONTEXT(point) { power_goes_at(point, false); }

@@ -42,6 +42,7 @@ BOOST_AUTO_TEST_CASE(without_a_key_only_the_health_of_a_node_can_be_asked) {
     BOOST_TEST(std::holds_alternative<TextError>(*refusal_without_key(text)));
 }
 
+// The trap: a client without a key pushes where keys are needed, or one with a key under another client's id.
 BOOST_AUTO_TEST_CASE(a_key_is_for_its_own_client_ids_whatever_is_asked) {
     for (const auto* good : {"alice", "alice/1"}) {
         BOOST_TEST(!refusal_of_name(alice, push_of(good)).has_value());

@@ -140,6 +140,7 @@ BOOST_AUTO_TEST_CASE(the_entries_of_a_wake_fill_its_frames_exactly) {
     }
 }
 
+// The trap: a few bytes ask for gigabytes.
 BOOST_AUTO_TEST_CASE(declared_counts_cost_no_memory) {
     // [version, "token", 1, 1, [], [2^32-1 elements and nothing of them
     const unsigned char bytes[] = {

@@ -156,6 +156,7 @@ BOOST_AUTO_TEST_CASE(a_node_started_again_is_reached_again) {
     BOOST_REQUIRE(until({&zero, &*one}, [&] { return !one->inputs.empty(); }));
 }
 
+// The trap: a node of another folder has the address of a known node.
 BOOST_AUTO_TEST_CASE(a_node_at_the_address_of_another_one_is_not_taken_for_it) {
     auto zero = make(0, 10);
     std::optional<Shell> one{make(1, 11, free_port())};
@@ -267,7 +268,8 @@ BOOST_AUTO_TEST_CASE(dealers_and_reqs_are_heard_and_answered) {
     BOOST_TEST(answer.to_string() == "OK 7");
 }
 
-/// Its network was cut, or it died without a word: the connection before looks alive here for minutes.
+// The trap: a client returns under its name while its dead connection looks alive. That lasts for minutes if its
+// network was cut, or if it died without a word.
 BOOST_AUTO_TEST_CASE(a_client_that_comes_back_under_its_name_is_served_though_its_first_connection_stands) {
     auto zero = make(0, 10);
     const auto under_one_name = [&] {
@@ -317,6 +319,7 @@ BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_cuts_the_sender_off_and_nobody_else)
     BOOST_TEST(zero.clients.size() == 1);
 }
 
+// The trap: a client that is gone, or does not read, blocks the node.
 BOOST_AUTO_TEST_CASE(a_client_that_does_not_read_or_is_gone_costs_dropped_answers_only) {
     auto zero = make(0, 10);
     {

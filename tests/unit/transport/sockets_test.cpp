@@ -71,8 +71,8 @@ BOOST_AUTO_TEST_CASE(a_message_tells_its_connection_even_if_the_socket_was_asked
     BOOST_TEST(received->descriptor >= 0);
 }
 
-/// libzmq has ended processes whose bound sockets sent heartbeats. The end that connects sends them, with the time after
-/// which the bound end may take it for gone.
+// The trap: heartbeats of a bound socket end the node; libzmq has ended processes in that way. So the end that connects
+// sends them, with the time after which the bound end may take it for gone.
 BOOST_AUTO_TEST_CASE(only_sockets_that_connect_send_heartbeats) {
     zmq::context_t context;
     const Heartbeat heartbeat{.every = 1000ms, .timeout = 3000ms};
