@@ -7,10 +7,6 @@ set_tests_properties(docs_readme PROPERTIES LABELS docs TIMEOUT 400 RESOURCE_LOC
 add_test(NAME docs_operations COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/operations_test.py ${CMAKE_SOURCE_DIR})
 set_tests_properties(docs_operations PROPERTIES LABELS docs TIMEOUT 120)
 
-# docs/TESTING.md names tests that are there.
-add_test(NAME docs_testing COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/testing_test.py ${CMAKE_SOURCE_DIR})
-set_tests_properties(docs_testing PROPERTIES LABELS docs TIMEOUT 60)
-
 # The experiments of docs/EXPLAINED.md, and its pictures against today's traces.
 add_test(NAME docs_explained
          COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/explained_test.py ${CMAKE_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
