@@ -6,7 +6,7 @@ using namespace anel::client;
 
 BOOST_AUTO_TEST_SUITE(births)
 
-BOOST_AUTO_TEST_CASE(each_hello_behind_a_push_names_the_session_that_it_was_pushed_under) {
+BOOST_AUTO_TEST_CASE(each_hello_after_a_push_names_the_session_that_it_was_pushed_under) {
     World world;
     world.begin();
     BOOST_REQUIRE_EQUAL(world.sessions.size(), 1U);
@@ -21,7 +21,7 @@ BOOST_AUTO_TEST_CASE(each_hello_behind_a_push_names_the_session_that_it_was_push
     BOOST_TEST(world.sessions.size() == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(who_has_pushed_nothing_may_begin_in_any_session) {
+BOOST_AUTO_TEST_CASE(a_client_that_has_pushed_nothing_may_begin_in_any_session) {
     World world;
     world.begin();
     world.step(Disconnected{"gone"});
@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(an_outbox_that_knows_of_no_birth_names_none) {
     BOOST_TEST((world.hellos.back() == HelloRequest{"tea", {5}, {1}}));
 }
 
-BOOST_AUTO_TEST_CASE(who_begins_anew_names_no_birth) {
+BOOST_AUTO_TEST_CASE(a_client_that_begins_anew_names_no_birth) {
     World world{1};
     world.begin();
     world.push("before");

@@ -101,7 +101,7 @@ BOOST_AUTO_TEST_CASE(classic_rounds_become_rows_however_the_bytes_come) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(jsonl_keeps_its_lines_and_has_its_own_columns) {
+BOOST_AUTO_TEST_CASE(an_export_of_jsonl_keeps_its_lines_and_has_its_own_columns) {
     const std::string line =
         R"({"sequence":4,"round":2,"container":1,"client":"tea","client_sequence":3,"timestamp":9,)"
         R"("message":"x,\ny"})"
@@ -117,14 +117,14 @@ BOOST_AUTO_TEST_CASE(a_piece_without_messages_has_no_rows_and_no_head) {
     BOOST_TEST(rows_of("     \n", RowFormat::csv).text == "");
 }
 
-BOOST_AUTO_TEST_CASE(what_ends_in_the_middle_is_not_whole) {
+BOOST_AUTO_TEST_CASE(a_piece_that_ends_in_the_middle_of_a_message_is_not_whole) {
     const auto bytes = entry(0, "one");
     BOOST_TEST(rows_of(bytes, RowFormat::csv).whole);
     BOOST_TEST(!rows_of(bytes.substr(0, bytes.size() - 1), RowFormat::csv).whole);
     BOOST_TEST(!rows_of("Container 0 \n", RowFormat::csv).whole);
 }
 
-BOOST_AUTO_TEST_CASE(finished_are_all_numbered_files) {
+BOOST_AUTO_TEST_CASE(all_numbered_output_files_and_no_others_count_as_finished) {
     const Places places;
     for (const auto* name : {"output.txt", "output.000002.txt", "output.1000000.txt", "output.000010.txt",
                              "output.x.txt", "output..txt", "output.12.txt.part", "notes.txt"}) {
@@ -133,7 +133,7 @@ BOOST_AUTO_TEST_CASE(finished_are_all_numbered_files) {
     BOOST_TEST((numbers(places) == std::vector<std::uint64_t>{2, 10, 1'000'000}));
 }
 
-BOOST_AUTO_TEST_CASE(no_numbered_file_is_nothing_finished) {
+BOOST_AUTO_TEST_CASE(a_folder_without_numbered_files_has_no_finished_piece) {
     const Places places;
     places.write("output.txt", entry(0, "one"));
     BOOST_TEST(numbers(places).empty());

@@ -24,7 +24,7 @@ bool is(const FeedCursor::Verdict& verdict) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(it_moves_by_the_bytes_that_begin_where_it_stands) {
+BOOST_AUTO_TEST_CASE(a_cursor_moves_by_the_bytes_that_begin_where_it_stands) {
     FeedCursor cursor{5};
     BOOST_TEST((cursor.request() == FeedRead{"", 5, limits::feed_answer_bytes_max}));
     const auto verdict = cursor.judge(output(5, "abc", 9));
@@ -34,7 +34,7 @@ BOOST_AUTO_TEST_CASE(it_moves_by_the_bytes_that_begin_where_it_stands) {
     BOOST_TEST(cursor.end() == 9U);
 }
 
-BOOST_AUTO_TEST_CASE(a_gap_or_a_repeat_moves_nothing) {
+BOOST_AUTO_TEST_CASE(a_gap_or_a_repeat_does_not_move_the_cursor) {
     FeedCursor cursor{5};
     for (const std::uint64_t offset : {0U, 4U, 6U, 100U}) {
         BOOST_TEST(is<FeedCursor::GoElsewhere>(cursor.judge(output(offset, "abc", 200))));
@@ -42,14 +42,14 @@ BOOST_AUTO_TEST_CASE(a_gap_or_a_repeat_moves_nothing) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(without_an_offset_it_begins_at_the_end) {
+BOOST_AUTO_TEST_CASE(a_cursor_without_an_offset_begins_at_the_end) {
     FeedCursor cursor{std::nullopt};
     BOOST_TEST((cursor.request() == FeedRead{"", 0, 0}));
     BOOST_TEST(is<FeedCursor::GoOn>(cursor.judge(output(0, "", 70))));
     BOOST_TEST((cursor.request() == FeedRead{"mine", 70, limits::feed_answer_bytes_max}));
 }
 
-BOOST_AUTO_TEST_CASE(from_the_oldest_on_it_begins_at_the_first_byte_that_was_not_removed) {
+BOOST_AUTO_TEST_CASE(a_cursor_that_asks_for_the_oldest_begins_at_the_first_byte_that_was_not_removed) {
     FeedCursor cursor{std::nullopt, {}, FeedCursor::Start::oldest};
     BOOST_TEST((cursor.request() == FeedRead{"", 0, 0}));
     BOOST_TEST(is<FeedCursor::GoOn>(cursor.judge(output(30, "", 70))));
@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(from_the_oldest_on_it_begins_at_the_first_byte_that_was_not
     BOOST_TEST(is<FeedCursor::GiveUp>(cursor.judge(FeedReject{FeedRefusal::removed, "gone since"})));
 }
 
-BOOST_AUTO_TEST_CASE(another_ledger_ends_it_whoever_notices) {
+BOOST_AUTO_TEST_CASE(a_cursor_gives_up_on_another_ledger_whether_it_or_the_node_notices) {
     FeedCursor cursor{0};
     BOOST_TEST(is<FeedCursor::GoOn>(cursor.judge(output(0, "a", 1))));
     BOOST_TEST(is<FeedCursor::GiveUp>(cursor.judge(output(1, "b", 2, "yours"))));
@@ -78,7 +78,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_cannot_serve_now_is_left) {
 }
 
 // The trap: a reader gets a byte twice, or misses one.
-BOOST_AUTO_TEST_CASE(whatever_nodes_answer_what_was_taken_is_the_output) {
+BOOST_AUTO_TEST_CASE(a_cursor_takes_exactly_the_output_whatever_the_nodes_answer) {
     ANEL_TELL_SEED();
     std::mt19937_64 random{testing::seed()};
     std::string text;

@@ -106,7 +106,7 @@ BOOST_AUTO_TEST_CASE(while_one_name_is_looked_up_the_other_nodes_are_tried) {
     may_end = true;
 }
 
-BOOST_AUTO_TEST_CASE(a_client_does_not_wait_for_a_lookup_and_that_writes_into_no_file_of_others) {
+BOOST_AUTO_TEST_CASE(a_client_ends_without_waiting_for_a_lookup_and_the_lookup_writes_into_no_other_file) {
     may_end = false;
     const auto before = names.times(slow_name);
     auto client = Client::start({.nodes = {std::string{slow_name} + ":1"}});

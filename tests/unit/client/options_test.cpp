@@ -26,7 +26,7 @@ BOOST_AUTO_TEST_CASE(lists_and_ranges_of_nodes_are_read) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(options_that_cannot_be_are_refused) {
+BOOST_AUTO_TEST_CASE(impossible_options_are_refused) {
     Options good{.nodes = {"a:1"}};
     BOOST_TEST(check(good).has_value());
     auto bad = good;

@@ -39,7 +39,7 @@ std::string read(const std::filesystem::path& path) {
 
 BOOST_AUTO_TEST_SUITE(outbox_file)
 
-BOOST_AUTO_TEST_CASE(what_was_taken_comes_back_without_what_was_settled_and_with_what_may_have_been_pushed) {
+BOOST_AUTO_TEST_CASE(a_reopened_outbox_has_the_unsettled_messages_and_knows_which_may_have_been_pushed) {
     const Folder folder;
     {
         auto outbox = OutboxFile::open(folder.file(), wanted("tea"));
@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(what_was_taken_comes_back_without_what_was_settled_and_with
     BOOST_TEST((kept.acked == ClientSequence{42}));
 }
 
-BOOST_AUTO_TEST_CASE(what_was_never_pushed_is_so_whatever_session_it_waited_for) {
+BOOST_AUTO_TEST_CASE(a_message_that_was_never_pushed_stays_unsent_whatever_session_it_waited_for) {
     const Folder folder;
     {
         auto outbox = OutboxFile::open(folder.file(), wanted("tea"));
@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(what_stays_unknown_is_set_aside_as_it_would_stand_in_the_ou
     BOOST_TEST(read(folder.path / "outbox.unknown") == "one\ntwo\\n\\\\\n");
 }
 
-BOOST_AUTO_TEST_CASE(others_files_ids_and_users_are_refused) {
+BOOST_AUTO_TEST_CASE(an_outbox_in_use_an_outbox_of_another_id_and_a_foreign_file_are_refused) {
     const Folder folder;
     auto outbox = OutboxFile::open(folder.file(), wanted("tea"));
     BOOST_REQUIRE(outbox);
@@ -223,7 +223,7 @@ BOOST_AUTO_TEST_CASE(a_push_returns_when_its_messages_are_in_the_file_and_on_the
     BOOST_TEST(OutboxFile::open(folder.file(), wanted())->kept().messages.size() == 200U);
 }
 
-BOOST_AUTO_TEST_CASE(a_rotten_record_with_good_ones_behind_it_is_refused_and_nothing_is_cut) {
+BOOST_AUTO_TEST_CASE(a_rotten_record_with_good_ones_after_it_is_refused_and_nothing_is_cut) {
     const Folder folder;
     std::vector<std::size_t> ends;
     {

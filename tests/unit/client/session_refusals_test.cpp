@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(a_push_that_another_instance_is_in_the_way_of_is_refused_an
     BOOST_TEST(!world.session.next_wakeup().has_value());
 }
 
-BOOST_AUTO_TEST_CASE(who_has_pushed_nothing_and_is_told_conflict_says_hello_again) {
+BOOST_AUTO_TEST_CASE(a_client_that_has_pushed_nothing_and_is_told_conflict_says_hello_again) {
     World world;
     world.tick();
     world.step(Connected{});
@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(one_refused_message_does_not_take_the_others_with_it) {
     BOOST_TEST(is_durable(world, 8));
 }
 
-BOOST_AUTO_TEST_CASE(of_two_refused_messages_the_one_behind_is_looked_at_under_its_next_number) {
+BOOST_AUTO_TEST_CASE(the_later_of_two_refused_messages_is_judged_under_its_new_number) {
     World world;
     world.begin();
     world.push_many(12);

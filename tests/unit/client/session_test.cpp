@@ -21,7 +21,7 @@ BOOST_AUTO_TEST_CASE(hello_comes_before_any_push) {
     BOOST_TEST(world.pushes[0].first.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_session_taken_over_goes_on_behind_what_stands_there) {
+BOOST_AUTO_TEST_CASE(a_session_that_is_taken_over_goes_on_after_its_last_message) {
     World world;
     world.begin(41);
     world.push("next");
@@ -31,7 +31,7 @@ BOOST_AUTO_TEST_CASE(a_session_taken_over_goes_on_behind_what_stands_there) {
     BOOST_TEST(is_durable(world, 1));
 }
 
-BOOST_AUTO_TEST_CASE(idle_it_sends_at_once_and_under_way_it_gathers_a_batch) {
+BOOST_AUTO_TEST_CASE(a_client_sends_at_once_when_idle_and_gathers_a_batch_while_one_is_under_way) {
     World world;
     world.begin();
     world.push("a");

@@ -99,7 +99,7 @@ BOOST_AUTO_TEST_CASE(when_all_nodes_fail_it_pauses_before_it_tries_again) {
     BOOST_TEST(world.session.trouble() == "refused");
 }
 
-BOOST_AUTO_TEST_CASE(no_ring_and_the_like_send_it_to_the_next_node) {
+BOOST_AUTO_TEST_CASE(no_ring_and_similar_refusals_send_the_client_to_the_next_node) {
     for (const auto code : {RejectCode::no_ring, RejectCode::shutting_down, RejectCode::disk_full,
                             RejectCode::too_many_sessions, RejectCode::key_needed}) {
         World world;
@@ -207,7 +207,7 @@ BOOST_AUTO_TEST_CASE(giving_up_tells_sent_from_unsent) {
     BOOST_TEST((kinds == std::vector<std::size_t>{2, 1}));
 }
 
-BOOST_AUTO_TEST_CASE(who_gives_up_says_what_a_node_said_last_and_not_that_others_are_gone) {
+BOOST_AUTO_TEST_CASE(a_client_that_gives_up_reports_what_a_node_said_last_and_not_that_others_are_gone) {
     World world;
     world.tick();
     world.step(Connected{});

@@ -172,6 +172,8 @@ BOOST_AUTO_TEST_CASE(a_push_in_an_unusual_form_is_the_same_push) {
     }
 }
 
-BOOST_DATA_TEST_CASE(what_is_wrong_is_named, data::make(refused)) { BOOST_TEST(refusal(sample.frame) == sample.text); }
+BOOST_DATA_TEST_CASE(the_refusal_of_a_badly_encoded_request_names_what_is_wrong, data::make(refused)) {
+    BOOST_TEST(refusal(sample.frame) == sample.text);
+}
 
 BOOST_AUTO_TEST_SUITE_END()

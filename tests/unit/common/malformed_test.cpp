@@ -105,7 +105,7 @@ const std::vector<Row> rows{
 
 }  // namespace
 
-BOOST_DATA_TEST_CASE(is_refused_with_a_reason, data::make(rows)) {
+BOOST_DATA_TEST_CASE(a_malformed_request_is_refused_with_a_reason, data::make(rows)) {
     const auto request = decode(sample.frame);
     BOOST_REQUIRE(!request);
     BOOST_TEST((request.error().code == sample.code));
@@ -192,7 +192,7 @@ BOOST_AUTO_TEST_CASE(replies_that_are_cut_or_longer_or_of_another_shape_are_refu
     BOOST_TEST(!decode_reply(as_bytes("OK 5")));
 }
 
-BOOST_AUTO_TEST_CASE(a_reply_of_a_kind_to_come_is_none_and_no_error) {
+BOOST_AUTO_TEST_CASE(a_reply_of_an_unknown_kind_is_ignored_without_an_error) {
     for (const auto& frame : {"\x93\x01" + str("dance") + "\x01", "\x92\x01" + str("dance"),
                               "\x93\x01" + str("dance") + "\x81\xa1x\xc0", "\x92\x01\xa0"s}) {
         const auto reply = decode_reply(as_bytes(frame));

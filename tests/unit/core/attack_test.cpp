@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(after_busy_and_a_full_disk_the_node_takes_texts_again) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_batch_that_no_ring_took_away_behind_a_refusal_can_be_sent_again) {
+BOOST_AUTO_TEST_CASE(a_batch_that_is_refused_with_no_ring_after_another_refusal_can_be_sent_again) {
     auto config = one_of_three();
     config.client_limits = {.message_bytes = 1000, .batch_bytes = 4000, .window_bytes = 8000};
     Desk desk{config};

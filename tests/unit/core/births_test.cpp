@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(a_hello_that_names_a_birth_never_makes_a_session) {
 }
 
 // The hello that slept is proposed already when its client comes to the same node.
-BOOST_AUTO_TEST_CASE(who_comes_while_an_old_hello_of_it_is_decided_is_not_welcomed_to_what_that_one_makes) {
+BOOST_AUTO_TEST_CASE(a_client_that_comes_while_its_old_hello_is_decided_is_not_welcomed_to_that_hellos_session) {
     Desk desk;
     desk.decide({bid_of(1, {{0, hello("id", 7)}})});
     const auto birth = desk.birth("id");
@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(a_hello_said_again_on_a_welcomed_connection_goes_on_there) 
     BOOST_TEST(!desk.context.sessions.find("id"));
 }
 
-BOOST_AUTO_TEST_CASE(who_said_bye_may_begin_anew_on_the_same_connection) {
+BOOST_AUTO_TEST_CASE(a_client_that_said_bye_may_begin_anew_on_the_same_connection) {
     Desk desk;
     desk.greet("c", "id", 7);
     desk.arrive("c", bye("id", 7));

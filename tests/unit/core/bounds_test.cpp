@@ -33,7 +33,7 @@ struct Crowd : Desk {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(who_retired_is_told_so_and_nothing_of_it_is_taken, Crowd) {
+BOOST_FIXTURE_TEST_CASE(a_client_whose_session_retired_is_told_so_and_none_of_its_messages_is_taken, Crowd) {
     let_idle();
     greet("d", "d", 7);  // the idlest, "a", made place
     BOOST_TEST(birth("a") == 0U);
@@ -79,7 +79,7 @@ BOOST_FIXTURE_TEST_CASE(where_none_is_idle_a_hello_is_refused_until_one_says_bye
     BOOST_TEST(context.sessions.size() == few_sessions);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_retired_client_that_starts_anew_is_another_life_and_its_old_batches_are_none_of_it, Crowd) {
+BOOST_FIXTURE_TEST_CASE(a_retired_client_that_starts_anew_does_not_get_its_old_batches_written, Crowd) {
     arrive("a", push("a", 7, 1, {"first life"}));
     run();
     BOOST_TEST(said_of<Ack>().size() == 1U);
@@ -164,7 +164,7 @@ BOOST_AUTO_TEST_CASE(endless_instances_of_one_client_id_leave_one_session_and_bo
     BOOST_TEST(desk.clients.idle());
 }
 
-BOOST_AUTO_TEST_CASE(whoever_never_minds_busy_costs_no_more_than_the_window) {
+BOOST_AUTO_TEST_CASE(a_client_that_ignores_busy_costs_no_more_than_the_window) {
     auto config = one_of_three();
     config.client_limits = {.message_bytes = 1000, .batch_bytes = 4000, .window_bytes = 8000};
     Desk desk{config};

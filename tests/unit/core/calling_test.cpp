@@ -17,7 +17,7 @@ constexpr Duration moment{1};
 }  // namespace
 
 // The trap: all candidates call at once, and nobody answers.
-BOOST_DATA_TEST_CASE(of_candidates_that_hear_nothing_of_each_other_the_kth_waits_k_times,
+BOOST_DATA_TEST_CASE(each_candidate_waits_one_turn_longer_than_the_one_before_when_none_hears_the_others,
                      boost::unit_test::data::xrange(std::uint64_t{5}), candidate) {
     SmallRing ring{5};
     ring.boot_all();
@@ -31,7 +31,7 @@ BOOST_DATA_TEST_CASE(of_candidates_that_hear_nothing_of_each_other_the_kth_waits
 }
 
 /// A dead node is no reason to wait: who comes behind it moves up.
-BOOST_AUTO_TEST_CASE(the_dead_have_no_turn) {
+BOOST_AUTO_TEST_CASE(a_candidate_does_not_wait_for_the_turn_of_a_dead_node) {
     SmallRing ring{5};
     ring.boot_all();
     ring.run(2s);

@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(a_gap_is_refused_once_and_names_the_expected_sequence) {
 }
 
 // The trap: two clients use one id and give one number to different messages.
-BOOST_AUTO_TEST_CASE(of_two_instances_that_greet_at_two_nodes_in_one_round_one_is_told_conflict) {
+BOOST_AUTO_TEST_CASE(when_two_instances_greet_at_two_nodes_in_one_round_one_is_told_conflict) {
     Desk desk;
     desk.arrive("c", hello("id", 7));
     desk.words();
@@ -215,7 +215,7 @@ BOOST_AUTO_TEST_CASE(a_batch_in_the_queue_is_not_acked_because_another_instance_
     BOOST_TEST((desk.only<Reject>().code == RejectCode::conflict));
 }
 
-BOOST_AUTO_TEST_CASE(who_takes_over_is_not_acked_a_number_that_the_instance_before_wrote) {
+BOOST_AUTO_TEST_CASE(an_instance_that_takes_over_is_not_acked_a_number_that_the_instance_before_wrote) {
     Desk desk;
     desk.greet("c", "id", 7);
     desk.arrive("c", push("id", 7, 1, {"theirs", "theirs too"}));
@@ -358,7 +358,7 @@ BOOST_AUTO_TEST_CASE(small_and_large_frames_of_a_bid_come_back_byte_for_byte_in_
     }
 }
 
-BOOST_AUTO_TEST_CASE(disk_full_refuses_what_was_bid_and_what_waits_behind_it_once) {
+BOOST_AUTO_TEST_CASE(a_full_disk_refuses_what_was_bid_and_what_still_waits_with_one_reject) {
     Desk desk{small_limits()};
     desk.greet("c", "id", 7);
     for (std::uint64_t sequence = 1; sequence <= 5; ++sequence) {

@@ -42,13 +42,13 @@ struct SlowDisk : Desk {
 
 BOOST_AUTO_TEST_SUITE(disk_queue)
 
-BOOST_AUTO_TEST_CASE(a_client_that_is_alone_may_fill_it) {
+BOOST_AUTO_TEST_CASE(a_client_that_is_alone_may_fill_the_disk_queue) {
     SlowDisk desk;
     desk.rounds_beside({}, 0);
     BOOST_TEST(desk.written("bulk") == 10U);
 }
 
-BOOST_AUTO_TEST_CASE(so_may_clients_that_send_about_as_much_as_each_other) {
+BOOST_AUTO_TEST_CASE(clients_that_send_about_as_much_as_each_other_may_fill_the_disk_queue) {
     for (const auto format : {OutputFormat::classic, OutputFormat::jsonl}) {
         auto config = small_allowance();
         config.format = format;
@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(beside_a_small_client_of_another_node_a_large_one_gets_the_
     }
 }
 
-BOOST_AUTO_TEST_CASE(and_beside_a_small_client_of_its_own_node) {
+BOOST_AUTO_TEST_CASE(a_large_client_is_held_to_the_allowance_while_a_small_client_of_its_own_node_waits) {
     SlowDisk desk;
     desk.arrive("tea", push("tea", 1, 1, {"milk"}));
     desk.rounds_beside({}, 0);
@@ -109,7 +109,7 @@ BOOST_AUTO_TEST_CASE(the_ids_of_a_key_count_as_one_client) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(so_do_the_ids_of_a_family_at_another_node) {
+BOOST_AUTO_TEST_CASE(the_ids_of_a_family_at_another_node_count_as_one_client) {
     SlowDisk desk;
     const std::vector ids{"bob/1", "bob/2", "bob/3", "bob/4"};
     for (const auto* id : ids) desk.decide({bid_of(1, {{0, hello(id, 1)}})});
@@ -117,7 +117,7 @@ BOOST_AUTO_TEST_CASE(so_do_the_ids_of_a_family_at_another_node) {
     BOOST_TEST(desk.written("bulk") == 10U);
 }
 
-BOOST_AUTO_TEST_CASE(a_remote_ledger_has_no_such_queue) {
+BOOST_AUTO_TEST_CASE(a_remote_ledger_has_no_disk_queue) {
     auto config = small_allowance();
     config.remote_ledger = true;
     SlowDisk desk{config};

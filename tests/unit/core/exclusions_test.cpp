@@ -30,12 +30,12 @@ struct Left {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(who_fails_again_is_left_out_for_twice_as_long_and_64_time_outs_at_most, Left) {
+BOOST_FIXTURE_TEST_CASE(a_node_that_fails_again_is_left_out_for_twice_as_long_and_64_time_outs_at_most, Left) {
     for (const std::int64_t times : {1, 2, 4, 8, 16, 32, 64, 64, 64}) BOOST_TEST(again(other) == times);
     BOOST_TEST(again(third) == 1);  // each by itself
 }
 
-BOOST_FIXTURE_TEST_CASE(who_is_left_out_is_readmitted_to_the_very_moment, Left) {
+BOOST_FIXTURE_TEST_CASE(a_node_that_is_left_out_is_readmitted_exactly_when_its_time_is_over, Left) {
     out.add(other, now, timeout);
     BOOST_TEST(out.has(other, now));
     BOOST_TEST(out.has(other, now + timeout - Duration{1}));
@@ -44,7 +44,7 @@ BOOST_FIXTURE_TEST_CASE(who_is_left_out_is_readmitted_to_the_very_moment, Left) 
 }
 
 /// Waiting alone mends nothing: only a ring with it shows that its links stand.
-BOOST_FIXTURE_TEST_CASE(who_was_in_a_ring_begins_anew_and_who_only_waited_does_not, Left) {
+BOOST_FIXTURE_TEST_CASE(a_working_link_resets_the_time_that_a_node_is_left_out_and_waiting_does_not, Left) {
     BOOST_TEST(again(other) == 1);
     now += 3600s;
     BOOST_TEST(again(other) == 2);
@@ -53,7 +53,7 @@ BOOST_FIXTURE_TEST_CASE(who_was_in_a_ring_begins_anew_and_who_only_waited_does_n
     BOOST_TEST(again(other) == 1);
 }
 
-BOOST_FIXTURE_TEST_CASE(who_accuses_two_in_turn_is_the_cause_itself, Left) {
+BOOST_FIXTURE_TEST_CASE(a_node_that_accuses_two_others_in_turn_takes_itself_for_the_cause, Left) {
     BOOST_TEST((out.cause_of_dead_link(other) == other));
     BOOST_TEST((out.cause_of_dead_link(other) == other));  // the same one again tells nothing new
     BOOST_TEST((out.cause_of_dead_link(third) == self));

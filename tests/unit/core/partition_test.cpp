@@ -61,7 +61,7 @@ BOOST_DATA_TEST_CASE(the_larger_side_goes_on_and_the_other_sends_its_clients_the
 }
 
 // The trap: two halves that cannot talk take the epoch from each other for ever.
-BOOST_DATA_TEST_CASE(of_two_halves_one_goes_on_and_keeps_the_ring, data::make({2U, 4U, 6U}), count) {
+BOOST_DATA_TEST_CASE(one_of_two_halves_goes_on_and_keeps_the_ring, data::make({2U, 4U, 6U}), count) {
     SmallRing ring{count};
     ring.boot_all();
     ring.run(2s);

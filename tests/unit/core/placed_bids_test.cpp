@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(a_bidders_own_frames_leave_the_token_and_come_back_where_it
     BOOST_TEST(token.open->bids[0].chunks.front().text() == "onetwo");
 }
 
-BOOST_AUTO_TEST_CASE(a_bid_that_cannot_be_placed_travels) {
+BOOST_AUTO_TEST_CASE(a_bid_that_cannot_be_placed_travels_on_the_token) {
     Places places;
     places.refuses = true;
     auto token = with_bids();
@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(a_bid_that_cannot_be_placed_travels) {
     BOOST_TEST((token == with_bids()));
 }
 
-BOOST_AUTO_TEST_CASE(bytes_that_are_not_what_was_placed_stay_away) {
+BOOST_AUTO_TEST_CASE(a_placed_bid_whose_bytes_were_changed_is_not_fetched) {
     const auto spoil = [](auto how) {
         Places places;
         auto token = with_bids();

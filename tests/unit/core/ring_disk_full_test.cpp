@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_CASE(a_node_whose_clients_wait_for_a_disk_that_hangs_says_so) {
 }
 
 // The lowest calls first each time, is answered, and finds no space.
-BOOST_AUTO_TEST_CASE(who_finds_no_space_for_an_epoch_lets_all_others_try_first) {
+BOOST_AUTO_TEST_CASE(a_node_that_finds_no_space_for_an_epoch_lets_all_others_try_first) {
     for (const std::size_t count : {3U, 5U, 33U}) {
         SmallRing ring{count};
         ring.boot_all();

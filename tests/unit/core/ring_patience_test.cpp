@@ -7,7 +7,7 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(ring)
 
-BOOST_AUTO_TEST_CASE(a_ring_in_which_everybody_lives_and_the_token_is_late_waits_longer_and_later_less_again) {
+BOOST_AUTO_TEST_CASE(a_late_token_among_living_nodes_makes_the_ring_wait_longer_for_a_while) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);
@@ -87,7 +87,7 @@ BOOST_AUTO_TEST_CASE(an_ack_comes_though_the_sync_of_the_writer_never_ends) {
 }
 
 // The same with a writer that is frozen: who waits for its sync misses the token too, and not only when a client has more.
-BOOST_AUTO_TEST_CASE(who_waits_for_the_sync_of_a_frozen_writer_misses_the_token) {
+BOOST_AUTO_TEST_CASE(a_node_that_waits_for_the_sync_of_a_frozen_writer_misses_the_token) {
     SmallRing ring{5};
     ring.boot_all();
     ring.run(2s);

@@ -113,7 +113,7 @@ BOOST_AUTO_TEST_CASE(two_candidates_at_once_end_in_one_ring) {
 }
 
 /// Any four of five die at once: the last one is a ring.
-BOOST_DATA_TEST_CASE(one_node_is_enough, data::xrange(std::uint64_t{5}), last) {
+BOOST_DATA_TEST_CASE(one_node_is_enough_for_a_ring, data::xrange(std::uint64_t{5}), last) {
     SmallRing ring{5};
     ring.boot_all();
     ring.run(2s);

@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(messages_of_one_client_never_swap_whatever_their_timestamps
                lines({{0, "b1"}, {1, "a1"}, {1, "a2"}, {1, "a3"}, {0, "b2"}}));
 }
 
-BOOST_AUTO_TEST_CASE(the_container_is_raised_together_with_the_timestamp_and_the_line_still_names_who_accepted) {
+BOOST_AUTO_TEST_CASE(the_container_is_raised_with_the_timestamp_and_the_line_still_names_the_accepting_node) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     world.has("b", session_of(2, 2, 0));
@@ -207,7 +207,7 @@ BOOST_AUTO_TEST_CASE(the_container_is_raised_together_with_the_timestamp_and_the
                lines({{1, "b1"}, {2, "a1"}, {0, "a2"}}));
 }
 
-BOOST_AUTO_TEST_CASE(of_repeats_the_copy_of_the_lowest_container_stays_and_gives_the_timestamp) {
+BOOST_AUTO_TEST_CASE(the_copy_of_a_repeat_at_the_lowest_container_stays_and_gives_the_timestamp) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     world.has("b", session_of(2, 2, 0));
@@ -225,7 +225,7 @@ BOOST_AUTO_TEST_CASE(a_gap_is_filled_by_the_bid_of_another_node) {
 }
 
 // The trap: a message is written although the number before it is missing, and the next ack covers that number too.
-BOOST_AUTO_TEST_CASE(nothing_behind_a_gap_is_written) {
+BOOST_AUTO_TEST_CASE(nothing_after_a_gap_is_written) {
     Builder world;
     world.has("a", session_of(1, 1, 4));
     const auto record = world.build({bid_of(0, {{1, push("a", 1, 5, {"a5"})}, {1, push("a", 1, 7, {"a7"})}})});
@@ -276,7 +276,7 @@ BOOST_AUTO_TEST_CASE(a_hello_takes_over_and_goes_on_after_the_last_sequence) {
     BOOST_TEST(session.last.value == 5U);  // the old instance's message was in time
 }
 
-BOOST_AUTO_TEST_CASE(of_two_hellos_in_one_round_the_lowest_container_wins) {
+BOOST_AUTO_TEST_CASE(the_lowest_container_wins_when_two_hellos_are_in_one_round) {
     Builder world;
     const auto record =
         world.build({bid_of(2, {{0, hello("a", 9)}}), bid_of(0, {{0, hello("a", 7)}, {0, hello("a", 8)}})});
@@ -505,7 +505,7 @@ BOOST_AUTO_TEST_CASE(bids_whose_chunks_do_not_match_their_entries_hurt_nobody) {
     BOOST_TEST(world.build({hostile[7]}).has_value());  // what is whole before the mismatch counts
 }
 
-BOOST_AUTO_TEST_CASE(of_a_batch_that_cannot_be_read_to_its_end_nothing_is_written) {
+BOOST_AUTO_TEST_CASE(nothing_is_written_of_a_batch_that_cannot_be_read_to_its_end) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     const std::string whole{push("a", 1, 1, {"x", "y", "z"}).text()};

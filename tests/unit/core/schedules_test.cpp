@@ -115,7 +115,7 @@ BOOST_DATA_TEST_CASE(a_member_that_answers_and_cannot_be_linked_does_not_stop_th
 // The trap: only one member leaves the coordinator out, and asks it again and again to join, although it would not
 // answer the call. Here no link from one node to its successor stands, and the word of it is lost except at the node
 // itself, so it alone leaves the other out.
-BOOST_AUTO_TEST_CASE(who_leaves_the_coordinator_out_does_not_take_its_ring_apart) {
+BOOST_AUTO_TEST_CASE(a_member_that_leaves_the_coordinator_out_does_not_take_its_ring_apart) {
     SmallRing ring{3};
     ring.one_way.insert({NodeId{2}, NodeId{0}});
     ring.lose = [](const Control& message) {
@@ -193,7 +193,7 @@ BOOST_AUTO_TEST_CASE(views_of_another_incarnation_and_suspicions_of_an_older_epo
 
 // Its word that it leaves the epoch is lost, so the others count it in and answer that all is well; it asks to be admitted,
 // and they answer that all is well.
-BOOST_AUTO_TEST_CASE(who_left_an_epoch_unheard_says_so_when_told_that_it_goes_on) {
+BOOST_AUTO_TEST_CASE(a_node_that_left_an_epoch_unheard_says_so_when_told_that_the_epoch_goes_on) {
     auto ring = standing_ring();
     const auto epoch = ring.status(0).view->epoch;
     const auto coordinator = ring.status(0).view->coordinator;

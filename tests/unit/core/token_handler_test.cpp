@@ -464,7 +464,7 @@ BOOST_AUTO_TEST_CASE(a_member_with_work_sends_a_copy_of_it_with_its_wake_and_kee
     BOOST_TEST(stand.sent()[0].open->bids.empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_wake_brings_no_hello_and_nothing_from_behind_one) {
+BOOST_AUTO_TEST_CASE(a_wake_brings_no_hello_and_nothing_that_came_after_one) {
     Stand stand;
     stand.greet("c", "id", 7);
     stand.arrive("d", hello("other", 8));
@@ -513,7 +513,7 @@ BOOST_AUTO_TEST_CASE(a_lingering_round_goes_when_all_have_work_or_its_time_is_ov
     }
 }
 
-BOOST_AUTO_TEST_CASE(the_durable_notice_goes_to_who_has_a_bid_in_the_round_alone) {
+BOOST_AUTO_TEST_CASE(the_durable_notice_goes_only_to_members_with_a_bid_in_the_round) {
     Stand stand;
     stand.with_work();
     stand.take(Stand::parked(5));
@@ -573,7 +573,7 @@ BOOST_AUTO_TEST_CASE(only_large_bids_are_placed_and_none_where_it_is_switched_of
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_bid_that_stays_away_ends_the_epoch_and_none_of_its_round_is_written) {
+BOOST_AUTO_TEST_CASE(a_placed_bid_that_is_lost_ends_the_epoch_and_none_of_its_round_is_written) {
     Stand stand;
     auto token = stand.open_by_self(3);
     auto lost = bid_of(2, {{1, Blob::copy("three")}});

@@ -50,7 +50,7 @@ BOOST_AUTO_TEST_CASE(each_refusal_has_a_name_of_its_own) {
     BOOST_TEST(!feed_refusal_named("busy"));
 }
 
-BOOST_AUTO_TEST_CASE(whatever_is_cut_or_behind_is_refused) {
+BOOST_AUTO_TEST_CASE(a_feed_message_that_is_cut_or_has_extra_bytes_is_refused) {
     const auto request = encode(FeedRead{"ledger", 1000, 70'000});
     for (std::size_t length = 0; length < request.size(); ++length) {
         BOOST_TEST(!decode_feed_request(BytesView{request}.first(length)).has_value());
@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(whatever_is_cut_or_behind_is_refused) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(what_is_wrong_is_said) {
+BOOST_AUTO_TEST_CASE(the_refusal_of_a_feed_request_says_what_is_wrong) {
     const auto text_of = [](const Bytes& frame) { return decode_feed_request(frame).error().text; };
     const auto request = encode(FeedRead{"", 1, 2});
     BOOST_TEST(text_of(with_byte(request, 1, 2)) == "version 2 is not supported, only version 1");

@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(one_answer_is_bounded_whatever_is_asked_for) {
     check_portion(world.due(UINT64_MAX).at(0), "a", 0, limits::feed_answer_bytes_max);
 }
 
-BOOST_AUTO_TEST_CASE(who_is_at_the_end_waits_for_more_or_for_the_heartbeat) {
+BOOST_AUTO_TEST_CASE(a_reader_at_the_end_waits_for_more_or_for_the_heartbeat) {
     World world;
     world.must_ask("a", {"", 30, 1000});
     world.must_ask("b", {"", 31, 1000});
@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(who_is_at_the_end_waits_for_more_or_for_the_heartbeat) {
     BOOST_TEST(!world.readers.next_wakeup());
 }
 
-BOOST_AUTO_TEST_CASE(who_asks_for_no_bytes_hears_of_the_end_at_once) {
+BOOST_AUTO_TEST_CASE(a_reader_that_asks_for_no_bytes_hears_of_the_end_at_once) {
     World world;
     world.must_ask("a", {"", 0, 0});
     check_portion(world.due(30).at(0), "a", 0, 0);
@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(who_asks_for_no_bytes_hears_of_the_end_at_once) {
     check_portion(world.due(30).at(0), "a", 30, 0);
 }
 
-BOOST_AUTO_TEST_CASE(who_knows_more_than_this_node_is_told_after_a_while) {
+BOOST_AUTO_TEST_CASE(a_reader_that_is_ahead_of_this_node_is_told_so_after_a_while) {
     World world;
     world.must_ask("a", {"mine", 31, 1000});
     BOOST_TEST(world.due(30).empty());
@@ -117,7 +117,7 @@ BOOST_AUTO_TEST_CASE(rubbish_costs_one_refusal_and_no_place) {
     BOOST_TEST(world.readers.waiting() == 0U);
 }
 
-BOOST_AUTO_TEST_CASE(who_asks_again_has_changed_its_mind) {
+BOOST_AUTO_TEST_CASE(a_new_request_of_a_reader_replaces_its_old_one) {
     World world;
     world.must_ask("a", {"", 30, 1000});
     world.must_ask("a", {"", 20, 1000});
@@ -125,7 +125,7 @@ BOOST_AUTO_TEST_CASE(who_asks_again_has_changed_its_mind) {
     check_portion(world.due(30).at(0), "a", 20, 10);
 }
 
-BOOST_AUTO_TEST_CASE(places_are_bounded) {
+BOOST_AUTO_TEST_CASE(the_number_of_waiting_readers_is_bounded) {
     World world;
     for (const auto* who : {"a", "b", "c"}) world.must_ask(who, {"", 0, 1000});
     check_refusal(world.ask("d", {"", 0, 1000}), FeedRefusal::too_many_readers);
@@ -169,7 +169,7 @@ BOOST_AUTO_TEST_CASE(a_group_that_does_not_read_leaves_room_for_others) {
     check_portion(answers[1], "b", 0, 100);
 }
 
-BOOST_AUTO_TEST_CASE(who_finds_no_room_for_a_whole_heartbeat_is_sent_to_another_node) {
+BOOST_AUTO_TEST_CASE(a_reader_that_finds_no_room_for_a_whole_heartbeat_is_sent_to_another_node) {
     World world;
     world.must_ask("a", {"", 0, 100});
     world.now += feed_heartbeat;

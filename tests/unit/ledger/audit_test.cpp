@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(a_power_cut_may_leave_any_bytes_in_the_last_round) {
     BOOST_TEST(report.last_round_pending);
 }
 
-BOOST_AUTO_TEST_CASE(below_the_journal_the_mib_is_named) {
+BOOST_AUTO_TEST_CASE(a_change_in_output_older_than_the_journal_is_named_by_its_mib) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     (void)fill_below_the_journal(*ledger);
@@ -176,7 +176,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_with_damaged_sessions_is_a_difference) {
     BOOST_TEST(must_audit(folder).difference.value_or("").starts_with("the newest checkpoint in "));
 }
 
-BOOST_AUTO_TEST_CASE(where_no_ledger_is_nothing_can_be_audited) {
+BOOST_AUTO_TEST_CASE(a_folder_without_a_ledger_cannot_be_audited) {
     const Folder folder;
     BOOST_TEST((audit(folder.path()).error().code == ErrorCode::folder_unusable));
     BOOST_TEST((audit(folder.path() / "missing").error().code == ErrorCode::folder_unusable));

@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(a_place_that_was_removed_is_made_again) {
     BOOST_TEST(closer.get(NodeId{1}, 10).size() == 10U);
 }
 
-BOOST_AUTO_TEST_CASE(a_folder_that_was_removed_is_found_again_by_who_knew_the_old_one) {
+BOOST_AUTO_TEST_CASE(a_folder_that_was_removed_is_found_again_by_nodes_that_knew_the_old_one) {
     Shared shared;
     auto bidder = shared.of(1);
     auto closer = shared.of(0);

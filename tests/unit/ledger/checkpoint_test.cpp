@@ -213,7 +213,7 @@ BOOST_AUTO_TEST_CASE(a_large_record_that_was_edited_is_covered_by_no_checkpoint)
 }
 
 /// The checkpoint's thread tells it the node, but the node may decide, rotate or ask for an epoch before it hears.
-BOOST_AUTO_TEST_CASE(what_failed_is_told_to_whoever_comes_first) {
+BOOST_AUTO_TEST_CASE(a_failed_checkpoint_is_reported_by_whichever_call_comes_next) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     auto segment = must_grant(*ledger, 0).segment;

@@ -45,7 +45,7 @@ BOOST_AUTO_TEST_CASE(checksums_agree_with_rfc_3720) {
     BOOST_TEST(crc32c(as_bytes("123456789")) == 0xe3069283U);
 }
 
-BOOST_AUTO_TEST_CASE(instruction_table_parts_and_joins_agree) {
+BOOST_AUTO_TEST_CASE(a_checksum_is_the_same_by_instruction_by_table_in_parts_and_joined) {
     std::mt19937_64 random{1};
     for (int turn = 0; turn < 200; ++turn) {
         const auto bytes = random_bytes(random, random() % (turn % 4 == 0 ? 150'000 : 5000));

@@ -117,7 +117,7 @@ void recover(const Folder& folder, std::uint64_t vouched) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(at_every_call_of_a_whole_life_loses_nothing_that_was_vouched_for) {
+BOOST_AUTO_TEST_CASE(a_crash_at_any_call_of_a_whole_life_loses_nothing_that_was_vouched_for) {
     for (const Cut cut : {Cut::before, Cut::within_write}) {
         int code = died;
         for (int calls = 0; code != 0; ++calls) {
@@ -138,7 +138,7 @@ BOOST_AUTO_TEST_CASE(at_every_call_of_a_whole_life_loses_nothing_that_was_vouche
     }
 }
 
-BOOST_AUTO_TEST_CASE(at_every_call_of_a_recovery_leaves_it_to_the_next) {
+BOOST_AUTO_TEST_CASE(a_crash_at_any_call_of_a_recovery_leaves_it_to_the_next_node) {
     for (const char other_boot : {'A', 'B'}) {
         int code = died;
         for (int calls = 0; code != 0; ++calls) {
@@ -174,7 +174,7 @@ BOOST_AUTO_TEST_CASE(at_every_call_of_a_recovery_leaves_it_to_the_next) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(at_every_fail_point_is_survived) {
+BOOST_AUTO_TEST_CASE(the_ledger_survives_a_crash_at_every_fail_point) {
     for (const char* point :
          {"record.reserve",         "output.reserve",    "record.write",       "record.written", "decide.before",
           "decide.after",           "output.first_half", "output.middle",      "output.written", "segment.sync",

@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(a_durable_round_that_its_holder_has_not_written_yet_does_no
     check(looker.look(), size_up_to(2), 2, true);
 }
 
-BOOST_AUTO_TEST_CASE(it_follows_from_segment_to_segment_and_over_trimmed_ones) {
+BOOST_AUTO_TEST_CASE(the_durable_end_is_followed_from_segment_to_segment_and_over_trimmed_ones) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     Looker early{folder};

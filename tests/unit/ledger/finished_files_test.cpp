@@ -93,7 +93,7 @@ std::size_t open_files(const Folder& folder) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(are_not_written_again_by_checkpoints_and_new_epochs) {
+BOOST_AUTO_TEST_CASE(finished_files_are_not_written_again_by_checkpoints_and_new_epochs) {
     const Folder folder;
     Guard files{folder};
     Ring ring{folder, &files};
@@ -103,14 +103,14 @@ BOOST_AUTO_TEST_CASE(are_not_written_again_by_checkpoints_and_new_epochs) {
     BOOST_TEST(!audit(folder.path())->difference);
 }
 
-BOOST_AUTO_TEST_CASE(are_closed_when_a_checkpoint_covers_them_whichever_node_made_it) {
+BOOST_AUTO_TEST_CASE(finished_files_are_closed_when_a_checkpoint_covers_them_whichever_node_made_it) {
     const Folder folder;
     Ring ring{folder, nullptr};
     for (int turn = 0; turn < 4; ++turn) ring.turn(true);
     testing::wait_until([&] { return open_files(folder) == 0; });
 }
 
-BOOST_AUTO_TEST_CASE(free_their_space_when_they_are_removed_also_where_no_checkpoint_can_be_made) {
+BOOST_AUTO_TEST_CASE(finished_files_free_their_space_when_removed_even_if_no_checkpoint_can_be_made) {
     const Folder folder;
     Ring ring{folder, nullptr};
     for (int turn = 0; turn < 4; ++turn) ring.turn(false);
@@ -121,7 +121,7 @@ BOOST_AUTO_TEST_CASE(free_their_space_when_they_are_removed_also_where_no_checkp
     BOOST_TEST(!audit(folder.path())->difference);
 }
 
-BOOST_AUTO_TEST_CASE(take_no_more_space_than_their_text_and_little_in_the_journal) {
+BOOST_AUTO_TEST_CASE(finished_files_take_no_more_space_than_their_text_and_little_in_the_journal) {
     const Folder folder;
     Ring ring{folder, nullptr};
     ring.turn(false);

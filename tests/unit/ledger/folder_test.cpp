@@ -95,7 +95,7 @@ private:
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(missing_or_not_a_folder) {
+BOOST_AUTO_TEST_CASE(a_data_folder_that_is_missing_or_not_a_folder_is_refused) {
     const Folder folder;
     auto options = options_for(folder);
     options.folder = folder.path() / "none";
@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(missing_or_not_a_folder) {
     has(refusal(options, ErrorCode::folder_unusable), "is not a folder");
 }
 
-BOOST_AUTO_TEST_CASE(not_writable_by_this_user_names_both_users_and_the_ways_out) {
+BOOST_AUTO_TEST_CASE(the_refusal_of_a_folder_that_this_user_cannot_write_names_both_users_and_the_ways_out) {
     if (::geteuid() != 0) {
         tell_skipped("only root can become another user");
         return;
@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(not_writable_by_this_user_names_both_users_and_the_ways_out
 
 // A container of a rootless engine, or of one that remaps users: its uid 1000 is another user to the host, where the
 // folder has to be given away, and the host's users have no number in it.
-BOOST_AUTO_TEST_CASE(a_container_with_numbers_of_its_own_names_those_of_the_host) {
+BOOST_AUTO_TEST_CASE(a_refusal_in_a_container_with_its_own_user_ids_names_those_of_the_host) {
     if (::geteuid() != 0) {
         tell_skipped("only root can become another user");
         return;
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(a_container_with_numbers_of_its_own_names_those_of_the_host
                                    folder.path().string()));
 }
 
-BOOST_AUTO_TEST_CASE(refused_although_owner_and_mode_allow_it_names_selinux) {
+BOOST_AUTO_TEST_CASE(a_refusal_names_selinux_if_owner_and_mode_would_allow_writing) {
     struct Labelled : FileSystem {
         int open(int folder, const char* name, int flags, mode_t mode) override {
             if ((flags & O_TMPFILE) != O_TMPFILE) {
@@ -179,7 +179,7 @@ BOOST_AUTO_TEST_CASE(refused_although_owner_and_mode_allow_it_names_selinux) {
     has(refusal(options, ErrorCode::folder_unusable), "with SELinux, give the volume the suffix :z");
 }
 
-BOOST_AUTO_TEST_CASE(inner_files_of_another_user_name_both_users) {
+BOOST_AUTO_TEST_CASE(the_refusal_of_inner_files_of_another_user_names_both_users) {
     if (::geteuid() != 0) {
         tell_skipped("only root can become another user");
         return;
@@ -197,7 +197,7 @@ BOOST_AUTO_TEST_CASE(inner_files_of_another_user_name_both_users) {
                }) == 0);
 }
 
-BOOST_AUTO_TEST_CASE(read_only) {
+BOOST_AUTO_TEST_CASE(a_read_only_data_folder_is_refused) {
     const Folder folder;
     const Mount mount{folder.path(), "size=1m", MS_RDONLY};
     if (mount.mounted()) {
@@ -206,7 +206,7 @@ BOOST_AUTO_TEST_CASE(read_only) {
 }
 
 // A compose file that names output.txt among its volumes, or a volume on a part of .anel.
-BOOST_AUTO_TEST_CASE(no_part_of_it_is_a_mount_of_its_own) {
+BOOST_AUTO_TEST_CASE(a_data_folder_is_refused_if_a_part_of_it_is_a_mount_of_its_own) {
     for (const std::string part : {"output.txt", ".anel", ".anel/journal", ".anel/checkpoint", ".anel/bids"}) {
         const Folder folder;
         static_cast<void>(must_open(options_for(folder)));
@@ -229,7 +229,7 @@ BOOST_AUTO_TEST_CASE(no_part_of_it_is_a_mount_of_its_own) {
     static_cast<void>(must_open(options_for(folder)));
 }
 
-BOOST_AUTO_TEST_CASE(no_part_of_it_is_a_link_or_a_special_file) {
+BOOST_AUTO_TEST_CASE(a_data_folder_is_refused_if_a_part_of_it_is_a_link_or_a_special_file) {
     for (const std::string part : {"output.txt", "output.000001.txt", ".anel", ".anel/ledger", ".anel/journal/1",
                                    ".anel/nodes/3", ".anel/clients/eve.key"}) {
         const Folder folder;
@@ -247,7 +247,7 @@ BOOST_AUTO_TEST_CASE(no_part_of_it_is_a_link_or_a_special_file) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(full) {
+BOOST_AUTO_TEST_CASE(a_data_folder_on_a_full_disk_is_refused) {
     const Folder folder;
     const Mount mount{folder.path(), "size=64k"};
     if (mount.mounted()) {
@@ -256,7 +256,7 @@ BOOST_AUTO_TEST_CASE(full) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(without_inodes_or_at_a_quota_it_is_not_called_full) {
+BOOST_AUTO_TEST_CASE(a_disk_without_inodes_or_at_a_quota_is_not_called_full) {
     const Folder folder;
     const Mount mount{folder.path(), "size=4m,nr_inodes=40"};
     if (mount.mounted()) {
@@ -379,7 +379,7 @@ BOOST_AUTO_TEST_CASE(what_the_file_system_lacks_is_named) {
 }
 
 // The trap: nodes have different formats.
-BOOST_AUTO_TEST_CASE(of_another_format) {
+BOOST_AUTO_TEST_CASE(a_data_folder_of_another_format_is_refused) {
     const Folder folder;
     static_cast<void>(must_open(options_for(folder)));
     auto options = options_for(folder);
@@ -387,7 +387,7 @@ BOOST_AUTO_TEST_CASE(of_another_format) {
     has(refusal(options, ErrorCode::folder_unusable), "classic");
 }
 
-BOOST_AUTO_TEST_CASE(written_by_a_newer_program) {
+BOOST_AUTO_TEST_CASE(a_data_folder_written_by_a_newer_program_is_refused) {
     const Folder folder;
     static_cast<void>(must_open(options_for(folder)));
     {
@@ -417,7 +417,7 @@ BOOST_AUTO_TEST_CASE(an_output_that_is_not_empty_is_adopted_only_when_told) {
 }
 
 // The trap: the file is edited, shortened or replaced.
-BOOST_AUTO_TEST_CASE(outside_hands_are_noticed_at_the_start) {
+BOOST_AUTO_TEST_CASE(outside_changes_to_the_output_are_noticed_at_the_start) {
     const auto prepare = [](const Folder& folder) {
         auto ledger = must_open(options_for(folder));
         const auto grant = must_grant(*ledger, 0);

@@ -37,7 +37,7 @@ struct stat status_of(const std::filesystem::path& path) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(all_who_make_the_key_pair_of_the_nodes_at_once_get_the_same) {
+BOOST_AUTO_TEST_CASE(nodes_that_make_their_key_pair_at_once_all_get_the_same) {
     const Folder folder;
     const Folders folders = open(folder);
     std::array<std::string, 8> keys;

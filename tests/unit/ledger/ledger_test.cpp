@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(a_sealed_segment_fences_its_holder) {
     BOOST_TEST(stale->read({1})->rounds.size() == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_taken_slot_fences_who_comes_second) {
+BOOST_AUTO_TEST_CASE(a_taken_slot_fences_the_node_that_comes_second) {
     const Folder folder;
     auto first = must_open(options_for(folder));
     auto second = must_open(options_for(folder));
@@ -157,7 +157,7 @@ BOOST_AUTO_TEST_CASE(rotation_goes_on_in_the_same_epoch) {
     BOOST_TEST(words->durable.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_rotation_behind_a_round_that_is_not_the_last_is_fenced) {
+BOOST_AUTO_TEST_CASE(a_rotation_after_a_round_that_is_not_the_last_is_fenced) {
     const Folder folder;
     auto slow = must_open(options_for(folder));
     auto other = must_open(options_for(folder));
@@ -343,7 +343,7 @@ BOOST_AUTO_TEST_CASE(a_damaged_record_stops_the_ring) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(hands_from_outside_are_noticed_before_the_next_decide) {
+BOOST_AUTO_TEST_CASE(removed_or_shortened_files_are_noticed_before_the_next_decide) {
     for (const char* name : {"output.txt", ".anel/journal/1"}) {
         const Folder folder;
         auto ledger = must_open(options_for(folder));

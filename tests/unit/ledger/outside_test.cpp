@@ -61,7 +61,7 @@ struct Deed {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(between_runs_are_noticed_and_named_and_nothing_is_lost_by_the_refusal) {
+BOOST_AUTO_TEST_CASE(outside_changes_between_runs_are_noticed_and_named_and_the_refusal_loses_nothing) {
     const auto remove = [](const char* part) {
         return [part](const fs::path& folder) { fs::remove_all(folder / part); };
     };
@@ -116,7 +116,7 @@ BOOST_AUTO_TEST_CASE(between_runs_are_noticed_and_named_and_nothing_is_lost_by_t
     }
 }
 
-BOOST_AUTO_TEST_CASE(that_remove_the_first_segment_are_noticed) {
+BOOST_AUTO_TEST_CASE(the_removal_of_the_first_segment_is_noticed) {
     // Without a checkpoint, an empty journal looks like that of a new ledger.
     for (const char* part : {".anel/journal", ".anel/journal/1"}) {
         const Folder folder;
@@ -131,7 +131,7 @@ BOOST_AUTO_TEST_CASE(that_remove_the_first_segment_are_noticed) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(while_the_ring_runs_are_noticed_before_the_next_decide) {
+BOOST_AUTO_TEST_CASE(outside_changes_while_the_ring_runs_are_noticed_before_the_next_decide) {
     const std::vector<Deed> deeds{
         {"output.txt removed", [](const fs::path& at) { fs::remove(at / "output.txt"); },
          ErrorCode::modified_externally, "output.txt was removed or replaced while the ring ran",
@@ -172,7 +172,7 @@ BOOST_AUTO_TEST_CASE(while_the_ring_runs_are_noticed_before_the_next_decide) {
 }
 
 // The trap: somebody appends to the file.
-BOOST_AUTO_TEST_CASE(that_append_are_refused_until_their_text_is_gone_and_nothing_is_written_over_it) {
+BOOST_AUTO_TEST_CASE(text_appended_from_outside_stops_the_ring_until_it_is_gone_and_is_not_overwritten) {
     for (const bool reboot : {false, true}) {
         BOOST_TEST_CONTEXT((reboot ? "the machine was started again" : "only the ring was")) {
             const Folder folder;
@@ -212,7 +212,7 @@ BOOST_AUTO_TEST_CASE(that_append_are_refused_until_their_text_is_gone_and_nothin
     }
 }
 
-BOOST_AUTO_TEST_CASE(that_edit_while_the_ring_runs_are_noticed_at_the_next_checkpoint_and_can_be_undone) {
+BOOST_AUTO_TEST_CASE(an_edit_while_the_ring_runs_is_noticed_at_the_next_checkpoint_and_can_be_undone) {
     constexpr std::size_t large = 600'000;
     // In the MiB that is begun, and in the one before it.
     for (const std::uint64_t before_end : {10U, 1'000'000U}) {
@@ -251,7 +251,7 @@ BOOST_AUTO_TEST_CASE(that_edit_while_the_ring_runs_are_noticed_at_the_next_check
     }
 }
 
-BOOST_AUTO_TEST_CASE(that_remove_checksums_while_the_ring_runs_are_noticed_at_the_next_checkpoint) {
+BOOST_AUTO_TEST_CASE(checksums_removed_while_the_ring_runs_are_missed_at_the_next_checkpoint) {
     const Folder folder;
     make_ledger(folder);
     auto options = options_for(folder);
@@ -268,7 +268,7 @@ BOOST_AUTO_TEST_CASE(that_remove_checksums_while_the_ring_runs_are_noticed_at_th
 }
 
 /// Links go to the open folder wherever it is. What is there covers nothing for who starts.
-BOOST_AUTO_TEST_CASE(that_move_the_checkpoints_while_the_ring_runs_are_noticed_and_nothing_is_trimmed) {
+BOOST_AUTO_TEST_CASE(checkpoints_moved_while_the_ring_runs_are_missed_and_nothing_is_trimmed) {
     for (const bool replaced : {false, true}) {
         BOOST_TEST_CONTEXT("replaced by another folder: " << replaced) {
             const Folder folder;

@@ -216,9 +216,11 @@ void campaign(const std::string& adopted, std::size_t least) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(at_any_point_with_any_part_of_what_was_not_synced_the_ledger_goes_on) { campaign("", 1000); }
+BOOST_AUTO_TEST_CASE(the_ledger_goes_on_after_a_power_cut_at_any_point_whatever_unsynced_parts_survive) {
+    campaign("", 1000);
+}
 
-BOOST_AUTO_TEST_CASE(behind_an_adopted_output_that_ends_without_a_line_feed_before_the_end_of_a_block) {
+BOOST_AUTO_TEST_CASE(the_ledger_goes_on_after_a_power_cut_if_adopted_output_ends_mid_line_near_the_end_of_a_block) {
     campaign(std::string((std::size_t{1} << 20U) - 3000, 'x'), 300);
 }
 

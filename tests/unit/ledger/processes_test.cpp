@@ -115,7 +115,7 @@ int struggle(const Folder& folder, std::uint64_t self, const Shared& shared) {
 }  // namespace
 
 // The trap: two candidates are granted one epoch.
-BOOST_AUTO_TEST_CASE(of_candidates_at_once_one_wins) {
+BOOST_AUTO_TEST_CASE(exactly_one_of_several_simultaneous_candidates_wins) {
     for (int turn = 0; turn < 30; ++turn) {
         const Folder folder;
         const Shared shared;
@@ -175,7 +175,7 @@ BOOST_AUTO_TEST_CASE(every_slot_of_a_shared_segment_is_decided_once) {
     BOOST_TEST(shared[1] == slots);
 }
 
-BOOST_AUTO_TEST_CASE(that_are_killed_and_stopped_at_random_break_no_promise) {
+BOOST_AUTO_TEST_CASE(processes_that_are_killed_and_stopped_at_random_break_no_promise) {
     ANEL_TELL_SEED();
     std::mt19937_64 random{testing::seed()};
     const Folder folder;

@@ -45,7 +45,7 @@ void decide_three(const Folder& folder) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(valid_records_count_and_the_word_does_not) {
+BOOST_AUTO_TEST_CASE(after_a_reboot_valid_records_count_and_the_decided_word_does_not) {
     const Folder folder;
     decide_three(folder);
     set_words(folder, 1, 1, 1);
@@ -114,7 +114,7 @@ BOOST_AUTO_TEST_CASE(rounds_below_the_durable_word_must_be_there) {
 }
 
 // The trap: a candidate computes the end of the output, freezes, and uses that number after others have written more.
-BOOST_AUTO_TEST_CASE(an_unacked_tail_becomes_blanks) {
+BOOST_AUTO_TEST_CASE(after_a_reboot_an_unacked_tail_becomes_blanks) {
     const Folder folder;
     {
         auto ledger = must_open(on(folder, 'A'));
@@ -192,7 +192,7 @@ BOOST_AUTO_TEST_CASE(a_candidate_that_dies_before_its_blanks_leaves_them_to_the_
 }
 
 // The trap: a fenced holder leaves a valid record after the final count.
-BOOST_AUTO_TEST_CASE(a_fenced_record_behind_a_sealed_count_never_counts) {
+BOOST_AUTO_TEST_CASE(a_fenced_record_after_a_sealed_count_never_counts) {
     const Folder folder;
     {
         auto stale = must_open(on(folder, 'A'));

@@ -119,7 +119,7 @@ void restore_older_ledger(const Folder& folder, std::string_view end) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(of_a_folder_in_order_does_nothing) {
+BOOST_AUTO_TEST_CASE(a_repair_of_a_folder_in_order_does_nothing) {
     const Folder folder;
     make_long_ledger(folder);
     for (const auto mode : {RepairMode::rewrite, RepairMode::adopt}) {
@@ -133,7 +133,7 @@ BOOST_AUTO_TEST_CASE(of_a_folder_in_order_does_nothing) {
     go_on(folder, 5, long_output());
 }
 
-BOOST_AUTO_TEST_CASE(writes_what_the_journal_has_and_tells_each_byte) {
+BOOST_AUTO_TEST_CASE(a_repair_writes_what_the_journal_has_and_reports_the_bytes) {
     const Folder folder;
     make_long_ledger(folder);
     put(folder, third + 100, "edited");
@@ -154,7 +154,7 @@ BOOST_AUTO_TEST_CASE(writes_what_the_journal_has_and_tells_each_byte) {
     go_on(folder, 5, long_output());
 }
 
-BOOST_AUTO_TEST_CASE(is_refused_while_a_node_lives_and_a_node_while_it_is_at_work) {
+BOOST_AUTO_TEST_CASE(a_repair_is_refused_while_a_node_lives_and_a_node_is_refused_during_a_repair) {
     const Folder folder;
     {
         auto ledger = must_open(options_for(folder));
@@ -175,7 +175,7 @@ BOOST_AUTO_TEST_CASE(is_refused_while_a_node_lives_and_a_node_while_it_is_at_wor
     BOOST_TEST(error.text.find("anel repair or migrate is running") != std::string::npos, error.text);
 }
 
-BOOST_AUTO_TEST_CASE(adopts_a_copied_folder_and_sequences_go_on) {
+BOOST_AUTO_TEST_CASE(a_repair_adopts_a_copied_folder_and_sequences_go_on) {
     const Folder original;
     make_long_ledger(original);
     const Folder copy;
@@ -197,7 +197,7 @@ BOOST_AUTO_TEST_CASE(adopts_a_copied_folder_and_sequences_go_on) {
     go_on(original, 5, long_output());
 }
 
-BOOST_AUTO_TEST_CASE(accepts_what_was_edited_before_the_journal_and_finds_later_edits) {
+BOOST_AUTO_TEST_CASE(a_repair_accepts_edits_of_output_older_than_the_journal_and_finds_later_edits) {
     const Folder folder;
     make_long_ledger(folder);
     put(folder, 700'000, "edited");
@@ -221,7 +221,7 @@ BOOST_AUTO_TEST_CASE(accepts_what_was_edited_before_the_journal_and_finds_later_
     must_be_clean(folder);
 }
 
-BOOST_AUTO_TEST_CASE(makes_blanks_of_what_is_lost_for_good) {
+BOOST_AUTO_TEST_CASE(a_repair_makes_blanks_of_what_is_lost_for_good) {
     const Folder folder;
     make_long_ledger(folder);
     fs::resize_file(folder.path() / "output.txt", 1'000'000);
@@ -240,7 +240,7 @@ BOOST_AUTO_TEST_CASE(makes_blanks_of_what_is_lost_for_good) {
     go_on(folder, 5, text);
 }
 
-BOOST_AUTO_TEST_CASE(makes_a_missing_output_again_where_the_journal_has_all) {
+BOOST_AUTO_TEST_CASE(a_repair_makes_a_missing_output_again_if_the_journal_has_all_of_it) {
     const Folder folder;
     {
         auto ledger = must_open(options_for(folder));
@@ -260,7 +260,7 @@ BOOST_AUTO_TEST_CASE(makes_a_missing_output_again_where_the_journal_has_all) {
     go_on(folder, 3, text_of(1) + text_of(2));
 }
 
-BOOST_AUTO_TEST_CASE(keeps_what_a_newer_output_has_behind_an_older_ledger) {
+BOOST_AUTO_TEST_CASE(a_repair_keeps_what_a_newer_output_has_beyond_the_end_of_an_older_ledger) {
     for (const std::string_view end : {"\n", ""}) {
         const Folder folder;
         restore_older_ledger(folder, end);
@@ -276,7 +276,7 @@ BOOST_AUTO_TEST_CASE(keeps_what_a_newer_output_has_behind_an_older_ledger) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(that_adopts_once_more_keeps_what_the_one_before_it_kept) {
+BOOST_AUTO_TEST_CASE(a_repair_that_adopts_once_more_keeps_what_the_one_before_it_kept) {
     for (const auto& later : {std::optional<BootId>{}, std::optional{boot('B')}}) {
         const Folder folder;
         restore_older_ledger(folder, "");
@@ -295,7 +295,7 @@ BOOST_AUTO_TEST_CASE(that_adopts_once_more_keeps_what_the_one_before_it_kept) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(finds_what_was_cut_or_edited_of_the_kept_text_before_the_ring_went_on) {
+BOOST_AUTO_TEST_CASE(a_repair_finds_what_was_cut_or_edited_of_the_kept_text_before_the_ring_went_on) {
     const Folder folder;
     restore_older_ledger(folder, "\n");
     auto text = folder.output();
@@ -316,7 +316,7 @@ BOOST_AUTO_TEST_CASE(finds_what_was_cut_or_edited_of_the_kept_text_before_the_ri
     go_on(folder, 5, text);
 }
 
-BOOST_AUTO_TEST_CASE(keeps_every_session) {
+BOOST_AUTO_TEST_CASE(a_repair_keeps_every_session) {
     const Folder original;
     make_long_ledger(original);
     const Folder copy;
@@ -338,7 +338,7 @@ BOOST_AUTO_TEST_CASE(keeps_every_session) {
     BOOST_TEST((kept == sessions_of(original)));
 }
 
-BOOST_AUTO_TEST_CASE(keeps_what_somebody_appended_when_told_to) {
+BOOST_AUTO_TEST_CASE(a_repair_keeps_what_somebody_appended_when_told_to) {
     const Folder folder;
     make_long_ledger(folder);
     std::ofstream{folder.path() / "output.txt", std::ios::app} << "a note\n";
@@ -351,7 +351,7 @@ BOOST_AUTO_TEST_CASE(keeps_what_somebody_appended_when_told_to) {
     go_on(folder, 5, long_output() + "a note\n");
 }
 
-BOOST_AUTO_TEST_CASE(that_was_interrupted_between_two_ledgers_is_completed) {
+BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_between_two_ledgers_is_completed) {
     const Folder folder;
     make_long_ledger(folder);
     fs::rename(folder.path() / ".anel", folder.path() / ".anel.new");
@@ -361,7 +361,7 @@ BOOST_AUTO_TEST_CASE(that_was_interrupted_between_two_ledgers_is_completed) {
     go_on(folder, 5, long_output());
 }
 
-BOOST_AUTO_TEST_CASE(that_was_interrupted_before_the_exchange_counts_for_nothing_once_the_ring_went_on) {
+BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_before_the_exchange_counts_for_nothing_once_the_ring_went_on) {
     const Folder folder;
     make_long_ledger(folder);
     fs::copy(folder.path() / ".anel", folder.path() / ".anel.new", fs::copy_options::recursive);
@@ -373,7 +373,7 @@ BOOST_AUTO_TEST_CASE(that_was_interrupted_before_the_exchange_counts_for_nothing
     BOOST_TEST(!fs::exists(folder.path() / ".anel"));
 }
 
-BOOST_AUTO_TEST_CASE(writes_nothing_into_an_output_that_is_shifted_or_of_another_time) {
+BOOST_AUTO_TEST_CASE(a_repair_writes_nothing_into_an_output_that_is_shifted_or_of_another_time) {
     for (const auto mode : {RepairMode::rewrite, RepairMode::adopt}) {
         const Folder folder;
         make_long_ledger(folder);
@@ -387,7 +387,7 @@ BOOST_AUTO_TEST_CASE(writes_nothing_into_an_output_that_is_shifted_or_of_another
     }
 }
 
-BOOST_AUTO_TEST_CASE(says_that_a_checkpoint_is_damaged) {
+BOOST_AUTO_TEST_CASE(a_repair_says_that_a_checkpoint_is_damaged) {
     const Folder folder;
     make_long_ledger(folder);
     fs::resize_file(folder.path() / ".anel/checkpoint/3", 120);
@@ -401,7 +401,7 @@ BOOST_AUTO_TEST_CASE(says_that_a_checkpoint_is_damaged) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(keeps_a_tail_that_a_backup_takes_along_before_the_ring_went_on) {
+BOOST_AUTO_TEST_CASE(a_backup_has_the_tail_that_a_repair_kept_even_before_the_ring_went_on) {
     const Folder folder;
     restore_older_ledger(folder, "\n");
     const auto before = folder.output();
@@ -415,7 +415,7 @@ BOOST_AUTO_TEST_CASE(keeps_a_tail_that_a_backup_takes_along_before_the_ring_went
     go_on(target, 5, before);
 }
 
-BOOST_AUTO_TEST_CASE(settles_how_many_records_count_whatever_a_reboot_finds) {
+BOOST_AUTO_TEST_CASE(a_repair_settles_how_many_records_count_whatever_a_reboot_finds) {
     // When the machine starts anew: never, before the repair, or between it and the start of the ring.
     const std::optional<BootId> here;
     const std::optional<BootId> next = boot('B');
@@ -450,7 +450,7 @@ BOOST_AUTO_TEST_CASE(settles_how_many_records_count_whatever_a_reboot_finds) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(goes_on_without_checksums_that_were_removed) {
+BOOST_AUTO_TEST_CASE(a_repair_goes_on_without_checksums_that_were_removed) {
     const Folder folder;
     make_long_ledger(folder);
     fs::remove(folder.path() / ".anel/blocks");
@@ -463,7 +463,7 @@ BOOST_AUTO_TEST_CASE(goes_on_without_checksums_that_were_removed) {
     BOOST_TEST(audit(folder.path())->difference.has_value());
 }
 
-BOOST_AUTO_TEST_CASE(says_what_nothing_can_restore) {
+BOOST_AUTO_TEST_CASE(a_repair_reports_damage_that_nothing_can_restore) {
     const Folder folder;
     make_long_ledger(folder);
     {
@@ -476,7 +476,7 @@ BOOST_AUTO_TEST_CASE(says_what_nothing_can_restore) {
     BOOST_TEST((report.error().code == ErrorCode::ledger_damaged));
 }
 
-BOOST_AUTO_TEST_CASE(that_dies_at_any_call_is_finished_by_the_next) {
+BOOST_AUTO_TEST_CASE(a_repair_that_dies_at_any_call_is_finished_by_the_next) {
     // Everything at once: copied, edited, cut, without checksums.
     const Folder source;
     make_long_ledger(source);

@@ -299,7 +299,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_dies_at_any_call_of_its_rotation_leaves_it_to_t
     }
 }
 
-BOOST_AUTO_TEST_CASE(who_watches_the_old_file_sees_it_move_before_the_new_one_has_a_byte) {
+BOOST_AUTO_TEST_CASE(a_watcher_of_the_old_file_sees_it_move_before_the_new_one_has_a_byte) {
     const Folder folder;
     begin_in(folder);
     Watcher files{folder};
@@ -315,7 +315,7 @@ BOOST_AUTO_TEST_CASE(who_watches_the_old_file_sees_it_move_before_the_new_one_ha
     BOOST_TEST(files.first_bytes == 3);
 }
 
-BOOST_AUTO_TEST_CASE(who_watches_the_old_file_sees_it_move_also_where_the_one_that_renamed_it_died) {
+BOOST_AUTO_TEST_CASE(a_watcher_of_the_old_file_sees_it_move_even_if_the_node_that_renamed_it_died) {
     for (const bool starts_later : {false, true}) {
         const Folder folder;
         begin_in(folder);
@@ -338,7 +338,7 @@ BOOST_AUTO_TEST_CASE(who_watches_the_old_file_sees_it_move_also_where_the_one_th
 
 // The trap: the power fails between a new file's segment and its name, the file before is torn, and the next node
 // passes the name on.
-BOOST_AUTO_TEST_CASE(behind_a_power_cut_a_torn_file_is_whole_again_before_its_name_passes) {
+BOOST_AUTO_TEST_CASE(after_a_power_cut_a_torn_file_is_whole_again_before_its_name_passes) {
     for (const char* point : {"grant.linked", "output.before_turn"}) {
         BOOST_TEST_CONTEXT(point) { power_goes_at(point, false); }
     }

@@ -103,7 +103,7 @@ AuditReport clean_audit(const Folder& folder) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(begins_a_file_by_bytes_or_time_and_never_behind_an_empty_one) {
+BOOST_AUTO_TEST_CASE(rotation_begins_a_file_by_bytes_or_time_and_never_after_an_empty_one) {
     constexpr std::int64_t day = std::int64_t{86'400} * 1'000'000;
     const auto round = [](WallTime wall_us) {
         auto record = make_round(5);
@@ -123,7 +123,7 @@ BOOST_AUTO_TEST_CASE(begins_a_file_by_bytes_or_time_and_never_behind_an_empty_on
     BOOST_TEST(!(OutputRotation{.bytes = 1, .seconds = 1}.begins_file(fill, silent)));
 }
 
-BOOST_AUTO_TEST_CASE(a_full_file_grows_on_until_it_is_old_enough_and_where_the_next_period_makes_one_soon) {
+BOOST_AUTO_TEST_CASE(a_full_file_keeps_growing_while_it_is_too_young_or_the_next_period_is_near) {
     constexpr std::int64_t second = 1'000'000;
     constexpr std::int64_t day = 86'400 * second;
     const OutputFill full{.bytes = 1000, .begun_us = day, .last_us = day + second};
@@ -149,7 +149,7 @@ BOOST_AUTO_TEST_CASE(a_full_file_grows_on_until_it_is_old_enough_and_where_the_n
     BOOST_TEST(begins({.seconds = 1, .seconds_min = 10}, full, day + second));
 }
 
-BOOST_AUTO_TEST_CASE(leaves_finished_files_under_numbers_and_output_txt_the_newest) {
+BOOST_AUTO_TEST_CASE(rotation_leaves_finished_files_under_numbers_and_output_txt_as_the_newest) {
     const Folder folder;
     Holder holder{rotating(folder, two_rounds())};
     for (int count = 0; count < 5; ++count) {
@@ -171,7 +171,7 @@ BOOST_AUTO_TEST_CASE(leaves_finished_files_under_numbers_and_output_txt_the_newe
     clean_audit(folder);
 }
 
-BOOST_AUTO_TEST_CASE(is_off_unless_asked_for_and_leaves_the_volume_as_it_was) {
+BOOST_AUTO_TEST_CASE(rotation_is_off_unless_asked_for_and_leaves_the_volume_as_it_was) {
     const Folder folder;
     Holder holder{options_for(folder)};
     holder.add(700'000);
@@ -183,7 +183,7 @@ BOOST_AUTO_TEST_CASE(is_off_unless_asked_for_and_leaves_the_volume_as_it_was) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(goes_on_when_the_oldest_files_were_removed_and_verify_says_so) {
+BOOST_AUTO_TEST_CASE(rotation_goes_on_when_the_oldest_files_were_removed_and_an_audit_says_so) {
     const Folder folder;
     {
         Holder holder{rotating(folder, {.bytes = 900'000})};
@@ -366,7 +366,7 @@ BOOST_AUTO_TEST_CASE(a_backup_has_all_files_and_goes_on_as_a_ledger) {
     BOOST_TEST(clean_audit(target).removed_files == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(who_only_looks_sees_the_end_of_the_output_go_on_over_files) {
+BOOST_AUTO_TEST_CASE(a_reader_sees_the_end_of_the_output_move_on_from_file_to_file) {
     const Folder folder;
     Holder holder{rotating(folder, two_rounds())};
     holder.add();

@@ -51,7 +51,7 @@ BOOST_AUTO_TEST_CASE(one_push_of_a_client_is_timed_at_a_time) {
     BOOST_TEST(batches.count() == 2U);
 }
 
-BOOST_AUTO_TEST_CASE(who_is_refused_or_begins_anew_is_not_timed_from_the_first_try) {
+BOOST_AUTO_TEST_CASE(a_client_that_is_refused_or_begins_anew_is_not_timed_from_its_first_try) {
     push("a", 1, 1, 1000);
     reply(Busy{"a", ClientSequence{1}, 5}, 1100);
     push("a", 1, 1, 5000);

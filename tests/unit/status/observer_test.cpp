@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(an_observer)
 
-BOOST_AUTO_TEST_CASE(says_a_line_again_only_after_some_seconds_and_how_many_it_held_back) {
+BOOST_AUTO_TEST_CASE(a_log_line_is_repeated_only_after_some_seconds_with_the_count_of_those_held_back) {
     LogLimit limit;
     const Instant start{1000s};
     BOOST_TEST((limit.may_log(start) == 0U));
@@ -22,7 +22,7 @@ BOOST_AUTO_TEST_CASE(says_a_line_again_only_after_some_seconds_and_how_many_it_h
     BOOST_TEST((limit.may_log(start + 60s) == 1U));
 }
 
-BOOST_AUTO_TEST_CASE(counts_requests_that_could_never_be_taken_and_no_others) {
+BOOST_AUTO_TEST_CASE(an_observer_counts_requests_that_could_never_be_taken_and_no_others) {
     Observer observer{NodeId{0}};
     const auto answer = [&](ClientReply reply) {
         observer.saw(Action{ReplyClient{{"c", {}}, std::move(reply)}}, Moment{Instant{1000s}, 0});
@@ -37,7 +37,7 @@ BOOST_AUTO_TEST_CASE(counts_requests_that_could_never_be_taken_and_no_others) {
     BOOST_TEST(observer.counters().rejects == 3U);
 }
 
-BOOST_AUTO_TEST_CASE(says_once_why_each_epoch_ends) {
+BOOST_AUTO_TEST_CASE(an_observer_says_once_why_each_epoch_ends) {
     std::ostringstream log;
     const auto usual = spdlog::default_logger();
     spdlog::set_default_logger(

@@ -25,7 +25,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_is_not_there_or_empty_has_no_lines) {
     BOOST_TEST(read_output_tail(path, 5).lines.empty());
 }
 
-BOOST_AUTO_TEST_CASE(the_last_whole_lines_and_no_half_one) {
+BOOST_AUTO_TEST_CASE(the_tail_has_the_last_whole_lines_and_no_half_one) {
     write("one\ntwo\nthree\nbeing writ");
     const auto tail = read_output_tail(path, 2);
     BOOST_TEST(tail.lines == (std::vector<std::string>{"two", "three"}), boost::test_tools::per_element());
@@ -33,7 +33,7 @@ BOOST_AUTO_TEST_CASE(the_last_whole_lines_and_no_half_one) {
     BOOST_TEST(read_output_tail(path, 9).lines.front() == "one");
 }
 
-BOOST_AUTO_TEST_CASE(of_a_large_file_the_end_is_read_and_long_lines_are_cut_between_characters) {
+BOOST_AUTO_TEST_CASE(only_the_end_of_a_large_file_is_read_and_long_lines_are_cut_between_characters) {
     write(std::string(40'000, 'x') + "\nshort\n" + "a" + [] {
         std::string text;
         for (int count = 0; count < 500; ++count) text += "\u00e9";

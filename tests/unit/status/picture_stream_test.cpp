@@ -9,7 +9,7 @@ using anel::PictureStream;
 
 BOOST_AUTO_TEST_SUITE(pictures)
 
-BOOST_AUTO_TEST_CASE(no_more_viewers_than_allowed_until_one_leaves) {
+BOOST_AUTO_TEST_CASE(a_viewer_beyond_the_limit_is_refused_until_another_leaves) {
     PictureStream pictures{2};
     auto one = pictures.join();
     const auto two = pictures.join();

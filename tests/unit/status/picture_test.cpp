@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_says_nothing_or_nonsense_is_shown_as_silent) {
     BOOST_TEST(draw({{NodeId{0}, ""}})["nodes"][0]["answers"] == false);
 }
 
-BOOST_AUTO_TEST_CASE(rates_are_of_the_time_between_two_pictures_and_do_not_go_back) {
+BOOST_AUTO_TEST_CASE(rates_cover_the_time_between_two_pictures_and_are_never_negative) {
     zero["status"]["sequence"] = 100;
     zero["token"]["hop"] = 40;
     BOOST_TEST(!draw()["point"].contains("messages"));
@@ -62,7 +62,7 @@ BOOST_AUTO_TEST_CASE(rates_are_of_the_time_between_two_pictures_and_do_not_go_ba
     BOOST_TEST(point["messages"] == 0.0);
 }
 
-BOOST_AUTO_TEST_CASE(quantiles_are_of_what_came_since_over_all_nodes) {
+BOOST_AUTO_TEST_CASE(quantiles_cover_what_all_nodes_measured_since_the_last_picture) {
     zero["ack_us"] = Json{{40, 1000}};
     draw();
     const auto bucket = Histogram::bucket_of(2000);

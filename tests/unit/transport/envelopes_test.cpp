@@ -81,7 +81,7 @@ const std::vector<Row> no_requests{
 BOOST_FIXTURE_TEST_SUITE(envelopes_of_requests, Desk)
 
 // The trap: a REQ socket that numbers its requests, or is behind a proxy, does not accept the answer.
-BOOST_DATA_TEST_CASE(come_back_before_the_answer, data::make(envelopes)) {
+BOOST_DATA_TEST_CASE(the_envelope_of_a_request_comes_back_before_the_answer, data::make(envelopes)) {
     auto question = sample.before;
     question.emplace_back("question");
     const auto request = request_of(take(question));

@@ -103,12 +103,12 @@ BOOST_AUTO_TEST_CASE(entries_must_fill_what_was_placed) {
     BOOST_TEST(!decodes({3}, 3, {Blob::copy("abc")}));  // here and away
 }
 
-BOOST_AUTO_TEST_CASE(a_node_bids_once) {
+BOOST_AUTO_TEST_CASE(a_token_with_two_bids_of_one_node_is_refused) {
     const Bid bid{NodeId{1}, {{Round{1}, 1}}, {Blob::copy("x")}};
     BOOST_TEST(!decode_link(Blob::of(encode_link(token_with({bid, bid})))));
 }
 
-BOOST_AUTO_TEST_CASE(what_the_fields_may_not_be_is_refused) {
+BOOST_AUTO_TEST_CASE(a_message_with_a_forbidden_value_in_a_field_is_refused) {
     const auto control = [](Control message, NodeId from = NodeId{1}, Incarnation incarnation = Incarnation{1}) {
         return decode_control(encode_control(ControlEnvelope{from, incarnation, Incarnation{1}, std::move(message)}))
             .has_value();

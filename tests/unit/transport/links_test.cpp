@@ -311,7 +311,7 @@ BOOST_AUTO_TEST_CASE(a_stranger_that_comes_first_does_not_become_the_peer) {
     BOOST_TEST(there.counters().received == 1);
 }
 
-BOOST_AUTO_TEST_CASE(a_message_that_cannot_be_read_is_counted_and_the_next_one_is) {
+BOOST_AUTO_TEST_CASE(an_unreadable_message_is_counted_and_the_next_one_is_received) {
     auto connected = connected_to(there.bind(LinkId{1}, "127.0.0.1"));
     auto& socket = connected.raw();
     socket.send(zmq::str_buffer("rubbish"), zmq::send_flags::sndmore);
@@ -334,7 +334,7 @@ BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_ends_the_link) {
 }
 
 // The trap: a port in use keeps a node out of the ring.
-BOOST_AUTO_TEST_CASE(a_range_of_ports_is_kept_and_its_end_is_told) {
+BOOST_AUTO_TEST_CASE(links_stay_in_their_range_of_ports_and_binding_fails_when_it_is_used_up) {
     for (int attempt = 0; attempt < 10; ++attempt) {
         std::uint16_t first = 0;
         {
