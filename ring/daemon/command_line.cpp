@@ -19,7 +19,7 @@ A ring of three on one machine: make the folder, then run this in three terminal
   aneld --data shared_data
 
 Exit codes: 0 stopped as told, 2 configuration, 10 sync failed, 11 ledger damaged, 12 data folder unusable,
-13 port in use, 14 another node with this id is running.
+13 port in use, 14 another node with this id is running, 15 the servers of the ledger do not answer.
 )";
 
 }  // namespace
