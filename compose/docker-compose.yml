@@ -1,6 +1,6 @@
 # A ring of five nodes and five clients; output.txt appears in ../shared_data.
 #
-#   docker compose -f compose/docker-compose.yml up --build        (docker-compose 1.29 works as well)
+#   docker compose up --build        in the root of the repository; docker-compose 1.29 works as well
 #
 # Settings, from the environment: ANEL_UID and ANEL_GID (owner of the files, 1000), ANEL_SHARED_DATA (the folder),
 # ANEL_BUILD_TARGET (runtime: build in the image; prebuilt: take build/release/bin), ANEL_IMAGE,
