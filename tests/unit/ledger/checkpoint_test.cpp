@@ -29,7 +29,7 @@ SegmentNumber fill(FileLedger& ledger, SegmentNumber segment, std::uint64_t from
 void require_clean(const Folder& folder) {
     auto report = audit(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
-    BOOST_TEST(!report->difference, *report->difference);
+    BOOST_TEST(!report->difference, report->difference.value_or(""));
 }
 
 }  // namespace

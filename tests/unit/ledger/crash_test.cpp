@@ -111,7 +111,7 @@ void recover(const Folder& folder, std::uint64_t vouched) {
     must_checkpoint(*ledger, next);
     auto report = audit(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
-    BOOST_TEST(!report->difference, *report->difference);
+    BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(folder.numbers("checkpoint") == std::vector<std::uint64_t>{next});
 }
 

@@ -202,7 +202,7 @@ BOOST_AUTO_TEST_CASE(processes_that_are_killed_and_stopped_at_random_break_no_pr
         if (turn % 30 == 0) {
             auto report = audit(folder.path());
             if (report) {
-                BOOST_TEST(!report->difference, *report->difference);
+                BOOST_TEST(!report->difference, report->difference.value_or(""));
             }
         }
     }
@@ -216,7 +216,7 @@ BOOST_AUTO_TEST_CASE(processes_that_are_killed_and_stopped_at_random_break_no_pr
     static_cast<void>(must_grant(*ledger, tip.epoch.value));
     auto report = audit(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
-    BOOST_TEST(!report->difference, *report->difference);
+    BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(report->last_round.value >= enough_rounds);
     // The text is in order, every round once.
     const auto output = folder.output();

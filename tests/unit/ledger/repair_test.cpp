@@ -61,7 +61,7 @@ RepairReport must_repair(const Folder& folder, RepairMode mode = RepairMode::rew
 AuditReport must_be_clean(const Folder& folder) {
     auto report = audit(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
-    BOOST_TEST(!report->difference, *report->difference);
+    BOOST_TEST(!report->difference, report->difference.value_or(""));
     return *report;
 }
 /// A new epoch writes one more round behind what there is.

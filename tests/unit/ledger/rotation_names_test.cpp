@@ -180,7 +180,7 @@ bool sleeps(int calls, const std::function<Result<void>(FileLedger&, SegmentNumb
     must_checkpoint(*next, meanwhile.round + 1);
     name.look();
     const auto report = audit(folder.path());
-    BOOST_TEST(!report->difference, *report->difference);
+    BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(folder.output().ends_with(text_of(meanwhile.round) + text_of(meanwhile.round + 1)));
     BOOST_TEST(name.files() == report->files + report->removed_files);
     return true;
@@ -285,7 +285,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_dies_at_any_call_of_its_rotation_leaves_it_to_t
             must_checkpoint(*next, tip.round.value + 2);
             name.look();
             const auto report = audit(folder.path());
-            BOOST_TEST(!report->difference, *report->difference);
+            BOOST_TEST(!report->difference, report->difference.value_or(""));
             std::string expected;
             for (std::uint64_t round = 1; round <= tip.round.value + 2; ++round) {
                 expected += text_of(round);

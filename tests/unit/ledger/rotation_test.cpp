@@ -97,7 +97,7 @@ Result<RepairReport> repair_of(const Folder& folder, RepairMode mode) {
 AuditReport clean_audit(const Folder& folder) {
     const auto report = audit(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
-    BOOST_TEST(!report->difference, *report->difference);
+    BOOST_TEST(!report->difference, report->difference.value_or(""));
     return *report;
 }
 
@@ -213,7 +213,7 @@ BOOST_AUTO_TEST_CASE(a_finished_file_that_was_edited_or_is_missing_between_other
     const auto finds = [&](const char* what) {
         const auto report = audit(folder.path());
         BOOST_REQUIRE(report->difference.has_value());
-        BOOST_TEST(report->difference->find(what) != std::string::npos, *report->difference);
+        BOOST_TEST(report->difference->find(what) != std::string::npos, report->difference.value_or(""));
     };
     /// Puts a byte into the third file. @return the one that was there
     const auto put = [&](char byte) {
@@ -255,7 +255,7 @@ BOOST_AUTO_TEST_CASE(an_audit_knows_the_files_that_were_made_since_it_opened_the
     holder.checkpoint();
     const auto report = audit(files, *opened);
     BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
-    BOOST_TEST(!report->difference, *report->difference);
+    BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(report->files == 5U);
 }
 
@@ -323,7 +323,7 @@ BOOST_AUTO_TEST_CASE(an_audit_finds_nothing_wrong_with_a_file_that_gets_its_name
     const auto report = audit(files, *opened, AuditScope::all);
     BOOST_TEST(files.done());
     BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
-    BOOST_TEST(!report->difference, *report->difference);
+    BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(report->last_round.value == 4U);
 }
 

@@ -92,7 +92,7 @@ void reboot_and_audit(Site& site) {
     recover(site, site.book.rounds(), 0, files);
     const auto report = audit(site.folder);
     BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
-    BOOST_REQUIRE_MESSAGE(!report->difference, *report->difference);
+    BOOST_REQUIRE_MESSAGE(!report->difference, report->difference.value_or(""));
     BOOST_REQUIRE_EQUAL(report->last_round.value, site.book.rounds());
 }
 
