@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(anel VERSION 0.1.0 DESCRIPTION "A durable token ring on ZeroMQ" LANGUAGES C CXX)
 
-option(ANEL_WERROR "Treat warnings as errors" OFF)
+option(ANEL_WERROR "Treat warnings as errors" $ENV{ANEL_WERROR})
 option(ANEL_TESTS "Build the tests" ON)
 option(ANEL_PACKAGING "Build man pages, completions and what packages need" ON)
 set(ANEL_SANITIZE "" CACHE STRING "Sanitizers, comma separated: address,undefined or thread")
@@ -11,18 +11,19 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+# Most of the time that a file takes to compile goes into headers and templates that its neighbours have, too. So all
+# presets but `dev` compile neighbours as one (CMAKE_UNITY_BUILD).
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
 
-find_program(CCACHE ccache)
-if(CCACHE)
-  # Paths below the sources count as relative: another clone, or the copy that tests/mutants builds, finds what this one built.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=true ${CCACHE})
-  # Files that are compiled as one are included by their whole paths, which must not get into __FILE__.
-  add_compile_options("$<$<BOOL:$<TARGET_PROPERTY:UNITY_BUILD>>:-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=>")
-endif()
+# Files that are compiled as one are included by their whole paths, which must not get into __FILE__.
+add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 
 include(GNUInstallDirs)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(zmq REQUIRED IMPORTED_TARGET libzmq)
+# zmq.h needs none of the flags of libzmq's own dependencies. One of them is -isystem, which CMake 3.25 puts in another
+# place from its second run on; then everything that uses ZeroMQ would be compiled again.
+set_target_properties(PkgConfig::zmq PROPERTIES INTERFACE_INCLUDE_DIRECTORIES ${zmq_INCLUDEDIR} INTERFACE_COMPILE_OPTIONS "")
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(CLI11 REQUIRED)
@@ -55,6 +56,9 @@ else()
   target_compile_options(anel_flags INTERFACE -fsanitize=${ANEL_SANITIZE} -fno-omit-frame-pointer
                                               -fno-sanitize-recover=all)
   target_link_options(anel_flags INTERFACE -fsanitize=${ANEL_SANITIZE})
+  if(ANEL_SANITIZE STREQUAL thread)  # g++ warns of the fences in Boost.Asio, which this sanitizer does not understand
+    target_compile_options(anel_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)
+  endif()
 endif()
 target_include_directories(anel_flags INTERFACE ${CMAKE_SOURCE_DIR})
 target_compile_definitions(anel_flags INTERFACE ANEL_VERSION="${PROJECT_VERSION}")

@@ -44,9 +44,9 @@ COPY LICENSE CMakeLists.txt CMakePresets.json ./
 COPY common common
 COPY ring ring
 COPY client client
-RUN cmake --preset quick \
-    && cmake --build --preset quick --target aneld anel \
-    && cmake --install build/quick --component programs --strip --prefix /tmp/install \
+RUN cmake --preset release -DANEL_TESTS=OFF -DANEL_PACKAGING=OFF \
+    && cmake --build --preset release --target aneld anel \
+    && cmake --install build/release --component programs --strip --prefix /tmp/install \
     && install -D -t /opt/anel /tmp/install/bin/aneld /tmp/install/bin/anel \
     && install -m 644 -t /opt/anel LICENSE
 

@@ -1,13 +1,58 @@
-# Every folder registers its own tests, with one of the labels
-# unit, trace, simulation, process, interop, install, package, chaos, compose, model, mutants, docs, bench, page, engine, systems, fuzz.
+# Every folder registers its own tests. tests/run.py runs them, and docs/TESTING.md says what belongs in which tier.
 
-# Most of the time that a test file takes to compile goes into headers and templates that its neighbours have, too. So
-# neighbours are compiled as one, and a unit test keeps its helpers inside its suite, which is a namespace.
-set(CMAKE_UNITY_BUILD ON)
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 15)
-
-foreach(part fail_points unit traces simulation process interop install package chaos compose model mutants docs bench page engine systems fuzz)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
-    add_subdirectory(${part})
+# anel_test(NAME [TIER full|release|none] [SANITIZED] [FIGURES] [COMPILES] [LOCK RESOURCE] [COMMAND WORD...])
+#
+# Registers FOLDER.NAME, with its tier as a label. Without a COMMAND it runs NAME_test.py or NAME_test.sh of the folder.
+#   TIER       `quick` if none is named; `none`: only `./dev bench --limits` runs it
+#   SANITIZED  it also runs with the address sanitizer, one tier later, and with the thread sanitizer in `release`
+#   FIGURES    it reports figures, whose limits `./dev bench --limits` demands
+#   COMPILES   it runs a compiler, so no other test runs beside it
+#   LOCK       no other test with this lock runs beside it
+function(anel_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;FIGURES;COMPILES" "TIER;LOCK" COMMAND)
+  if(ANEL_SANITIZE AND NOT test_SANITIZED)
+    return()
+  elseif(ANEL_SANITIZE MATCHES thread OR (ANEL_SANITIZE AND test_TIER))
+    set(labels release)
+  elseif(ANEL_SANITIZE)
+    set(labels full)
+  elseif(test_TIER)
+    set(labels ${test_TIER})
+  else()
+    set(labels quick)
   endif()
+  if(test_FIGURES AND NOT ANEL_SANITIZE)
+    list(APPEND labels limits)
+  endif()
+
+  set(script ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test)
+  if(NOT test_COMMAND AND EXISTS ${script}.py)
+    set(test_COMMAND ${python} ${script}.py --verbose --failfast)
+  elseif(NOT test_COMMAND)
+    set(test_COMMAND ${script}.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  endif()
+
+  file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
+  string(REGEX REPLACE "/.*" "" folder ${folder})
+  add_test(NAME ${folder}.${name} COMMAND ${test_COMMAND} WORKING_DIRECTORY ${CMAKE_BINARY_DIR})
+  set_tests_properties(${folder}.${name} PROPERTIES
+    LABELS "${labels}" SKIP_RETURN_CODE 77 RUN_SERIAL ${test_COMPILES} RESOURCE_LOCK "${test_LOCK}"
+    ENVIRONMENT "ANEL_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONDONTWRITEBYTECODE=1")
+endfunction()
+
+# A program that only the tiers after the first need. The target `full` builds them.
+add_custom_target(full)
+function(anel_program_of_full name)
+  add_executable(${name} EXCLUDE_FROM_ALL ${ARGN})
+  add_dependencies(full ${name})
+endfunction()
+
+set(python /usr/bin/python3)  # Debian's own, which has the modules that apt-get installs
+# Tests are always compiled with their neighbours, so a unit test keeps its helpers inside its suite, which is a namespace.
+set(CMAKE_UNITY_BUILD ON)
+
+# In a new build tests begin in this order, so folders with long tests come first.
+foreach(folder fail_points compose package engine chaos unit process interop traces simulation docs page bench install layout
+               model mutants systems fuzz)
+  add_subdirectory(${folder})
 endforeach()

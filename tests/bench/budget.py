@@ -137,13 +137,13 @@ def perf(programs, ns_a_message, messages_a_round, folder):
 
 
 def place(ring):
-    status = wait_until(lambda: ring.status(0), 10, "node 0 says how it is")
+    status = wait_until(lambda: ring.status(0), "node 0 says how it is")
     return status["sequence"], status["round"]
 
 
 def measure(ring, load, seconds, folder):
     programs = [("node", node.process.pid) for node in ring.nodes] + [("clients", load.pid)]
-    wait_until(lambda: place(ring)[0] > RATHER_MUCH, 20, "the load has begun")
+    wait_until(lambda: place(ring)[0] > RATHER_MUCH, "the load has begun")
     begun, used, idle, (sequence, round_) = time.monotonic(), usage(programs), idle_ns(), place(ring)
     told = histograms(ring)
     time.sleep(seconds)

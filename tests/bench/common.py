@@ -5,5 +5,15 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
 
+import ring  # noqa: E402
+from harness import BINARIES, REPOSITORY, TimedOut, report_figure, wait_until  # noqa: E402,F401
 from ports import free_ports  # noqa: E402,F401
-from ring import Dealer, HttpRing, Ring, TimedOut, wait_until  # noqa: E402,F401
+from ring import Dealer  # noqa: E402,F401
+
+
+class Ring(ring.Ring):
+    DEFAULTS = {}  # as people run it
+
+
+class HttpRing(ring.HttpRing):
+    DEFAULTS = {}

@@ -1,11 +1,9 @@
-"""What a message costs, in counts that do not depend on how busy the machine is: system calls, context switches, bytes
-written, allocations, and bytes copied within a node's own memory.
+"""What a message costs, in counts: system calls, context switches, bytes written, allocations, and bytes copied within a
+node's own memory. Only the switches depend on how busy the machine is.
 
 A guard against a change that quietly doubles the work. Bounds are about twice what was counted when they were set,
 which stands beside them: lower them when the ring gets better. System calls are counted by strace; where tracing is
 not allowed, that part is left out, and said so. Allocations and copies are counted by bench_counting.so, which the nodes load.
-
-Usage: counts_test.py FOLDER_OF_BINARIES [unittest arguments]
 """
 
 import os
@@ -13,11 +11,10 @@ import re
 import signal
 import struct
 import subprocess
-import sys
 import tempfile
 import unittest
 
-from common import Dealer, Ring, wait_until
+from common import BINARIES, Dealer, Ring, report_figure, wait_until
 
 PAYLOAD = b"x" * 100
 BATCH = 256
@@ -80,7 +77,7 @@ class Tracer:
         for pid in self.pids:
             arguments += ["-p", str(pid)]
         self.process = subprocess.Popen(arguments, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
-        wait_until(lambda: self.process.poll() is not None or self.traces_all(), 20, "strace follows every thread")
+        wait_until(lambda: self.process.poll() is not None or self.traces_all(), "strace follows every thread")
         return self
 
     def traces_all(self):
@@ -167,7 +164,10 @@ class Counts(unittest.TestCase):
 
     def check(self, costs, bounds):
         for what, cost in costs.items():
-            self.assertLessEqual(cost, bounds[what], f"{what} for each message")
+            if what == "switches":
+                report_figure("switches for each message", cost, bounds[what])
+            else:
+                self.assertLessEqual(cost, bounds[what], f"{what} for each message")
             self.assertGreater(cost, 0, what)
 
     def test_a_round_does_not_ask_for_the_times_of_files(self):
@@ -192,7 +192,4 @@ class Counts(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        sys.exit(f"usage: {sys.argv[0]} FOLDER_OF_BINARIES [unittest arguments]")
-    BINARIES = os.path.abspath(sys.argv.pop(1))
     unittest.main()

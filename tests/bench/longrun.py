@@ -25,7 +25,7 @@ def seconds_to_serve(ring):
     """From the start of five processes to a ring in which every node takes pushes."""
     begun = time.monotonic()
     ring.start()
-    ring.wait_healthy(seconds=PATIENCE)
+    ring.wait_healthy()
     return time.monotonic() - begun
 
 
@@ -50,7 +50,7 @@ def large_ledger(bench, gigabytes):
         for _ in range(TURNS):
             fresh.append(measure.anel(bench.place, "throughput", CHUNK_SECONDS, **AS_IT_COMES)["messages_per_second"])
             large.append(push(bench.place, ring))
-        ring.stop(60)
+        ring.stop()
         size = os.path.getsize(os.path.join(ring.data, "output.txt")) / 1e9
         name = f"output.txt of {size:.1f} GB"
         return [said(f"{name}: 100 B messages a second; a new ring in turn with it, {TURNS} times {CHUNK_SECONDS} s each",
@@ -87,7 +87,7 @@ def many_sessions(bench, count):
         begun = time.monotonic()
         say_hellos(ring, count)
         took = time.monotonic() - begun
-        ring.stop(60)
+        ring.stop()
         start = seconds_to_serve(ring)
         resident = max(int(line.split()[1]) for node in ring.nodes
                        for line in open(f"/proc/{node.process.pid}/status", encoding="ascii")
@@ -102,8 +102,8 @@ def many_clients(bench, count):
         ring.wait_healthy()
         ports = [node.port for node in ring.nodes]
         result = measure.load(bench.place, "anel", 20, ports, clients=count, window=1, batch=10, size=100, warm_up=10)
-        wait_until(ring.is_healthy, 60, "the ring is whole when all clients have left")
-        ring.stop(60)
+        wait_until(ring.is_healthy, "the ring is whole when all clients have left")
+        ring.stop()
         measure.verify(bench.place, ring, PATIENCE)
         latency = result["latency"]
         return [said(f"{count:,} clients, 10 messages of 100 B in a batch, one batch in flight each",
@@ -152,7 +152,7 @@ def full_load(bench, minutes):
         watch.finish()
         if len(watch.epochs) != 1:
             raise measure.Failed(f"the view changed under load: epochs {sorted(watch.epochs)}")
-        ring.stop(60)
+        ring.stop()
         measure.verify(bench.place, ring, PATIENCE)
         return [said(f"full load for {minutes:g} minutes: 100 B messages a second",
                      f"{result['messages_per_second']:,.0f}"),

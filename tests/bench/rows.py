@@ -51,7 +51,7 @@ def half_peak(bench, seconds):
         ring.wait_healthy()
         peak = measure.on_ring(bench.place, ring, seconds, **AS_IT_COMES)["messages_per_second"]
         half = measure.on_ring(bench.place, ring, seconds, rate=int(peak) // 2, **AS_IT_COMES)
-        ring.stop(60)
+        ring.stop()
         measure.verify(bench.place, ring, 10 * seconds + 60)
         return half
 

@@ -1,6 +1,6 @@
 """`./dev bench --attacks`: how much of its throughput a ring keeps while strangers do what they can to one of its nodes.
 
-    /usr/bin/python3 under_attack.py FOLDER_OF_BINARIES [PAIRS [NAME...]]
+    /usr/bin/python3 under_attack.py [PAIRS [NAME...]]
 
 There are eight pairs at least. Each is one run without the strangers and one with them, on the same ring; the two take
 turns to be first. The strangers share the processors with the ring, so a part of what is lost is what they need
@@ -24,7 +24,7 @@ from parts import attackers  # noqa: E402
 from parts.attackers import Attack, resident  # noqa: E402
 
 import measure  # noqa: E402
-from common import HttpRing, free_ports  # noqa: E402
+from common import BINARIES, HttpRing, free_ports  # noqa: E402
 from tables import markdown  # noqa: E402
 
 SECONDS = 2
@@ -107,16 +107,16 @@ def measured(place, pairs, function, count, port="PORT", seconds=SECONDS, window
                 beside.append(rates())
                 figures.append(figures_of(node))
             ring.wait_healthy()
-        ring.stop(60)
+        ring.stop()
         measure.verify(place, ring, 600)
     left = [share_left([(one[kind], other[kind]) for one, other in zip(alone, beside)]) for kind in (0, 1)]
     return (*left, *(f"{max(figure):.0f}" for figure in zip(*figures)))
 
 
 def main():
-    pairs = max(8, int(sys.argv[2])) if len(sys.argv) > 2 else 8
-    place = measure.Place(sys.argv[1], os.path.join(HERE, "..", "..", "build", "bench", "work"), settles=False)
-    rows = [(name, *measured(place, pairs, *ATTACKS[name])) for name in sys.argv[3:] or ATTACKS]
+    pairs = max(8, int(sys.argv[1])) if len(sys.argv) > 1 else 8
+    place = measure.Place(BINARIES, os.path.join(HERE, "..", "..", "build", "bench", "work"), settles=False)
+    rows = [(name, *measured(place, pairs, *ATTACKS[name])) for name in sys.argv[2:] or ATTACKS]
     print(markdown(("strangers", "left to five clients", "left of the output", "MiB", "threads", "open files"), rows))
 
 

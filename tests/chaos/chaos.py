@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """A ring of real nodes under load, with faults from a seed; then the faults stop and every byte is judged.
 
-    chaos.py FOLDER_OF_BINARIES [--seconds N] [--seed S]
+    chaos.py [--seconds N] [--seed S]
 
 Exit code 0, figures and the seed when all is well; 1 otherwise, and the run's folder is kept.
 """
@@ -15,7 +15,7 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
 
 from clients import AckTimes, TextClient, WireClient  # noqa: E402
-from common import BINARIES, Ring, TimedOut, output_bytes, wait_until  # noqa: E402
+from common import BINARIES, IMPATIENT, PATIENCE, Ring, TimedOut, output_bytes, wait_until  # noqa: E402
 from containers import ContainerRing  # noqa: E402
 from faults import Faults  # noqa: E402
 from follower import Follower  # noqa: E402
@@ -24,10 +24,9 @@ from plan import CONTAINERS, NODES, PROCESSES, Plan  # noqa: E402
 from senders import Sender  # noqa: E402
 
 # Small pieces, so that rotations, checkpoints and trimming happen all the time.
-SETTINGS = {"ANEL_SEGMENT_BYTES": "262144", "ANEL_LINGER_MS": "0"}
+SETTINGS = IMPATIENT | {"ANEL_SEGMENT_BYTES": "262144", "ANEL_LINGER_MS": "0"}
 # Of every two seeds one has an output that goes on in new files all the time; in containers each has (compose/chaos.yml).
 ROTATION = {"ANEL_OUTPUT_BYTES": "131072", "ANEL_OUTPUT_SECONDS_MIN": "0"}
-WHOLE_WITHIN = 90       # s until a ring without faults is whole, and until all is acked: a busy machine's bound
 MESSAGES_PER_S = 40     # at least, of all clients
 SECONDS_PER_KIND = 60   # each kind of fault once in so long at least, and once in any run
 
@@ -111,16 +110,16 @@ class Chaos:
         self.wait_acks()
         for client in self.clients:
             client.ending = True
-        deadline = time.monotonic() + WHOLE_WITHIN
+        deadline = time.monotonic() + PATIENCE
         for client in self.clients:
             client.join(max(0.0, deadline - time.monotonic()))
         self.look()
         late = [client.client_id for client in self.clients if client.is_alive()]
         if late:
-            raise TimedOut(f"not all was acked within {WHOLE_WITHIN} s without faults: {', '.join(late)}")
+            raise TimedOut(f"not all was acked within {PATIENCE} s without faults: {', '.join(late)}")
         self.wait_whole()
         self.epoch = self.ring.status(0)["epoch"] - self.epoch
-        codes = self.ring.stop(60)
+        codes = self.ring.stop()
         assert codes == [0] * NODES, f"the nodes left with {codes}"
         self.follower.finish()
 
@@ -131,7 +130,7 @@ class Chaos:
                 raise one.error
 
     def wait_whole(self):
-        self.ring.wait_healthy(seconds=WHOLE_WITHIN)
+        self.ring.wait_healthy()
 
     def wait_acks(self):
         marks = {client: client.acked for client in self.clients}
@@ -140,10 +139,10 @@ class Chaos:
             self.look()
             return all(client.acked > mark for client, mark in marks.items())
         try:
-            wait_until(reached, WHOLE_WITHIN, "every client gets something acked")
+            wait_until(reached, "every client gets something acked")
         except TimedOut:
             stuck = [f"{client.client_id} at {mark}" for client, mark in marks.items() if client.acked <= mark]
-            raise TimedOut(f"nothing was acked for {WHOLE_WITHIN} s: {', '.join(stuck)}") from None
+            raise TimedOut(f"nothing was acked for {PATIENCE} s: {', '.join(stuck)}") from None
 
     # --- the end ------------------------------------------------------------------------------------
     def judge(self):

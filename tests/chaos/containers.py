@@ -46,6 +46,10 @@ class ContainerNode:
         return self.exit_code is None
 
     @property
+    def can_answer(self):
+        return self.inspect("{{.State.Status}}") == "running"
+
+    @property
     def exit_code(self):
         status, code = self.inspect("{{.State.Status}} {{.State.ExitCode}}").split()
         # A shell's way to name SIGKILL.

@@ -5,10 +5,8 @@ import signal
 import threading
 import time
 
-from common import wait_until
-from parts.load import is_stopped
+from common import is_stopped, wait_until
 
-LEAVE_WITHIN = 60     # s; what a node promises is a matter of seconds, what a busy machine makes of it is not
 POINT_WITHIN = 3.0    # s until a fail point counts as not reached
 
 
@@ -36,7 +34,7 @@ class Body:
             self.node.resume()
             self.wait_heeds_sigterm()
             self.may_end.add(0)
-            self.node.stop(LEAVE_WITHIN)
+            self.node.stop()
             return True
 
     def wait_heeds_sigterm(self):
@@ -48,7 +46,7 @@ class Body:
             except FileNotFoundError:
                 return True  # it has ended; check_end() says whether it may have
             return int(blocked, 16) >> (signal.SIGTERM - 1) & 1 or not self.node.running
-        wait_until(heeds, LEAVE_WITHIN, f"node {self.node.id} takes SIGTERM")
+        wait_until(heeds, f"node {self.node.id} takes SIGTERM")
 
     def pause(self):
         with self.lock:

@@ -5,20 +5,16 @@ one-way and silent: packets to an address go to a hardware address that nobody h
 and veth are needed, no firewall.
 """
 
-import os
 import pathlib
 import subprocess
-import sys
 
-from common import Ring
+from common import IMPATIENT, Ring, enter_namespaces, skip_file
 
-INSIDE = "ANEL_TEST_INSIDE_NAMESPACES"
-SKIPPED = 77
 NOBODY = "02:00:00:00:00:ff"
 NODES_MAX = 5
 HOSTS = pathlib.Path("/run/hosts")   # what names mean in these namespaces
-UNSHARE = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
-TRIAL = "ip link add trial type bridge && ip link add one type veth peer name two && mount -t tmpfs none /run"
+NAMESPACES = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
+TRIAL = "ip link add trial type bridge && ip link add one type veth peer name two"
 LOST = "10.77.0.254"   # an address that nobody has
 LOST_TABLE = "100"     # of routes, all of which lead there
 
@@ -26,23 +22,15 @@ LOST_TABLE = "100"     # of routes, all of which lead there
 def enter(make=None):
     """Starts this program once more, in namespaces that end with it, whatever ends it; or ends it as skipped.
     make: what makes the networks there."""
-    if os.environ.get(INSIDE):
-        run("mount", "--make-rprivate", "/")
-        run("mount", "-t", "tmpfs", "none", "/run")
-        run("ip", "link", "set", "lo", "up")
-        HOSTS.touch()
-        run("mount", "--bind", str(HOSTS), "/etc/hosts")
-        (make or make_networks)()
-        return
-    if os.geteuid() != 0:
-        print("skipped: only root can make network namespaces")
-        sys.exit(SKIPPED)
-    trial = subprocess.run([*UNSHARE, "sh", "-c", TRIAL], capture_output=True, text=True, check=False)
+    enter_namespaces(*NAMESPACES)
+    trial = subprocess.run(["unshare", "--net", "sh", "-c", TRIAL], capture_output=True, text=True, check=False)
     if trial.returncode != 0:
-        print(f"skipped: this machine lets nobody make network namespaces: {trial.stderr.strip()}")
-        sys.exit(SKIPPED)
-    os.environ[INSIDE] = "1"
-    os.execvp(UNSHARE[0], [*UNSHARE, *sys.orig_argv])
+        skip_file(f"this machine lets nobody make networks: {trial.stderr.strip()}")
+    run("mount", "-t", "tmpfs", "none", "/run")
+    run("ip", "link", "set", "lo", "up")
+    HOSTS.touch()
+    run("mount", "--bind", str(HOSTS), "/etc/hosts")
+    (make or make_networks)()
 
 
 def run(*words):
@@ -81,6 +69,7 @@ def outer(node):
 
 
 class NetworkRing(Ring):
+    DEFAULTS = IMPATIENT
     LINK_PORTS = (23000, 23063)
 
     def __init__(self, binaries, nodes=5, folder=None, settings=None):

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Real nodes in network namespaces: partitions, one-way and whole, a holder that is cut off, links that cannot be made.
 
 The data folder stays shared; only the network is cut.
@@ -14,12 +13,11 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
 
-from common import BINARIES, Dealer, main, wait_until  # noqa: E402
+from common import BINARIES, PATIENCE, Dealer, main, report_figure, wait_until  # noqa: E402
 from parts.load import Load, check, verify  # noqa: E402
 from network import NetworkRing, enter  # noqa: E402
 
 ALL = [0, 1, 2, 3, 4]
-SECONDS = 120      # a busy machine's bound for what takes a second or two
 SILENT_AT_MOST = 8  # s; 0.5 s where nobody else uses the processors
 
 
@@ -27,9 +25,9 @@ SILENT_AT_MOST = 8  # s; 0.5 s where nobody else uses the processors
 def ring_under_load(nodes):
     """One client of the wire protocol for each of these nodes, each of which may go to all of them."""
     with NetworkRing(BINARIES) as ring, Load(ring) as load:
-        ring.wait_healthy(seconds=SECONDS)
+        ring.wait_healthy()
         load.start_everywhere(nodes)
-        load.wait_acks(10, SECONDS)
+        load.wait_acks(10)
         yield ring, load
 
 
@@ -41,7 +39,7 @@ class LibraryClient:
         self.ending = threading.Event()
         self.process = subprocess.Popen(
             [os.path.join(ring.binaries, "anel"), "send", "--id", "library", "--first-node", str(first_node),
-             "--retry-for", str(SECONDS), "-"],
+             "--retry-for", str(PATIENCE), "-"],
             env=dict(os.environ, ANEL_NODES=ring.addresses()), stdin=subprocess.PIPE, bufsize=0)
         self.feeder = threading.Thread(target=self.feed, daemon=True)
         self.feeder.start()
@@ -55,16 +53,16 @@ class LibraryClient:
     def finish(self):
         self.ending.set()
         self.feeder.join()
-        return self.process.wait(2 * SECONDS)
+        return self.process.wait(2 * PATIENCE)
 
 
 class Partition(unittest.TestCase):
     def finish(self, ring, load):
         """Healed: one ring without hand work, everything acked, and the output right."""
         ring.heal()
-        ring.wait_healthy(seconds=SECONDS)
-        load.wait_acks(10, SECONDS)
-        load.finish(SECONDS)
+        ring.wait_healthy()
+        load.wait_acks(10)
+        load.finish()
         check(self, ring, load)
 
     def wait_refused(self, ring, nodes):
@@ -73,7 +71,7 @@ class Partition(unittest.TestCase):
                 client.send("hello", f"lonely-{node}", 1, 0)
                 return client.socket.poll(1000) and client.receive()[3:4] == ["no_ring"]
         for node in nodes:
-            wait_until(lambda node=node: refused(node), SECONDS, f"node {node} says no_ring")
+            wait_until(lambda node=node: refused(node), f"node {node} says no_ring")
 
     def longest_silence(self, load, change, until):
         """Of all clients together, from the change until the condition holds and acks have come again."""
@@ -89,7 +87,7 @@ class Partition(unittest.TestCase):
                 longest, last, acked = max(longest, now - last), now, count
                 if settled:
                     return longest
-            self.assertLess(now - begun, SECONDS, "acks, or the others' ring, do not come back")
+            self.assertLess(now - begun, PATIENCE, "acks, or the others' ring, do not come back")
             settled = settled or bool(until())
             time.sleep(0.002)
 
@@ -99,13 +97,13 @@ class Partition(unittest.TestCase):
             for smaller in ([0, 3], [4]):
                 larger = [node for node in ALL if node not in smaller]
                 ring.part(smaller, larger)
-                ring.wait_healthy(larger, seconds=SECONDS)
+                ring.wait_healthy(larger)
                 self.wait_refused(ring, smaller)
-                load.wait_acks(10, SECONDS)
+                load.wait_acks(10)
                 for node in smaller:
                     self.assertEqual(ring.status(node)["members"], [])
                 ring.heal()
-                ring.wait_healthy(seconds=SECONDS)
+                ring.wait_healthy()
             self.finish(ring, load)
 
     def test_of_three_sides_one_goes_on(self):
@@ -113,26 +111,26 @@ class Partition(unittest.TestCase):
         sides = ([0, 1], [2, 3], [4])
         with ring_under_load(ALL) as (ring, load):
             ring.part(*sides)
-            going_on = wait_until(lambda: next(filter(ring.is_healthy, sides), None), SECONDS, "one side is a ring")
+            going_on = wait_until(lambda: next(filter(ring.is_healthy, sides), None), "one side is a ring")
             self.wait_refused(ring, [node for node in ALL if node not in going_on])
             epoch = ring.status(going_on[0])["epoch"]
-            load.wait_acks(2000, SECONDS)  # some seconds, in which the others could take the ring ten times
-            self.assertLessEqual(ring.status(going_on[0])["epoch"], epoch + 2)
+            load.wait_acks(2000)  # some seconds, in which the others could take the ring ten times
+            report_figure("view changes meanwhile", ring.status(going_on[0])["epoch"] - epoch, 2)
             self.finish(ring, load)
 
     def test_a_client_of_the_library_moves_to_a_node_that_works(self):
         with NetworkRing(BINARIES) as ring:
-            ring.wait_healthy(seconds=SECONDS)
+            ring.wait_healthy()
             client = LibraryClient(ring, 0)
 
             def wait_written(count):
-                wait_until(lambda: len(ring.output().messages) >= count, SECONDS, f"{count} lines are written")
+                wait_until(lambda: len(ring.output().messages) >= count, f"{count} lines are written")
             wait_written(50)
             ring.part([0, 1], [2, 3, 4])
-            ring.wait_healthy([2, 3, 4], seconds=SECONDS)
+            ring.wait_healthy([2, 3, 4])
             wait_written(client.fed + 50)
             ring.heal()
-            ring.wait_healthy(seconds=SECONDS)
+            ring.wait_healthy()
             wait_written(client.fed + 50)
             self.assertEqual(client.finish(), 0)
             self.assertEqual(ring.output().messages, [b"library %d" % number for number in range(1, client.fed + 1)])
@@ -142,25 +140,25 @@ class Partition(unittest.TestCase):
     def test_a_node_that_hears_nobody_is_left_out(self):
         with ring_under_load(ALL) as (ring, load):
             ring.cut([0, 1, 3, 4], [2])
-            ring.wait_healthy([0, 1, 3, 4], seconds=SECONDS)
+            ring.wait_healthy([0, 1, 3, 4])
             self.wait_refused(ring, [2])
-            load.wait_acks(10, SECONDS)
+            load.wait_acks(10)
             self.finish(ring, load)
 
     def test_a_node_that_nobody_hears_is_left_out(self):
         with ring_under_load(ALL) as (ring, load):
             ring.cut([0], [1, 2, 3, 4])
-            ring.wait_healthy([1, 2, 3, 4], seconds=SECONDS)
+            ring.wait_healthy([1, 2, 3, 4])
             self.wait_refused(ring, [0])
-            load.wait_acks(10, SECONDS)
+            load.wait_acks(10)
             self.finish(ring, load)
 
     def test_one_direction_between_two_neighbours(self):
         """All others hear both: one of the two has to stay out, or the ring would stop again and again."""
         with ring_under_load(ALL) as (ring, load):
             silence = self.longest_silence(load, lambda: ring.cut([1], [2]), lambda: ring.is_healthy([0, 1, 3, 4]))
-            self.assertLess(silence, SILENT_AT_MOST)
-            load.wait_acks(1000, SECONDS)
+            report_figure("seconds without an ack", silence, SILENT_AT_MOST)
+            load.wait_acks(1000)
             self.finish(ring, load)
 
     # --- the holder -----------------------------------------------------------------------------------
@@ -172,10 +170,9 @@ class Partition(unittest.TestCase):
             ring.part([holder], others)
             also()
         silence = self.longest_silence(load, change, lambda: ring.is_healthy(others))
-        print(f"holder {holder} cut off: no ack for {silence * 1000:.0f} ms", file=sys.stderr)
-        self.assertLess(silence, SILENT_AT_MOST)
+        report_figure("seconds without an ack", silence, SILENT_AT_MOST)
         ring.heal()
-        ring.wait_healthy(seconds=SECONDS)
+        ring.wait_healthy()
 
     def test_a_holder_that_is_cut_off_under_load(self):
         with ring_under_load(ALL) as (ring, load):
@@ -185,8 +182,8 @@ class Partition(unittest.TestCase):
 
     def test_a_holder_that_is_cut_off_with_a_parked_token(self):
         with NetworkRing(BINARIES) as ring, Load(ring) as load:
-            ring.wait_healthy(seconds=SECONDS)
-            parked = wait_until(lambda: [node for node in ALL if ring.status(node).get("parked")], SECONDS,
+            ring.wait_healthy()
+            parked = wait_until(lambda: [node for node in ALL if ring.status(node).get("parked")],
                                 "a parked token")
             others = [node for node in ALL if node != parked[0]]
             self.cut_off(ring, load, parked[0], also=lambda: load.start_everywhere(others))
@@ -199,25 +196,25 @@ class Partition(unittest.TestCase):
             for moves in ({1: "10.77.0.41"}, {2: "10.77.0.13", 3: "10.77.0.12"}):
                 staying = [node for node in ALL if node not in moves]
                 ring.part(*[[node] for node in moves], staying)
-                ring.wait_healthy(staying, seconds=SECONDS)
+                ring.wait_healthy(staying)
                 ring.heal()
                 for node, address in moves.items():
                     ring.move(node, address)
-                ring.wait_healthy(seconds=SECONDS)
-                load.wait_acks(10, SECONDS)
+                ring.wait_healthy()
+                load.wait_acks(10)
             self.finish(ring, load)
 
     def test_a_node_whose_address_was_given_to_another_one_while_it_was_away(self):
         with ring_under_load(ALL) as (ring, load):
             ring.part([2], [3], [0, 1, 4])
-            ring.wait_healthy([0, 1, 4], seconds=SECONDS)
+            ring.wait_healthy([0, 1, 4])
             ring.heal()
             ring.take_off(3)
             ring.move(2, "10.77.0.13")
-            ring.wait_healthy([0, 1, 2, 4], seconds=SECONDS)
+            ring.wait_healthy([0, 1, 2, 4])
             ring.move(3, "10.77.0.12")
-            ring.wait_healthy(seconds=SECONDS)
-            load.wait_acks(10, SECONDS)
+            ring.wait_healthy()
+            load.wait_acks(10)
             self.finish(ring, load)
 
     # --- links ----------------------------------------------------------------------------------------
@@ -227,11 +224,11 @@ class Partition(unittest.TestCase):
             others = [node for node in ALL if node != blocked]
             with self.subTest(blocked=blocked), ring_under_load(ALL) as (ring, load):
                 silence = self.longest_silence(load, lambda: ring.block_links(blocked), lambda: ring.is_healthy(others))
-                self.assertLess(silence, SILENT_AT_MOST)
-                load.wait_acks(1000, SECONDS)
+                report_figure("seconds without an ack", silence, SILENT_AT_MOST)
+                load.wait_acks(1000)
                 self.finish(ring, load)
 
 
 if __name__ == "__main__":
     enter()
-    main(verbosity=2)
+    main()

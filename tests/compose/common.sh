@@ -34,7 +34,7 @@ fail() { say "FAILED: $*"; exit 1; }
 
 # ring ARGS: compose, on the project of $project with the files of $files.
 files=(-f "$stage/compose/docker-compose.yml")
-ring() { compose -p "$project" "${files[@]}" "$@"; }
+ring() { (cd "$stage" && compose -p "$project" "${files[@]}" "$@"); }
 # up SERVICE...: starts them (all, if none is named), and remembers to take them down.
 up() {
     touch "$stage/up"
@@ -108,7 +108,7 @@ healthy() {
 build_image() {
     mkdir "$stage/compose"
     cp -r "$root/compose/Dockerfile" "$root"/compose/docker-compose*.yml "$root/compose/elastic.yml" "$root/compose/share" "$stage/compose/"
-    cp "$root/.dockerignore" "$root/LICENSE" "$stage/"
+    cp "$root/.env" "$root/.dockerignore" "$root/LICENSE" "$stage/"
     if [ "$1" = --from-sources ]; then
         export ANEL_BUILD_TARGET=runtime
         local compose_limit=1800 # compilers take their time on a busy machine

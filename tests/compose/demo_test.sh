@@ -44,7 +44,8 @@ stop() {
     wrong=$(state '{{.Name}} {{.State.ExitCode}} restarts={{.RestartCount}}' shared_data_owner "${nodes[@]}" "${clients[@]}" |
         grep -v ' 0 restarts=0$' || true)
     [ -z "$wrong" ] || fail "exit codes: $wrong"
-    [ "$spent" -le $((stop_within * 1000)) ] || fail "stopping took more than $stop_within s"
+    # A time has its limit only for `./dev bench --limits`.
+    [ -z "${ANEL_LIMITS:-}" ] || [ "$spent" -le $((stop_within * 1000)) ] || fail "stopping took more than $stop_within s"
 }
 
 check_output() { "$here/check_output.py" "$output" --nodes ${#nodes[@]} --clients ${#clients[@]} "$@" || fail "output"; }
@@ -81,7 +82,7 @@ chaos() {
         PYTHONPATH=$root/tests/interop /usr/bin/python3 -c 'import ring; print(*ring.free_ports(5))')
     files+=(-f "$here/chaos.yml")
     up "${nodes[@]}"
-    /usr/bin/python3 "$root/tests/chaos/chaos.py" "$programs" --project "$project" --folder "$stage" "$@" || {
+    ANEL_BIN=$programs /usr/bin/python3 "$root/tests/chaos/chaos.py" --project "$project" --folder "$stage" "$@" || {
         touch "$stage/keep"
         ring logs --no-color -t >"$stage/nodes.log" 2>&1 || true
         fail "chaos; the run's folder is kept: $stage"
@@ -103,6 +104,8 @@ fi
 
 # ---- the ring ----------------------------------------------------------------------------------------------
 
+# As people type it in the root of a clone: without -f.
+files=()
 start
 page
 wait_until "$rounds_within" "less than $full_rounds full rounds in output.txt" has_full_rounds "$full_rounds"

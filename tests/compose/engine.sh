@@ -8,11 +8,11 @@
 #   compose ARGS     `docker compose` or docker-compose 1.29, whichever this machine has; for $compose_limit seconds
 #                    at most, if that is set
 #
-# An engine we start keeps its images in a folder of its own: the containers and settings of the machine's engine,
-# should it have one that is stopped, are not ours to wake.
+# An engine we start keeps its images in $ANEL_ENGINE_DIR, or else in build/docker. The containers and settings of the
+# machine's engine, should it have one that is stopped, are not ours to wake.
 
 engine_root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-engine_dir=${ANEL_ENGINE_DIR:-/var/cache/anel-engine}
+engine_dir=${ANEL_ENGINE_DIR:-$engine_root/build/docker}
 
 # shellcheck source=/dev/null
 engine_own() { export ANEL_DEBIAN; ANEL_DEBIAN=$(. /etc/os-release && echo "$VERSION_CODENAME"); }
@@ -29,7 +29,7 @@ compose() {
 # Everybody who uses an engine started here holds the lock `users` shared, so the last one can tell that it is.
 engine_start() {
     if ! engine_answers && [ "$(id -u)" -ne 0 ]; then
-        echo "engine: no Docker engine answers, and only root can start one" >&2
+        echo "skipped: no Docker engine answers, and only root can start one" >&2
         return 77
     fi
     "$engine_root/dev" install engine || return

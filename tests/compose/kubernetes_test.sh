@@ -3,12 +3,14 @@
 # Exit code 77: no npm here, or its packages cannot be had.
 set -euo pipefail
 manifest=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../../compose/kubernetes.yml")
-command -v npm >/dev/null || { echo "no npm"; exit 77; }
+command -v npm >/dev/null || { echo "skipped: npm is not installed"; exit 77; }
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
+export npm_config_cache=$folder/cache
 npm init -y >/dev/null
-timeout 300 npm install --no-audit --no-fund kubernetes-models@4.5.1 js-yaml@5.6.0 >npm.log 2>&1 || { tail -n 5 npm.log; exit 77; }
+timeout 300 npm install --no-audit --no-fund kubernetes-models@4.5.1 js-yaml@5.6.0 >npm.log 2>&1 ||
+    { tail -n 5 npm.log; echo "skipped: npm cannot get the schemas"; exit 77; }
 
 cat >check.js <<'JS'
 const yaml = require("js-yaml"), models = version => require(`kubernetes-models/${version}`);

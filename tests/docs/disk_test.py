@@ -1,18 +1,15 @@
-"""docs/DISK.md is true: its tables read the ledger that it prints, and one that a node makes now.
-Usage: disk_test.py REPOSITORY BINARIES"""
+"""docs/DISK.md is true: its tables read the ledger that it prints, and one that a node makes now."""
 
 import os
 import pathlib
 import re
 import struct
 import subprocess
-import sys
 import tempfile
-import time
 import unittest
 
-REPOSITORY = pathlib.Path(sys.argv[1])
-BINARIES = pathlib.Path(sys.argv[2])
+from common import BINARIES, REPOSITORY, free_ports, wait_until
+
 PAGE = (REPOSITORY / "docs" / "DISK.md").read_text(encoding="utf-8")
 PAGE_BYTES, RECORDS = 4096, 8192
 MIB = 1 << 20
@@ -94,17 +91,17 @@ class Disk(unittest.TestCase):
     def test_a_new_ledger_is_as_the_page_says(self):
         with tempfile.TemporaryDirectory() as folder:
             # Every round begins a new file of the output and makes a checkpoint.
-            node = subprocess.Popen([BINARIES / "aneld", "--port", "5990", "--cluster-port", "5991", "--data", folder],
+            port, = free_ports(1)
+            node = subprocess.Popen([BINARIES / "aneld", "--port", str(port), "--data", folder],
                                     env={**os.environ, "ANEL_OUTPUT_BYTES": "1", "ANEL_OUTPUT_SECONDS_MIN": "0",
                                          "ANEL_LOG": "warn"})
+            self.addCleanup(node.kill)
             for text in ("a" * 700_000, "b" * 700_000, "c"):
-                subprocess.run([BINARIES / "anel", "send", "--quiet", "--nodes", "127.0.0.1:5990", "-"], input=text,
+                subprocess.run([BINARIES / "anel", "send", "--quiet", "--nodes", f"127.0.0.1:{port}", "-"], input=text,
                                text=True, check=True, timeout=60)
             checkpoints = pathlib.Path(folder, ".anel", "checkpoint")
-            deadline = time.monotonic() + 30
-            while not (pathlib.Path(folder, ".anel", "blocks").exists() and any(checkpoints.iterdir())):
-                self.assertLess(time.monotonic(), deadline, "there is a checkpoint")
-                time.sleep(0.05)
+            wait_until(lambda: pathlib.Path(folder, ".anel", "blocks").exists() and any(checkpoints.iterdir()),
+                       "there is a checkpoint")
             node.terminate()
             self.assertEqual(node.wait(30), 0)
             anel = pathlib.Path(folder, ".anel")
@@ -126,4 +123,4 @@ class Disk(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    unittest.main()

@@ -1,12 +1,11 @@
-"""Every link between the pages leads to a file, and to the heading or section that it names.
-Usage: links_test.py REPOSITORY"""
+"""Every link between the pages leads to a file, and to the heading or section that it names."""
 
-import pathlib
 import re
-import sys
 import unittest
 
-REPOSITORY = pathlib.Path(sys.argv[1]).resolve()
+from common import REPOSITORY
+
+FOLDERS = ("client", "common", "compose", "docs", "findings", "ring", "tests")
 LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)(?:#([^)]*))?\)(?:,\s+se(?:ction|ção)\s+(\d+(?:\.\d+)?))?")
 
 
@@ -34,7 +33,7 @@ def broken(page):
 
 class Links(unittest.TestCase):
     def test_each_link_leads_somewhere(self):
-        pages = [page for page in REPOSITORY.rglob("*.md") if "build" not in page.relative_to(REPOSITORY).parts]
+        pages = [*REPOSITORY.glob("*.md"), *(page for folder in FOLDERS for page in (REPOSITORY / folder).rglob("*.md"))]
         self.assertGreater(len(pages), 10)
         for page in pages:
             with self.subTest(str(page)):
@@ -42,4 +41,4 @@ class Links(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    unittest.main()

@@ -1,19 +1,17 @@
 """The pictures of the documents are of today's programs: each story still goes as its picture shows, and a terminal
-still says what stands there. Usage: pictures_test.py BINARIES"""
+still says what stands there."""
 
-import pathlib
 import re
-import sys
 import unittest
 import xml.etree.ElementTree as xml
 
 import draw
 import pictures
 import terminal
+from common import BINARIES
 from story import Story
 from traces import Reader, read
 
-BINARIES = pathlib.Path(sys.argv[1]).resolve()
 ROOT = pictures.PICTURES.parent.parent
 AGAIN = "run ./dev pictures, look at the new picture, and see whether docs/EXPLAINED.md still tells it"
 
@@ -91,4 +89,4 @@ class Traces(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    unittest.main()

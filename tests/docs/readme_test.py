@@ -1,4 +1,4 @@
-"""Runs what the README tells people to run, so that it cannot rot. Usage: readme_test.py REPOSITORY BINARIES"""
+"""Runs what the README tells people to run, so that it cannot rot."""
 
 import json
 import os
@@ -7,14 +7,12 @@ import re
 import shlex
 import signal
 import subprocess
-import sys
 import tempfile
-import time
 import unittest
 
-REPOSITORY = pathlib.Path(sys.argv[1])
-BINARIES = pathlib.Path(sys.argv[2])
-NODES = "127.0.0.1:5000..5004"
+from common import BINARIES, PATIENCE, REPOSITORY, need_default_ports, wait_healthy, wait_until
+
+PATIENT = ["--timeout-ms", str(PATIENCE * 1000)]  # for `anel status`
 
 
 def blocks(name, language):
@@ -36,17 +34,15 @@ class Ring:
     """The ring that the README's commands speak to: `anel up` on the default ports."""
 
     def __enter__(self):
+        need_default_ports()
         self.folder = tempfile.TemporaryDirectory()
-        self.process = subprocess.Popen(
-            [BINARIES / "anel", "up", "--nodes", "5", "--clients", "0", "--quiet", "--data", self.folder.name,
-             "--seconds", "120"], stdout=subprocess.DEVNULL)
-        deadline = time.monotonic() + 30
-        while subprocess.run([BINARIES / "anel", "status", "--healthy", "--nodes", NODES], check=False,
-                             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL).returncode != 0:
-            if time.monotonic() > deadline or self.process.poll() is not None:
-                self.__exit__()
-                raise AssertionError("the ring of the README did not form")
-            time.sleep(0.05)
+        self.process = subprocess.Popen([BINARIES / "anel", "up", "--nodes", "5", "--clients", "0", "--quiet",
+                                         "--data", self.folder.name], stdout=subprocess.DEVNULL)
+        try:
+            wait_healthy()
+        except BaseException:
+            self.__exit__()
+            raise
         return self
 
     def __exit__(self, *_):
@@ -67,27 +63,35 @@ class Readme(unittest.TestCase):
 
     def test_dev_up_shows_a_growing_file_and_ends_cleanly(self):
         self.assertIn(["./dev", "up"], list(commands("README.md")))
-        with tempfile.TemporaryDirectory() as folder:
-            done = subprocess.run(["./dev", "up", "--seconds", "6", "--data", folder], cwd=REPOSITORY, timeout=300,
-                                  capture_output=True, text=True, check=False)
-            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-            self.assertRegex(done.stdout, r"Container \d \nMensagem: client \d time: \d+ - message: \d+\n")
-            self.assertIn("rounds,", done.stdout + done.stderr)
-            self.run_anel(["anel", "verify", folder])
+        need_default_ports()
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        screen = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "screen")
+        message = re.compile(r"Container \d \nMensagem: client \d time: \d+ - message: \d+\n")
+        with screen.open("wb") as file, \
+                subprocess.Popen(["./dev", "up", "--data", folder], cwd=REPOSITORY, stdout=file, stderr=file) as up:
+            try:
+                wait_until(lambda: up.poll() is not None or message.search(screen.read_text()), "a round is shown")
+            finally:
+                up.send_signal(signal.SIGINT)
+        self.assertEqual(up.returncode, 0, screen.read_text())
+        self.assertRegex(screen.read_text(), r"rounds?,")
+        self.run_anel(["anel", "verify", folder])
 
-    def test_dev_test_is_a_verb_that_bash_can_read(self):
-        self.assertIn(["./dev", "test"], list(commands("README.md")))
-        subprocess.run(["bash", "-n", REPOSITORY / "dev"], check=True)
-        listed = subprocess.run(["./dev"], cwd=REPOSITORY, capture_output=True, text=True, check=False).stdout
-        self.assertRegex(listed, r"(?m)^\s+test\b")
+    def test_each_tier_of_the_tests_is_named_and_exists(self):
+        tiers = [words[2:] for words in commands("README.md") if words[:2] == ["./dev", "test"]]
+        self.assertEqual(tiers, [[], ["full"], ["release"]])
+        told = subprocess.run(["./dev", "test", "--help"], cwd=REPOSITORY, capture_output=True, text=True, check=True)
+        self.assertRegex(told.stdout, r"(?s)\./dev test full.*\./dev test release")
 
     def test_the_compose_file_that_it_names_is_there(self):
         compose = [words for words in commands("README.md") if words[:2] == ["docker", "compose"]]
-        self.assertEqual(len(compose), 2)
+        self.assertIn(["docker", "compose", "up", "--build"], compose)
+        default = re.search(r"(?m)^COMPOSE_FILE=(.*)", (REPOSITORY / ".env").read_text(encoding="utf-8"))[1]
         for words in compose:
-            self.assertTrue((REPOSITORY / words[3]).is_file())
+            self.assertTrue((REPOSITORY / (words[3] if words[2] == "-f" else default)).is_file())
 
     def test_nodes_that_are_started_by_hand_form_a_ring(self):
+        need_default_ports()
         nodes = [words for words in commands("README.md") if words[0] == "aneld"]
         with tempfile.TemporaryDirectory() as folder:
             os.mkdir(os.path.join(folder, "shared_data"))
@@ -95,12 +99,8 @@ class Readme(unittest.TestCase):
             try:
                 for port, words in enumerate(nodes, 5000):
                     started.append(subprocess.Popen([BINARIES / words[0], *words[1:]], cwd=folder, stderr=subprocess.DEVNULL))
-                    asked = [BINARIES / "anel", "status", "--healthy", "--nodes", f"127.0.0.1:5000..{port}"]
-                    deadline = time.monotonic() + 30
-                    while subprocess.run(asked, check=False, capture_output=True).returncode != 0:
-                        self.assertLess(time.monotonic(), deadline, f"{len(started)} nodes are no ring")
-                        time.sleep(0.05)
-                status = json.loads(self.run_anel(["anel", "status", "--json", "--nodes", "127.0.0.1:5000"]))
+                    wait_healthy(f"127.0.0.1:5000..{port}")
+                status = json.loads(self.run_anel(["anel", "status", "--json", *PATIENT, "--nodes", "127.0.0.1:5000"]))
                 self.assertEqual(status["nodes"][0]["status"]["members"], list(range(len(nodes))))
             finally:
                 for node in started:
@@ -121,6 +121,8 @@ class Readme(unittest.TestCase):
                 words = [os.path.join(ring.folder.name, elsewhere[word]) if word in elsewhere else word for word in words]
                 if words[1] == "watch":
                     words.append("--until-end")
+                if words[1] == "status":
+                    words += PATIENT
                 if words[1] == "repair":
                     words.append("--dry-run")  # the ring runs
                 self.run_anel(words, cwd=ring.folder.name, input="from standard input\n")
@@ -131,8 +133,7 @@ class Readme(unittest.TestCase):
     def test_dev_installs_what_the_clients_of_other_languages_need(self):
         """Or the tests would pass over them without a word."""
         wanted = {word for words in commands("docs/CLIENTS.md") if words[0] == "apt-get" for word in words[2:]}
-        script = (REPOSITORY / "dev").read_text(encoding="utf-8")
-        installed = "".join(re.findall(r"^    (?:languages|test)\)(.*?);;", script, re.MULTILINE | re.DOTALL))
+        installed = subprocess.check_output(["./dev", "packages", "languages", "test", "full"], cwd=REPOSITORY, text=True)
         self.assertGreater(len(wanted), 10)
         self.assertEqual(wanted - set(installed.split()), set())
 
@@ -143,4 +144,5 @@ class Readme(unittest.TestCase):
 
 if __name__ == "__main__":
     os.environ.pop("ANEL_NODES", None)
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    os.environ["ANEL_SILENCE_MS"] = "600000"  # a busy machine causes no view change
+    unittest.main()

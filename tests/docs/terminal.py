@@ -5,12 +5,10 @@ import os
 import pathlib
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
-from ports import free_rows  # noqa: E402
+from common import free_rows
 
 STYLE = """<style>
 text { font: 13px ui-monospace, "SF Mono", Menlo, Consolas, "DejaVu Sans Mono", monospace; fill: #23262b; white-space: pre }
@@ -29,7 +27,7 @@ def record(binaries):
     anel = pathlib.Path(binaries, "anel")
     clients, = free_rows(1, 5)
     nodes = f"127.0.0.1:{clients}..{clients + 4}"
-    environment = {**os.environ, "ANEL_NODES": nodes, "NO_COLOR": "1"}
+    environment = {**os.environ, "ANEL_NODES": nodes, "NO_COLOR": "1", "ANEL_SILENCE_MS": "600000"}
     with tempfile.TemporaryDirectory() as folder:
         ring = subprocess.Popen([anel, "up", "--data", "shared_data", "--base-port", str(clients)], cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
 
@@ -39,7 +37,7 @@ def record(binaries):
             return (done.stdout + done.stderr).rstrip("\n").replace(str(folder) + "/", "").split("\n")
         try:
             rounds = whole_round(ring.stdout, 10)
-            said = [("anel up", rounds), ("anel status", typed("status")),
+            said = [("anel up", rounds), ("anel status", typed("status", "--timeout-ms", "60000")),
                     ("anel verify shared_data", typed("verify", "shared_data"))]
         finally:
             ring.send_signal(signal.SIGINT)

@@ -9,12 +9,12 @@ import fcntl
 import os
 import struct
 import subprocess
-import sys
 import tempfile
 import time
 import uuid
 
 from engine import EngineRing
+from harness import skip_file
 from ring import open_bytes, wait_until
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
@@ -93,7 +93,7 @@ class DiskRing(EngineRing):
 
     def cut_power(self, machines):
         # A node that has just started still has the other disks, and then they cannot be cut.
-        wait_until(lambda: all(open_bytes(f"/proc/{node.pid}/comm") == b"aneld\n" for node in self.nodes), 30,
+        wait_until(lambda: all(open_bytes(f"/proc/{node.pid}/comm") == b"aneld\n" for node in self.nodes),
                    "each node has its own disk alone")
         for number in machines:
             self.nodes[number].kill()
@@ -109,5 +109,4 @@ def skip_without_disks():
     with tempfile.TemporaryDirectory(prefix="anel-power-") as folder:
         trial = subprocess.run(["unshare", "--mount", "sh", "-c", TRIAL, folder], capture_output=True, text=True, check=False)
     if trial.returncode != 0:
-        print(f"skipped: no disks can be made here, which only root can do: {trial.stderr.strip()}")
-        sys.exit(77)
+        skip_file(f"no disks can be made here, which only root can do: {trial.stderr.strip()}")

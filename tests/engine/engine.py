@@ -10,7 +10,8 @@ import urllib.request
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "interop"), os.path.join(HERE, "..", "process")]
 
-from ring import Node, Ring, output_bytes, wait_until  # noqa: E402
+from harness import skip_file  # noqa: E402
+from ring import IMPATIENT, Node, Ring, output_bytes, wait_until  # noqa: E402
 
 CONFIGURATION = """
 server_name: s{number}
@@ -22,10 +23,11 @@ cluster {{ name: anel, listen: "{host}:6222", routes: [{routes}] }}
 
 
 def find_server():
-    """The program; none can be had: exit code 77, which means skipped."""
+    """The program. If none can be had, the tests are skipped."""
     found = subprocess.run([os.path.join(HERE, "fetch.sh")], stdout=subprocess.PIPE, text=True, check=False)
-    if found.returncode != 0:
-        sys.exit(77 if found.returncode == 77 else "fetch.sh failed")
+    if found.returncode == 77:
+        skip_file("no nats-server can be had")
+    found.check_returncode()
     return found.stdout.strip()
 
 
@@ -54,7 +56,7 @@ class Engine:
         """Until all take clients: a node that finds its own server away stays with another one."""
         for server in self.servers:
             server.start()
-        wait_until(lambda: all(map(self._takes_clients, self.hosts)), 20, "the servers take clients")
+        wait_until(lambda: all(map(self._takes_clients, self.hosts)), "the servers take clients")
 
     @staticmethod
     def _takes_clients(host):
@@ -80,7 +82,7 @@ class Engine:
 
     def wait_leader(self, stream):
         """The server that leads this stream."""
-        return wait_until(lambda: self._leader(stream), 30, "a server leads the stream")
+        return wait_until(lambda: self._leader(stream), "a server leads the stream")
 
     def _leader(self, stream):
         for host in self.hosts:
@@ -99,6 +101,8 @@ class Engine:
 
 class EngineRing(Ring):
     """`data` is the folder of node 0; see data_of()."""
+
+    DEFAULTS = IMPATIENT
 
     def __init__(self, binaries, nodes=3, settings=None):
         super().__init__(binaries, nodes, settings=settings)
@@ -127,14 +131,10 @@ class EngineRing(Ring):
             self.engine.stop()
         super().__exit__(*error)
 
-    def wait_healthy(self, nodes=None, seconds=60):
-        """The servers elect two leaders before any node can begin, which takes 20 s on a busy machine."""
-        super().wait_healthy(nodes, seconds)
-
-    def wait_same(self, messages, seconds=20):
+    def wait_same(self, messages):
         """Until all machines have the same output, with at least so many messages. An ack may come before any has it."""
         def same():
             first, *others = {output_bytes(self.data_of(node.id)) or b"" for node in self.nodes}
             return not others and first.count(b"\n" if first.startswith(b"{") else b"\nMensagem: ") >= messages
 
-        wait_until(same, seconds, "all machines have the same output")
+        wait_until(same, "all machines have the same output")

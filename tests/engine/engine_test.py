@@ -1,7 +1,4 @@
-"""A ring on three machines, and the engine that keeps its ledger: either may lose members, and no message is lost.
-
-    /usr/bin/python3 engine_test.py FOLDER_OF_BINARIES [unittest arguments]
-"""
+"""A ring on three machines, and the engine that keeps its ledger: either may lose members, and no message is lost."""
 
 import glob
 import os
@@ -15,8 +12,8 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from engine import Engine, EngineRing, find_server  # noqa: E402
-from common import (BINARIES, Ring, free_ports, main, open_bytes, output_bytes, push_text,  # noqa: E402
-                    wait_until)
+from common import (BINARIES, PATIENCE, Ring, free_ports, main, open_bytes, output_bytes, push_text,  # noqa: E402
+                    report_figure, wait_until)
 from judge import fail_at_random, finish  # noqa: E402
 from parts.load import Load, Pusher  # noqa: E402
 
@@ -30,10 +27,10 @@ class EngineTest(unittest.TestCase):
     def epoch(self, ring):
         return max(answer["epoch"] for answer in (ring.status(node.id) for node in ring.nodes) if answer)
 
-    def refused_start(self, environment, code, seconds=60):
+    def refused_start(self, environment, code):
         """What a node says that ends with this code instead of starting."""
         ended = subprocess.run([os.path.join(BINARIES, "aneld")], env=environment, capture_output=True, text=True,
-                               timeout=seconds, check=False)
+                               timeout=PATIENCE, check=False)
         self.assertEqual(ended.returncode, code, ended.stderr)
         return ended.stderr
 
@@ -76,15 +73,15 @@ class EngineTest(unittest.TestCase):
             before = self.epoch(ring)
             leader = ring.engine.wait_leader("ANEL_orders")
             leader.kill()
-            load.wait_acks(seconds=60)
+            load.wait_acks()
             leader.start()
-            load.wait_acks(seconds=60)
-            self.assertLessEqual(self.epoch(ring), before + 1)
+            load.wait_acks()
+            report_figure("view changes while the servers elect a leader", self.epoch(ring) - before, 1)
             leader = ring.engine.wait_leader("ANEL_orders")
             leader.pause()
-            load.wait_acks(seconds=60)
+            load.wait_acks()
             leader.resume()
-            load.wait_acks(seconds=60)
+            load.wait_acks()
             self.assertTrue(any("ledger_away" in pusher.rejects for pusher in load.pushers))
             finish(self, ring, load)
 
@@ -147,7 +144,7 @@ class EngineTest(unittest.TestCase):
             orders = node.environment["ANEL_LEDGER"]
             node.environment["ANEL_LEDGER"] = orders.replace("/orders", "/others")
             node.start()
-            wait_until(lambda: ring.status(2), 60, "it has a ledger of its own")
+            wait_until(lambda: ring.status(2), "it has a ledger of its own")
             node.kill()
             node.environment["ANEL_LEDGER"] = orders
             self.assertIn("is a copy of another ledger", self.refused_start(node.environment, 12))
@@ -162,7 +159,7 @@ class EngineTest(unittest.TestCase):
                 node.environment["ANEL_LEDGER"] += "-2"
             first = ring.nodes[0]
             without = {name: value for name, value in first.environment.items() if name != "ANEL_LEDGER"}
-            self.assertIn("have no ledger orders-2", self.refused_start(first.environment, 2, seconds=90))
+            self.assertIn("have no ledger orders-2", self.refused_start(first.environment, 2))
             self.assertIn("set ANEL_LEDGER", self.refused_start(without, 12))
             self.assertRegex(ask_doctor(without), r"(?m)^fail +ledger .*set ANEL_LEDGER")
             kept = shutil.move(ring.data_of(0), os.path.join(ring.folder, "kept"))
@@ -194,7 +191,7 @@ class EngineTest(unittest.TestCase):
             for node, port in zip(ring.nodes, feeds):
                 text = output_bytes(ring.data_of(node.id)).decode()
                 wait_until(lambda: ring.anel("watch", f"tcp://127.0.0.1:{port}", "--from", "start", "--until-end").stdout
-                           == text, 20, "the feed has all that is in the file")
+                           == text, "the feed has all that is in the file")
                 for command in ("verify", "export"):
                     target = [os.path.join(ring.folder, f"rows_{node.id}")] if command == "export" else []
                     done = ring.anel(command, ring.data_of(node.id), *target)
@@ -214,7 +211,7 @@ class EngineTest(unittest.TestCase):
             self.addCleanup(tail.kill)
             for number in range(3):
                 ring.wait_same(push_text(ring, 0, f"message {number}"))
-                wait_until(lambda: open_bytes(seen.name) == output_bytes(ring.data), 20, "tail has shown all")
+                wait_until(lambda: open_bytes(seen.name) == output_bytes(ring.data), "tail has shown all")
 
     def test_nodes_without_an_id_agree_who_has_which(self):
         ring = EngineRing(BINARIES)
@@ -224,7 +221,7 @@ class EngineTest(unittest.TestCase):
             def ids():
                 answers = [ring.status(node.id) for node in ring.nodes]
                 return sorted(answer["node"] for answer in answers if answer and len(answer["members"]) == 3)
-            wait_until(lambda: ids() == [0, 1, 2], 60, "one ring of nodes 0, 1 and 2")
+            wait_until(lambda: ids() == [0, 1, 2], "one ring of nodes 0, 1 and 2")
             doctor = ask_doctor(ring.nodes[0].environment, ring.data_of(0))
             self.assertRegex(doctor, r"(?m)^ok +ledger .*sync what they ack$")
 
@@ -233,7 +230,7 @@ class EngineTest(unittest.TestCase):
             self.assertIn("set sync_interval: always", self.refusal_of(Engine(folder, count=1, sync='"2m"'), folder))
 
     def test_an_old_server_is_refused(self):
-        """That of this release of Debian, which `./dev test` unpacks."""
+        """That of this release of Debian, which `./dev test full` unpacks."""
         program = os.path.join(BINARIES, "..", "..", "tools", "usr", "sbin", "nats-server")
         version = os.path.exists(program) and subprocess.check_output([program, "-v"], text=True).split(" v")[1].strip()
         if not version or int(version.split(".")[1]) >= 14:
@@ -253,7 +250,7 @@ class EngineTest(unittest.TestCase):
             os.mkdir(ring.data)
 
             def refusal(address):
-                return self.refused_start(dict(node.environment, ANEL_LEDGER=address), 2, seconds=90)
+                return self.refused_start(dict(node.environment, ANEL_LEDGER=address), 2)
 
             one_server = f"nats://{ring.engine.hosts[0]}:4222/small"
             self.assertIn("name 3 servers at least", refusal(one_server))

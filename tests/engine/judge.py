@@ -4,15 +4,16 @@ import os
 import random
 import sys
 
+from common import SEED
 from parts.load import Load, check
 
 
-def finish(test, ring, load, seconds=60):
+def finish(test, ring, load):
     """All is acked, each message is there once, and the machines agree."""
-    load.finish(seconds)
-    ring.wait_healthy(seconds=seconds)
+    load.finish()
+    ring.wait_healthy()
     acked = sum(pusher.acked for pusher in load.pushers)
-    ring.wait_same(acked, seconds)
+    ring.wait_same(acked)
     for node in ring.nodes:
         ring.data = ring.data_of(node.id)
         check(test, ring, load)
@@ -21,9 +22,9 @@ def finish(test, ring, load, seconds=60):
 
 def fail_at_random(test, ring, more=()):
     """Kills and freezes nodes and servers under load, ANEL_TURNS times. more: other faults, each as (begin, end)."""
-    seed, turns = int(os.environ.get("ANEL_SEED", "1")), int(os.environ.get("ANEL_TURNS", "8"))
-    print(f"{turns} faults from seed {seed}", file=sys.stderr)
-    chance = random.Random(seed)
+    turns = int(os.environ.get("ANEL_TURNS", "8"))
+    print(f"{turns} faults from seed {SEED}", file=sys.stderr)
+    chance = random.Random(SEED)
     faults = list(more)
     for victim in ring.nodes + ring.engine.servers:
         faults += [(victim.kill, victim.start), (victim.pause, victim.resume)]
@@ -33,10 +34,10 @@ def fail_at_random(test, ring, more=()):
         large = large_load.start("large", [0, 1, 2], filler=700_000)  # each batch is a round of three parts
         for _ in range(turns):
             large.limit += large.batch
-            load.wait_acks(seconds=90)
+            load.wait_acks()
             begin, end = chance.choice(faults)
             begin()
-            load.wait_acks(chance.choice([0, 5]), seconds=90)
+            load.wait_acks(chance.choice([0, 5]))
             end()
         load.pushers.append(large)
         finish(test, ring, load)

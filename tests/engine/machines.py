@@ -14,7 +14,7 @@ from engine import Engine, EngineRing, find_server
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "chaos"))
 
-from common import BINARIES  # noqa: E402,F401
+from common import BINARIES, skip_file  # noqa: E402,F401
 from network import enter, run  # noqa: E402
 
 MACHINES = 3
@@ -26,8 +26,7 @@ def enter_machines():
     try:
         os.close(os.open(TUNNELS, os.O_RDWR))
     except OSError as error:
-        print(f"skipped: no wires between machines can be made here: {error}")
-        sys.exit(77)
+        skip_file(f"no wires between machines can be made here: {error}")
     find_server()  # from the mirror, which cannot be reached from inside
     enter(lambda: [run("ip", "netns", "add", f"machine{number}") for number in range(MACHINES)])
 
@@ -73,10 +72,6 @@ class MachineRing(EngineRing):
 
     def addresses(self):
         return ",".join(f"{host}:{node.port}" for host, node in zip(self.hosts, self.nodes))
-
-    def status(self, node, seconds=1.0):
-        """Even a connection needs some pings."""
-        return super().status(node, seconds + self.ping_ms / 100)
 
     def cut(self, machine):
         """Nothing from or to this machine arrives any more."""

@@ -1,6 +1,6 @@
 """A ring on three machines beside its own engine, in turn on the same servers: what the ring costs.
 
-    /usr/bin/python3 speed.py FOLDER_OF_BINARIES [TURNS]
+    /usr/bin/python3 speed.py [TURNS]
 
 A lone message is one append of the engine, and large rounds are appends of 512 KiB. Both the ring and the engine
 compress what they get, so both get the same texts: orders in JSON, and random letters. Zeros show what the engine does at
@@ -19,9 +19,9 @@ import time
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from engine import EngineRing  # noqa: E402
+from harness import BINARIES  # noqa: E402
 
-BINARIES = os.path.abspath(sys.argv[1])
-TURNS = int(sys.argv[2]) if len(sys.argv) > 2 else 5
+TURNS = int(sys.argv[1]) if len(sys.argv) > 1 else 5
 MESSAGE_BYTES = 100
 TEXT_BYTES = 124  # what a message of 100 bytes takes in output.txt
 CLIENTS = 5

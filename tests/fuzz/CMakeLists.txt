@@ -1,5 +1,6 @@
 # Readers of bytes from outside, under libFuzzer. It comes with clang alone: the preset `fuzz`, which `./dev fuzz` builds.
 if(NOT ANEL_SANITIZE MATCHES fuzzer)
+  anel_test(parsers TIER release COMPILES COMMAND ${CMAKE_SOURCE_DIR}/dev fuzz 60)
   return()
 endif()
 

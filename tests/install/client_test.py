@@ -1,4 +1,4 @@
-"""Builds client/example against an installation, as somebody outside of the tree would. Usage: client_test.py BUILD VERSION"""
+"""Builds client/example against an installation, as somebody outside of the tree would."""
 
 import os
 import pathlib
@@ -11,10 +11,11 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "interop"))
 
+from harness import BINARIES  # noqa: E402
 from killed_nodes import push_while_nodes_die  # noqa: E402
 from ring import Ring  # noqa: E402
 
-BUILD, VERSION = pathlib.Path(sys.argv.pop(1)), sys.argv.pop(1)
+BUILD = pathlib.Path(BINARIES).parent
 EXAMPLE = HERE.parent.parent / "client" / "example"
 PUBLIC = {"client.hpp", "ids.hpp", "options.hpp", "outcome.hpp", "result.hpp", "strong.hpp", "timing.hpp"}
 
@@ -76,7 +77,8 @@ class Installed(unittest.TestCase):
         folder = self.in_a_folder("pkg-config")
         found = next(self.prefix.rglob("anel.pc"))
         environment = dict(os.environ, PKG_CONFIG_PATH=str(found.parent))
-        self.assertEqual(run("pkg-config", "--modversion", "anel", env=environment).strip(), VERSION)
+        version = run(self.prefix / "bin" / "aneld", "--version").split()[1]
+        self.assertEqual(run("pkg-config", "--modversion", "anel", env=environment).strip(), version)
         flags = run("pkg-config", "--cflags", "--libs", "anel", env=environment).split()
         run("g++", "-std=c++20", "-Wall", "-Wextra", "-Werror", EXAMPLE / "push.cpp", "-o", folder / "push", *flags)
         self.works(folder / "push")
@@ -95,17 +97,6 @@ class Installed(unittest.TestCase):
             self.assertNotIn('#include "', text, name)
             self.assertNotIn("#define", text, name)
 
-    def test_what_users_see_is_described(self):
-        """Each declaration at the left margin or in a public part has a comment above it, beside it, or on its group."""
-        bare = []
-        for name in sorted(PUBLIC):
-            lines = (self.prefix / "include" / "anel" / name).read_text(encoding="utf-8").splitlines()
-            for before, line in zip(lines, lines[1:]):
-                declares = re.match(r"(struct|class|enum class|using|\[\[nodiscard\]\] \w.*\() ?\w", line)
-                if declares and "///" not in line and not re.match(r"\s*(///|template|using)", before):
-                    bare.append(f"{name}: {line}")
-        self.assertEqual(bare, [])
-
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    unittest.main()

@@ -1,4 +1,4 @@
-"""Man pages and completions know all that --help knows. Usage: manual_test.py BINARIES PACKAGING_BUILD"""
+"""Man pages and completions know all that --help knows."""
 
 import pathlib
 import re
@@ -7,7 +7,12 @@ import subprocess
 import sys
 import unittest
 
-BINARIES, BUILT = pathlib.Path(sys.argv.pop(1)), pathlib.Path(sys.argv.pop(1))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "interop"))
+
+import harness  # noqa: E402
+
+BINARIES = pathlib.Path(harness.BINARIES)
+BUILT = BINARIES.parent / "docs" / "manual"
 
 
 def run(*command, **options):
@@ -122,4 +127,4 @@ class Zsh(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    unittest.main()

@@ -1,4 +1,4 @@
-"""The Python package, installed by pip as its README says, pushes to a real ring. Usage: python_test.py BINARIES"""
+"""The Python package, installed by pip as its README says, pushes to a real ring."""
 
 import importlib.util
 import os
@@ -11,17 +11,11 @@ import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 PACKAGE = HERE.parent.parent / "client" / "python"
-SKIPPED = 77  # as ctest is told
-
-if not importlib.util.find_spec("pip"):
-    print("skipped: python3-pip is not installed; ./dev test installs it")
-    sys.exit(SKIPPED)
-
 sys.path.insert(0, str(HERE.parent / "interop"))
 
+from harness import BINARIES, skip_file  # noqa: E402
 from ring import Ring  # noqa: E402
 
-BINARIES = pathlib.Path(sys.argv.pop(1)).resolve()
 PROGRAM = """
 import sys
 import anel, anel.aio, anel.feed
@@ -68,4 +62,6 @@ class PythonPackage(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    if not importlib.util.find_spec("pip"):
+        skip_file("python3-pip is not installed")
     unittest.main()

@@ -1,18 +1,13 @@
-"""Requests as the usual encoders of other languages write them: floats for whole numbers, negative instances, text as bin.
+"""Requests as the usual encoders of other languages write them: floats for whole numbers, negative instances, text as bin."""
 
-Usage: encodings_test.py FOLDER_OF_BINARIES [unittest arguments]
-"""
-
-import sys
 import unittest
 
 import msgpack
 import zmq
 
+from harness import BINARIES
 from ring import Dealer, Ring
 from shared_ring import SharedRing
-
-BINARIES = None
 
 
 class Encodings(SharedRing):
@@ -74,7 +69,4 @@ class Encodings(SharedRing):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        sys.exit(__doc__)
-    BINARIES = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    unittest.main()

@@ -1,20 +1,16 @@
-"""REQ sockets with their options, and clients behind proxies: each gets its answers, from the client port and the feed.
+"""REQ sockets with their options, and clients behind proxies: each gets its answers, from the client port and the feed."""
 
-Usage: envelopes_test.py FOLDER_OF_BINARIES [unittest arguments]
-"""
-
-import sys
 import threading
 import unittest
 
 import msgpack
 import zmq
 
+from harness import BINARIES
 from ports import free_ports
 from ring import HttpRing, wait_until
 from shared_ring import SharedRing
 
-BINARIES = None
 CORRELATE = (zmq.REQ_RELAXED, zmq.REQ_CORRELATE)
 
 
@@ -105,12 +101,9 @@ class Envelopes(SharedRing):
             with self.ring.context.socket(zmq.DEALER) as dealer:
                 dealer.connect(address)
                 dealer.send_multipart([b"two frames", b"and none empty"])
-                wait_until(lambda: self.ring.metrics()[metric] == before + 1, 20, f"{metric} grows")
+                wait_until(lambda: self.ring.metrics()[metric] == before + 1, f"{metric} grows")
         self.assertIn("messages from clients were dropped: a request is one frame", self.ring.log_tail(0, 1000))
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        sys.exit(__doc__)
-    BINARIES = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    unittest.main()

@@ -1,10 +1,9 @@
 """A client of client/example, installed and run as docs/CLIENTS.md says.
 
-Usage: examples_test.py BINARIES FOLDER LANGUAGE [unittest arguments]. What is built in FOLDER stays for the next run.
+Usage: examples_test.py LANGUAGE [unittest arguments]. What it builds stays in build/examples for the next run.
 """
 
 import os
-import pathlib
 import re
 import shlex
 import shutil
@@ -12,19 +11,17 @@ import subprocess
 import sys
 import unittest
 
-from killed_nodes import PATIENCE, push_while_nodes_die
+from harness import BINARIES, PATIENCE, REPOSITORY, skip_file
+from killed_nodes import push_while_nodes_die
 from ring import Dealer, Ring, wait_until
 
-REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
-BINARIES, FOLDER, LANGUAGE = pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(sys.argv[2]), sys.argv[3]
-SKIPPED = 77  # as ctest is told
+LANGUAGE = sys.argv.pop(1)
+FOLDER = REPOSITORY / "build" / "examples" / LANGUAGE
 # Debian's own programs first, and no locale, as in a container or under cron.
 ENVIRONMENT = dict(os.environ, PATH=f"/usr/bin:{os.environ['PATH']}", LC_ALL="C")
-
-
-def skip(why):
-    print(f"skipped: {why}")
-    sys.exit(SKIPPED)
+# They keep no files elsewhere.
+ENVIRONMENT.update(npm_config_cache=str(FOLDER / "npm"), CARGO_HOME=str(FOLDER / "cargo"),
+                   JAVA_TOOL_OPTIONS="-XX:-UsePerfData")
 
 
 def told():
@@ -41,16 +38,16 @@ def is_installed(package):
 
 
 def prepare(commands):
-    """Builds in a copy. What comes from Debian is there or not: ./dev test installs it."""
+    """Builds in a copy. What comes from Debian is there or not: ./dev test full installs it."""
     for name in ("example", "python"):
         shutil.copytree(REPOSITORY / "client" / name, FOLDER / name, dirs_exist_ok=True)
     for command in commands:
         if command[:2] == ["apt-get", "install"]:
             missing = [package for package in command[2:] if not is_installed(package)]
             if missing:
-                skip(f"not installed: {' '.join(missing)}")
+                skip_file(f"not installed: {' '.join(missing)}")
         elif not shutil.which(command[0]):
-            skip(f"there is no {command[0]}")
+            skip_file(f"there is no {command[0]}")
         else:
             subprocess.run(command, cwd=FOLDER / "example", env=ENVIRONMENT, check=True)
 
@@ -77,7 +74,7 @@ class Example(unittest.TestCase):
                 try:
                     program.stdin.write(b"mine\n" * 100)
                     program.stdin.flush()
-                    wait_until(lambda: len(ring.output().messages) == 100, PATIENCE, "the first lines are durable")
+                    wait_until(lambda: len(ring.output().messages) == 100, "the first lines are durable")
                     with Dealer(ring, 0, "tea", 1) as other:
                         self.assertEqual(other.hello()[:3], ["welcome", "tea", 100])
                     _, said = program.communicate(b"not mine\n" * 100, timeout=PATIENCE)
@@ -90,4 +87,4 @@ class Example(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=[sys.argv[0], *sys.argv[4:]], verbosity=2)
+    unittest.main()

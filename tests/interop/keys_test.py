@@ -1,8 +1,6 @@
 """Clients with keys: `anel key`, the library in C++ and in Python, and the files of pyzmq.
 
 The node here is a stand-in, which lets in whoever has a file in `.anel/clients`, by pyzmq's own authenticator.
-
-Usage: keys_test.py FOLDER_OF_BINARIES [unittest arguments]
 """
 
 import asyncio
@@ -27,9 +25,9 @@ import anel  # noqa: E402
 import anel.aio  # noqa: E402
 import anel.feed  # noqa: E402
 
+from harness import BINARIES, PATIENCE, wait_until  # noqa: E402
 from ports import free_ports  # noqa: E402
 
-BINARIES = None
 LINE = b"durable\n"
 
 
@@ -108,7 +106,8 @@ class Keys(unittest.TestCase):
         return done.stdout if code == 0 else done.stderr
 
     def send(self, node, key, code=0):
-        return self.anel("send", "--nodes", f"127.0.0.1:{node.port}", "--key", key, "--retry-for", "1", "hello", code=code)
+        seconds = str(PATIENCE if code == 0 else 1)
+        return self.anel("send", "--nodes", f"127.0.0.1:{node.port}", "--key", key, "--retry-for", seconds, "hello", code=code)
 
     def test_one_file_and_one_setting_are_enough(self):
         self.anel("key", "new", "alice")
@@ -128,7 +127,7 @@ class Keys(unittest.TestCase):
             shown = self.anel("watch", f"tcp://{address}", "--key", key, "--offset", "0", "--until-end")
             self.assertEqual(shown.encode(), LINE)
             with anel.feed.Feed(address, offset=0, key=key) as feed:
-                self.assertEqual(feed.read(10).data, LINE)
+                self.assertEqual(feed.read(PATIENCE).data, LINE)
 
     async def push_and_read(self, address, key):
         async with anel.aio.Client(address, key=key) as client:
@@ -138,11 +137,12 @@ class Keys(unittest.TestCase):
 
     def assert_is_told(self, why, node, key):
         """The command and the library say why this key does not work there."""
-        self.assertIn(why, self.send(node, key, code=1))
+        wait_until(lambda: why in self.send(node, key, code=1), "the command says why")
         with self.assertRaisesRegex(anel.Closed, why):
             with anel.Client(f"127.0.0.1:{node.port}", key=key) as client:
                 client.push("hello")
-                client.close(1)
+                wait_until(lambda: why in client.trouble, "the library knows why")
+                client.close(0)
 
     def test_who_is_not_let_in_is_told_so(self):
         self.anel("key", "new", "alice")
@@ -154,8 +154,7 @@ class Keys(unittest.TestCase):
             why = "the node does not let this key in"
             self.assert_is_told(why, node, key)
             feed = anel.feed.Feed(f"127.0.0.1:{node.port}", offset=0, key=key)
-            self.assertIsNone(feed.read(0.2))
-            self.assertIn(why, feed.trouble)
+            wait_until(lambda: self.assertIsNone(feed.read(0.05)) or why in feed.trouble, "the reader knows why")
             feed.close()
             self.assertIn(why, self.anel("watch", f"tcp://127.0.0.1:{node.port}", "--until-end", key=key, code=4))
 
@@ -266,5 +265,4 @@ class Keys(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    BINARIES = os.path.abspath(sys.argv.pop(1))
     unittest.main()

@@ -3,10 +3,10 @@
 import subprocess
 import threading
 
+from harness import PATIENCE
 from ring import Ring, wait_until
 
 KILLS = 2
-PATIENCE = 150  # s, for a machine under load
 
 
 class Lines(threading.Thread):
@@ -48,11 +48,11 @@ def push_while_nodes_die(test, binaries, command, **options):
             try:
                 writer = Lines(program)
                 writer.start()
-                wait_until(lambda: newest() is not None, PATIENCE, "a node serves the program", 0.1)
+                wait_until(lambda: newest() is not None, "a node serves the program", step=0.1)
                 for _ in range(KILLS):
                     killed = newest()
                     ring.nodes[killed].kill()
-                    wait_until(lambda: newest() != killed, PATIENCE, "another node serves the program", 0.1)
+                    wait_until(lambda: newest() != killed, "another node serves the program", step=0.1)
                     ring.nodes[killed].start()
                     ring.wait_healthy()
                 writer.ending = True
@@ -61,5 +61,5 @@ def push_while_nodes_die(test, binaries, command, **options):
                 program.kill()
         writer.join()
         test.assertEqual([payload.decode() for payload in ring.output().messages], writer.lines)
-        wait_until(lambda: ring.status(0)["sessions"] == 0, 10, "the program's `bye` has ended its session")
+        wait_until(lambda: ring.status(0)["sessions"] == 0, "the program's `bye` has ended its session")
         test.assertEqual(ring.stop(), [0] * 3)

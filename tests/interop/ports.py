@@ -1,17 +1,15 @@
 """Ports of this process alone: tests run side by side, and the port of a node that was killed stays its own until it is
 back, though nobody listens on it then."""
 
-import fcntl
-import os
 import random
 import socket
-import tempfile
 
 _BLOCK = 125  # ports; a process takes one block after the other and never the same port twice
 _ENCRYPTED = 1000  # above a node's port it listens for those who have a key; a process takes those ports, too
 assert _ENCRYPTED % _BLOCK == 0
 _FIRST = 10_000
 _rest = range(0)
+_claims = []  # sockets whose names say which blocks are ours; the kernel frees a name when this process ends
 
 
 def free_ports(count):
@@ -39,21 +37,23 @@ def _new_block():
             end = max(int(file.read().split()[0]), _FIRST + 32 * _BLOCK) - _ENCRYPTED
     except OSError:
         end = 32768 - _ENCRYPTED
-    folder = os.path.join(tempfile.gettempdir(), f"anel-ports-{os.getuid()}")
-    os.makedirs(folder, exist_ok=True)
     blocks = list(range(_FIRST, end - _BLOCK + 1, _BLOCK))
     random.shuffle(blocks)
     for first in blocks:
-        locks = [os.open(os.path.join(folder, str(one)), os.O_RDWR | os.O_CREAT) for one in (first, first + _ENCRYPTED)]
-        try:
-            for lock in locks:
-                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)  # until this process ends, however it ends
-        except BlockingIOError:
-            for lock in locks:
-                os.close(lock)
-            continue
-        return range(first, first + _BLOCK)
+        if _claim(first) and _claim(first + _ENCRYPTED):
+            return range(first, first + _BLOCK)
     raise RuntimeError("no free ports")
+
+
+def _claim(first):
+    claim = socket.socket(socket.AF_UNIX)
+    try:
+        claim.bind(f"\0anel-ports-{first}")  # a name that needs no file
+    except OSError:
+        claim.close()
+        return False
+    _claims.append(claim)
+    return True
 
 
 def _is_free(port):

@@ -1,18 +1,13 @@
-"""The client protocol, from Python with Debian's python3-zmq and python3-msgpack.
+"""The client protocol, from Python with Debian's python3-zmq and python3-msgpack."""
 
-Usage: protocol_test.py FOLDER_OF_BINARIES [unittest arguments]
-"""
-
-import sys
 import unittest
 
 import msgpack
 import zmq
 
+from harness import BINARIES
 from ring import Dealer, Ring, wait_until
 from shared_ring import SharedRing
-
-BINARIES = None
 
 
 class Interop(SharedRing):
@@ -182,13 +177,10 @@ class Interop(SharedRing):
             client.hello()
             client.push(1, [[1, "the one with a sequence"]])
             sequence = client.receive_ack(1)[3]
-        messages = wait_until(lambda: [one for one in [self.ring.output().messages] if len(one) >= sequence], 5,
+        messages = wait_until(lambda: [one for one in [self.ring.output().messages] if len(one) >= sequence],
                               "the message stands in the file")[0]
         self.assertEqual(messages[sequence - 1], b"the one with a sequence")
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        sys.exit(__doc__)
-    BINARIES = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    unittest.main()

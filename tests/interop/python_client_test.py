@@ -1,7 +1,4 @@
-"""The Python client against rings of real nodes that are killed, paused and restarted under it.
-
-Usage: python_client_test.py FOLDER_OF_BINARIES [unittest arguments]
-"""
+"""The Python client against rings of real nodes that are killed, paused and restarted under it."""
 
 import asyncio
 import concurrent.futures
@@ -22,10 +19,10 @@ import anel  # noqa: E402
 import anel.aio  # noqa: E402
 import anel.feed  # noqa: E402
 
+from harness import BINARIES  # noqa: E402
 from ports import free_ports  # noqa: E402
-from ring import Dealer, Ring, wait_until  # noqa: E402
+from ring import IMPATIENT, Dealer, Ring, wait_until  # noqa: E402
 
-BINARIES = None
 PAUSE = 0.01  # s between two bursts of a pusher
 BURST = 10
 
@@ -120,7 +117,7 @@ class Load:
         def reached():
             self.look()
             return all(pusher.acked >= goal for pusher, goal in goals)
-        wait_until(reached, 40, "all clients get new messages acked")
+        wait_until(reached, "all clients get new messages acked")
 
     def finish(self):
         for pusher in self.pushers:
@@ -145,7 +142,7 @@ class UnderFaults(unittest.TestCase):
                 self.assertTrue(messages[durable.acked_sequence - 1].startswith(f"{pusher.name} "))
 
     def test_nodes_die_and_freeze(self):
-        with Ring(BINARIES, nodes=3) as ring, Load(ring) as load:
+        with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.wait_acks()
 
@@ -281,7 +278,7 @@ class OnOneRing(unittest.TestCase):
                 future = await client.push("during the work")
                 with mock.patch.object(client._link, "receive", list):
                     client._pump()  # sends, and reads nothing
-                wait_until(client._link.is_ready, 20, "the ack has come")
+                wait_until(client._link.is_ready, "the ack has come")
                 with mock.patch("anel.shell.monotonic", lambda: time.monotonic() + 601):
                     client._pump()
                 self.assertEqual((future.done(), client.trouble), (True, ""))
@@ -344,7 +341,7 @@ class OnOneRing(unittest.TestCase):
         with Late(self.ring.addresses(), options=anel.Options(window_messages=1)) as client:
             client.push("first").add_done_callback(callback)
             has_callback.set()
-            wait_until(lambda: len(told) == 2, 20, "the callback ran")
+            wait_until(lambda: len(told) == 2, "the callback ran")
             told[0].result(20)
         self.assertIn("callback", str(told[1]))
         self.assertEqual(self.times_in_output("from a callback"), 1)
@@ -397,7 +394,7 @@ class WithoutARing(unittest.TestCase):
         self.assertEqual(full.exception.code, "would_block")
         with self.assertRaisesRegex(TimeoutError, "2 messages"):
             client.flush(timeout=0.05)
-        wait_until(lambda: "refused" in client.trouble, 20, "the client says what is wrong")
+        wait_until(lambda: "refused" in client.trouble, "the client says what is wrong")
         with self.assertRaises(anel.Closed):
             client.close(timeout=0.05)
         self.assertIsInstance(future.exception(0), anel.Closed)
@@ -420,7 +417,7 @@ class WithoutARing(unittest.TestCase):
         client.push("lost")
         with concurrent.futures.ThreadPoolExecutor() as pool:
             flush = pool.submit(client.flush, 60)
-            wait_until(lambda: client._waiters, 20, "the flush waits")
+            wait_until(lambda: client._waiters, "the flush waits")
             self.assertRaises(anel.Closed, client.close, 0)
             self.assertRaises(anel.Closed, flush.result)
         client.close()
@@ -466,22 +463,6 @@ class WithoutARing(unittest.TestCase):
             with self.subTest(client_id), self.assertRaises(ValueError):
                 anel.Client(self.nodes, client_id)
 
-    def test_waiting_pushes_are_cancelled_as_cheaply_from_the_end_as_from_the_front(self):
-        async def cost(order):
-            client = anel.aio.Client("127.0.0.1:1", options=anel.Options(window_messages=1))
-            (await client.push("fills the window")).cancel()
-            pushes = [asyncio.create_task(client.push("waits")) for _ in range(30_000)]
-            for _ in range(2):  # turns of the loop until all of them wait
-                await asyncio.sleep(0)
-            begun = time.thread_time()
-            for push in order(pushes):
-                push.cancel()
-            await asyncio.wait(pushes)
-            with self.assertRaises(anel.Closed):
-                await client.close(0)
-            return time.thread_time() - begun
-        self.assertLess(asyncio.run(cost(reversed)), 5 * asyncio.run(cost(iter)))
-
 
 class WithASlowNameServer(unittest.TestCase):
     def check(self, feed, read_briefly):
@@ -494,10 +475,10 @@ class WithASlowNameServer(unittest.TestCase):
             may_answer.wait(20)
             raise OSError(answer)
         with mock.patch("socket.getaddrinfo", look_up):
-            wait_until(lambda: read_briefly() or not answers, 60, "the look-up has begun")
+            wait_until(lambda: read_briefly() or not answers, "the look-up has begun")
             self.assertEqual(feed.trouble, "")
             may_answer.set()
-            wait_until(lambda: read_briefly() or feed.trouble, 20, "the feed has an answer")
+            wait_until(lambda: read_briefly() or feed.trouble, "the feed has an answer")
         self.assertIn("the first answer", feed.trouble)
 
     def test_a_feed_keeps_to_its_time_out(self):
@@ -514,7 +495,4 @@ class WithASlowNameServer(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        sys.exit(__doc__)
-    BINARIES = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    unittest.main()

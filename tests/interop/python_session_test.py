@@ -1,7 +1,4 @@
-"""The Python client's session, without sockets: what it sends, when, and what it says became of each message.
-
-Usage: python_session_test.py [unittest arguments]
-"""
+"""The Python client's session, without sockets: what it sends, when, and what it says became of each message."""
 
 import os
 import random
@@ -257,4 +254,4 @@ class Property(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    unittest.main()

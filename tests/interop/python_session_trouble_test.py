@@ -1,7 +1,4 @@
-"""The Python client's session, without sockets: what it does when nodes are silent, gone or busy, or refuse.
-
-Usage: python_session_trouble_test.py [unittest arguments]
-"""
+"""The Python client's session, without sockets: what it does when nodes are silent, gone or busy, or refuse."""
 
 import unittest
 
@@ -369,4 +366,4 @@ class Refusals(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    unittest.main()

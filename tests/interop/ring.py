@@ -22,25 +22,22 @@ import urllib.request
 import msgpack
 import zmq
 
+from harness import PATIENCE, TimedOut, wait_until
 from ports import free_ports
 
 SEPARATOR = b"#" * 56
+# A ring of a test bears any silence, so that a node which gets no processor causes no view change. A test that wants the
+# others to go on without a frozen node gives it these settings, and must then expect a view change at any moment.
+IMPATIENT = {"ANEL_SILENCE_MS": "0"}
 
 
-class TimedOut(AssertionError):
-    """A condition did not come true in time."""
-
-
-def wait_until(condition, seconds, what, step=0.02):
-    """Gives back the first true value of condition(); what: a sentence for the failure."""
-    deadline = time.monotonic() + seconds
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() > deadline:
-            raise TimedOut(f"not within {seconds} s: {what}")
-        time.sleep(step)
+def is_stopped(program):
+    """SIGSTOP has taken effect on `program.process`; one that is gone, killed by another fault say, is not stopped."""
+    try:
+        with open(f"/proc/{program.process.pid}/stat", encoding="ascii") as file:
+            return file.read().rsplit(")", 1)[1].split()[0] == "T"
+    except (FileNotFoundError, ProcessLookupError):
+        return False
 
 
 def output_bytes(data):
@@ -120,6 +117,10 @@ class Node:
         return self.process is not None and self.process.poll() is None
 
     @property
+    def can_answer(self):
+        return self.running and not is_stopped(self)
+
+    @property
     def pid(self):
         return self.process.pid
 
@@ -152,21 +153,23 @@ class Node:
     def resume(self):
         self.signal(signal.SIGCONT)
 
-    def stop(self, seconds=10):
+    def stop(self):
         """SIGTERM. @return the exit code; a node that does not end in time is killed and the test fails."""
         if self.process is None:
             return None
         self.resume()
         self.signal(signal.SIGTERM)
         try:
-            return self.process.wait(seconds)
+            return self.process.wait(PATIENCE)
         except subprocess.TimeoutExpired:
             self.kill()
-            raise TimedOut(f"node {self.id} did not end within {seconds} s of SIGTERM") from None
+            raise TimedOut(f"node {self.id} did not end within {PATIENCE} s of SIGTERM") from None
 
 
 class Ring:
     """`settings`: added to each node's environment, ANEL_LINGER_MS=50 say."""
+
+    DEFAULTS = {"ANEL_SILENCE_MS": "600000"}
 
     def __init__(self, binaries, nodes=5, folder=None, settings=None):
         self.binaries = os.path.abspath(binaries)
@@ -181,7 +184,7 @@ class Ring:
             clean = {key: value for key, value in os.environ.items() if not key.startswith("ANEL_")}
             environment = dict(clean, ID=str(node), PORT=str(ports[node]), CLUSTER_PORT=str(ports[nodes + node]),
                                ANEL_DATA=self.data)
-            environment.update(settings or {})
+            environment.update(self.DEFAULTS | (settings or {}))
             log = os.path.join(self.folder, f"node_{node}.log")
             self.nodes.append(Node(node, os.path.join(self.binaries, "aneld"), environment, log))
         self.context = zmq.Context()
@@ -213,12 +216,12 @@ class Ring:
         for node in self.nodes:
             node.start()
 
-    def stop(self, seconds=10):
+    def stop(self):
         """SIGTERM to all at once. @return the exit codes in order of ids."""
         for node in self.nodes:
             node.resume()
             node.signal(signal.SIGTERM)
-        return [node.stop(seconds) for node in self.nodes]
+        return [node.stop() for node in self.nodes]
 
     def log_tail(self, node, lines=15):
         try:
@@ -235,34 +238,37 @@ class Ring:
         """For `anel --nodes`."""
         return ",".join(f"127.0.0.1:{node.port}" for node in self.nodes)
 
-    def status(self, node, seconds=1.0):
-        """The node's status as a dict; None: no answer."""
+    def status(self, node, seconds=PATIENCE):
+        """The node's status as a dict. None: the node has ended or is stopped, or has not answered in time."""
+        deadline = time.monotonic() + seconds
         with self.context.socket(zmq.DEALER) as asking:
-            asking.linger = 0
+            asking.linger, asking.reconnect_ivl = 0, 10
             asking.connect(self.address(node))
-            asking.send(msgpack.packb([1, "status"]))
-            if not asking.poll(int(seconds * 1000)):
-                return None
-            return json.loads(msgpack.unpackb(asking.recv())[2])
+            while True:  # asks again and again, because a node may close a connection
+                asking.send(msgpack.packb([1, "status"]))
+                if asking.poll(200):
+                    return json.loads(msgpack.unpackb(asking.recv())[2])
+                if not self.nodes[node].can_answer or time.monotonic() > deadline:
+                    return None
 
     def is_healthy(self, nodes=None):
         """These nodes (default: all) are in one view, which has just them as members, and take pushes."""
         wanted = list(range(len(self.nodes))) if nodes is None else sorted(nodes)
-        answers = [self.status(node, 0.3) for node in wanted]
+        answers = [self.status(node) for node in wanted]
         return all(answer and answer.get("state") == "operational" and answer.get("taking_pushes")
                    and sorted(answer.get("members", [])) == wanted for answer in answers) \
             and len({answer.get("epoch") for answer in answers}) == 1
 
-    def wait_healthy(self, nodes=None, seconds=20):
+    def wait_healthy(self, nodes=None):
         def look():
             for node in self.nodes if nodes is None else [self.nodes[one] for one in nodes]:
                 if not node.running:
                     raise AssertionError(f"node {node.id} ended with {node.exit_code}:\n{self.log_tail(node.id)}")
             return self.is_healthy(nodes)
-        wait_until(look, seconds, f"nodes {nodes or 'all'} are one healthy ring")
+        wait_until(look, f"nodes {nodes or 'all'} are one healthy ring")
 
     def holder(self):
-        """The id of the node that holds the token now, or None."""
+        """The id of the node that holds the token now. None: it is on its way, or at a node that does not answer at once."""
         for node in self.nodes:
             answer = self.status(node.id, 0.3) if node.running else None
             if answer and answer.get("holder"):
@@ -275,7 +281,7 @@ class Ring:
     def anel(self, *arguments, **options):
         """Runs the `anel` program; gives back what subprocess.run does."""
         environment = dict(os.environ, ANEL_NODES=self.addresses())
-        return subprocess.run([os.path.join(self.binaries, "anel"), *arguments], env=environment, timeout=120,
+        return subprocess.run([os.path.join(self.binaries, "anel"), *arguments], env=environment, timeout=PATIENCE,
                               capture_output=True, text=True, check=False, **options)
 
 
@@ -293,7 +299,7 @@ class HttpRing(Ring):
         """(status, headers, body) of an answer, whatever its status."""
         request = urllib.request.Request(f"http://127.0.0.1:{self.http[node]}{path}", method=method, headers=headers or {})
         try:
-            with urllib.request.urlopen(request, timeout=10) as answer:
+            with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
                 return answer.status, answer.headers, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.headers, error.read().decode()
@@ -320,7 +326,7 @@ class Dealer:
 
     def __init__(self, ring, node, client_id, instance):
         self.socket = ring.context.socket(zmq.DEALER)
-        self.socket.linger = 0
+        self.socket.linger, self.socket.reconnect_ivl = 0, 10
         self.socket.connect(ring.address(node))
         self.client_id = client_id
         self.instance = instance
@@ -334,7 +340,7 @@ class Dealer:
     def send(self, kind, *fields):
         self.socket.send(msgpack.packb([1, kind, *fields]))
 
-    def receive(self, seconds=10):
+    def receive(self, seconds=PATIENCE):
         """[kind, fields...] of the next reply."""
         if not self.socket.poll(int(seconds * 1000)):
             raise TimedOut(f"no reply within {seconds} s")
@@ -342,14 +348,14 @@ class Dealer:
         assert version == 1, version
         return rest
 
-    def hello(self, sent=0, patience=20):
+    def hello(self, sent=0):
         """Until the ring answers with something else than a passing trouble. @return that reply."""
-        deadline = time.monotonic() + patience
+        deadline = time.monotonic() + PATIENCE
         while True:
             self.send("hello", self.client_id, self.instance, sent)
-            reply = self.receive(patience)
+            reply = self.receive()
             while reply[0] == "ack":  # of what this client pushed earlier
-                reply = self.receive(patience)
+                reply = self.receive()
             passes = ("no_ring", "busy", "hello_first")  # the last: its session changed while the hello waited
             if reply[0] != "reject" or reply[3] not in passes or time.monotonic() > deadline:
                 return reply
@@ -358,7 +364,7 @@ class Dealer:
     def push(self, first, messages):
         self.send("push", self.client_id, self.instance, first, messages)
 
-    def receive_ack(self, last, seconds=20):
+    def receive_ack(self, last, seconds=PATIENCE):
         """Acks are cumulative: waits for one that covers `last`."""
         while True:
             reply = self.receive(seconds)

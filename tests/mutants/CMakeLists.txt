@@ -1,5 +1,2 @@
-# Deliberate breaks of the sources: all still apply, and a few are really found. `./dev mutants` tries them all.
-if(NOT ANEL_SANITIZE)
-  add_test(NAME mutants.short COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/run.py --short)
-  set_tests_properties(mutants.short PROPERTIES LABELS mutants TIMEOUT 900)
-endif()
+# Deliberate breaks of the sources: each still applies, and a test finds it.
+anel_test(all TIER release COMPILES COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/run.py)

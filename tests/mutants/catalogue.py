@@ -5,7 +5,7 @@ import os
 import tomllib
 from dataclasses import dataclass, field
 
-KEYS = {"name", "breaks", "edit", "tests", "short", "hangs"}
+KEYS = {"name", "breaks", "edit", "tests", "hangs"}
 
 
 @dataclass
@@ -23,7 +23,6 @@ class Mutant:
     breaks: str
     edits: list
     steps: list
-    short: bool = False
     hangs: bool = False
     area: str = field(default="")
 
@@ -42,8 +41,7 @@ def _mutant(entry, area, step_named):
     try:
         edits = [Edit(edit["file"], edit["find"], edit["replace"]) for edit in entry["edit"]]
         steps = [step_named(name) for name in entry["tests"]]
-        return Mutant(entry["name"], entry["breaks"], edits, steps, entry.get("short", False),
-                      entry.get("hangs", False), area)
+        return Mutant(entry["name"], entry["breaks"], edits, steps, entry.get("hangs", False), area)
     except KeyError as missing:
         raise SystemExit(f"mutants: {area}.toml: {entry.get('name', '?')}: {missing.args[0]}") from None
 

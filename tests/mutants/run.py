@@ -91,7 +91,6 @@ def arguments():
     parser.add_argument("names", nargs="*", metavar="NAME", help="these mutants alone (a name or the beginning of it)")
     parser.add_argument("--list", action="store_true", help="what each mutant breaks and which tests look for it")
     parser.add_argument("--check", action="store_true", help="only check that every mutant still applies to the sources")
-    parser.add_argument("--short", action="store_true", help="--check, then the mutants marked as short (./dev test)")
     parser.add_argument("--every-step", action="store_true",
                         help="do not stop at the first test that fails: which tests find it at all?")
     return parser.parse_args()
@@ -117,12 +116,9 @@ def main():
         print(fault)
     if faults:
         return 1
-    if options.check or options.short:
-        print(f"{len(mutants)} mutants, each applies to the sources once")
     if options.check:
+        print(f"{len(mutants)} mutants, each applies to the sources once")
         return 0
-    if options.short:
-        chosen = [mutant for mutant in mutants if mutant.short]
     return run_all(root, chosen, options.every_step)
 
 

@@ -67,7 +67,7 @@ class Step:
             return [[os.path.join(binaries, "simulate"), "--seeds", rest, "--nodes", "1..7", "--faults", "all"]]
         if kind == "process":
             # As ctest does: this is the python that apt-get gave zmq to.
-            return [["/usr/bin/python3", os.path.join(source, "tests", "process", f"{rest}_test.py"), binaries]]
+            return [["/usr/bin/python3", os.path.join(source, "tests", "process", f"{rest}_test.py"), "--failfast"]]
         if self.name == PYTHON_SESSION:
             # -B: a module that was broken and mended within a second looks unchanged to what is compiled ahead.
             return [["/usr/bin/python3", "-B", os.path.join(source, "tests", "interop", name)]
@@ -75,7 +75,7 @@ class Step:
         if kind == "chaos":
             seconds, seed = rest.split()
             program = os.path.join(source, "tests", "chaos", "chaos.py")
-            return [["/usr/bin/python3", program, binaries, "--seconds", seconds, "--seed", seed]]
+            return [["/usr/bin/python3", program, "--seconds", seconds, "--seed", seed]]
         executable, extra, _ = UNITS[self.name]
         return [[os.path.join(binaries, executable), "--color_output=no", *extra]]
 
@@ -84,7 +84,7 @@ class Step:
         with tempfile.TemporaryDirectory(prefix="anel-mutants-") as folder:
             os.chmod(folder, 0o755)  # some tests become another user, who has to come in
             for command in self._commands(binaries, source):
-                result = _run(command, self.seconds, folder)
+                result = _run(command, self.seconds, dict(os.environ, TMPDIR=folder, ANEL_BIN=binaries))
                 if result.failed:
                     return result
         return Result(failed=False)
@@ -95,10 +95,10 @@ def _limits():
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 
 
-def _run(command, seconds, folder):
+def _run(command, seconds, environment):
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, text=True,
                           errors="replace", start_new_session=True, preexec_fn=_limits,
-                          env=dict(os.environ, TMPDIR=folder)) as process:
+                          env=environment) as process:
         try:
             output, _ = process.communicate(timeout=seconds)
         except BaseException as ended:  # the time is over, or this program was told to end: the test ends with it

@@ -59,7 +59,9 @@ class Tree:
         """Once; after that the build itself sees when it has to be done again."""
         if os.path.exists(os.path.join(self.source, "build", PRESET, "build.ninja")):
             return
-        configure = ["cmake", "--preset", PRESET, "-DANEL_WERROR=ON", "-DANEL_PACKAGING=OFF"]
+        # File by file, and with ccache: a mutant then costs one file, and putting it right again costs nothing.
+        configure = ["cmake", "--preset", PRESET, "-DANEL_WERROR=ON", "-DANEL_PACKAGING=OFF", "-DCMAKE_UNITY_BUILD=OFF",
+                     f"-DCMAKE_CXX_COMPILER_LAUNCHER=env;CCACHE_DIR={self.source}/build/ccache;ccache"]
         done = subprocess.run(configure, cwd=self.source, text=True,
                               capture_output=True, check=False)
         if done.returncode != 0:

@@ -2,13 +2,13 @@
 # The Debian package of a build, in a container: installed by dpkg beside nothing but what it depends on, run as its unit
 # says, upgraded, removed, purged, and installed again on the ledger that stayed.
 #
-#   debian_test.sh BUILD_DIR
+#   debian_test.sh BIN_DIR
 #
 # Exit code 77: no engine answers and we may not start one. Takes down whatever it started, and only that.
 set -euo pipefail
 
-[ $# -eq 1 ] || { echo "usage: debian_test.sh BUILD_DIR" >&2; exit 2; }
-build=$(readlink -f "$1")
+[ $# -eq 1 ] || { echo "usage: debian_test.sh BIN_DIR" >&2; exit 2; }
+build=$(readlink -f "$1/..")
 here=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd)
 root=$(cd "$here/../.." && pwd)
 # shellcheck source=../compose/engine.sh

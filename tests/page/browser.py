@@ -29,7 +29,8 @@ class Browser:
         self.number = 0
         self.process = subprocess.Popen([program, *FLAGS, f"--user-data-dir={self.folder}", "about:blank"],
                                         stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-                                        stderr=subprocess.DEVNULL, start_new_session=True)
+                                        stderr=subprocess.DEVNULL, start_new_session=True,
+                                        env=dict(os.environ, HOME=self.folder))
         try:
             self.socket = websocket.create_connection(self.address(), timeout=START_SECONDS, suppress_origin=True)
             target = self.browser_call("Target.createTarget", url="about:blank")["targetId"]

@@ -7,20 +7,16 @@ import sys
 import time
 import unittest
 
-SKIPPED = 77  # as ctest is told; it shows the test as skipped, and this line with --output-on-failure or -V
-for missing, there in (("chromium", shutil.which("chromium")),
-                       ("python3-websocket", importlib.util.find_spec("websocket"))):
-    if not there:
-        print(f"skipped: {missing} is not installed; ./dev test and ./dev page install it")
-        sys.exit(SKIPPED)
-
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
 
-from browser import Browser  # noqa: E402  (it needs websocket)
-from common import main, push_text, wait_until  # noqa: E402
+from common import main, push_text, skip_file, wait_until  # noqa: E402
 from parts.http_ring import HttpRing  # noqa: E402
 
-SECONDS = 90  # on a busy machine
+if not shutil.which("chromium") or not importlib.util.find_spec("websocket"):
+    skip_file("chromium or python3-websocket is not installed")
+
+from browser import Browser  # noqa: E402
+
 PICTURES = os.environ.get("ANEL_PICTURES")  # a folder: what the page looks like is kept there
 
 
@@ -51,7 +47,7 @@ class Page(unittest.TestCase):
         """Until a JavaScript expression is true."""
         def holds():
             return self.browser.ask(f"Boolean({condition})")
-        wait_until(holds, SECONDS, f"{what}: {condition}", step=0.1)
+        wait_until(holds, f"{what}: {condition}", step=0.1)
 
     def focus_moves_on(self):
         """By one Tab. @return whether it is within the page; behind the last element it is the browser's own."""
@@ -155,7 +151,7 @@ class Page(unittest.TestCase):
         self.until("/parked at node \\d/.test(document.getElementById('round').innerText)", "and the page says where")
         self.browser.ask(f"window.settled = {place}; 0")
         wait_until(lambda: self.browser.ask(f"window.before = window.settled; window.settled = {place}; "
-                                            "window.before === window.settled"), SECONDS, "a parked token rests", 0.5)
+                                            "window.before === window.settled"), "a parked token rests", step=0.5)
         self.browser.prefer(reduced_motion="reduce")
         self.assertEqual(self.browser.ask("tokenMotion(shown.ring, {point: {hops: 100}}).speed"), 0)
         self.browser.prefer(reduced_motion="no-preference")

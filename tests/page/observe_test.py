@@ -13,14 +13,23 @@ import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
 
-from common import Dealer, free_ports, main, wait_until  # noqa: E402
-from parts.http_ring import ROOT, HttpRing, promtool, run_tool  # noqa: E402
+from common import REPOSITORY, Dealer, free_ports, main, push_text, skip_file, wait_until  # noqa: E402
+from parts.http_ring import HttpRing  # noqa: E402
 
-OBSERVE = os.path.join(ROOT, "compose", "observe")
+OBSERVE = REPOSITORY / "compose" / "observe"
+TOOLS = REPOSITORY / "build" / "tools" / "usr" / "bin"
+PROMTOOL = TOOLS / "promtool"
+
+
+def run_tool(case, *command, **options):
+    """Fails with what the tool said, unless it was content."""
+    done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False, **options)
+    case.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+    return done.stdout + done.stderr
 
 
 def read(*path):
-    with open(os.path.join(ROOT, *path), encoding="utf-8") as file:
+    with open(os.path.join(REPOSITORY, *path), encoding="utf-8") as file:
         return file.read()
 
 
@@ -47,7 +56,7 @@ class Prometheus:
                 file.write(content)
         self.log = open(os.path.join(self.folder.name, "log"), "w+", encoding="utf-8")
         self.process = subprocess.Popen(
-            [os.path.join(os.path.dirname(promtool()), "prometheus"), f"--config.file={self.folder.name}/prometheus.yml",
+            [TOOLS / "prometheus", f"--config.file={self.folder.name}/prometheus.yml",
              f"--storage.tsdb.path={self.folder.name}/data", f"--web.listen-address=127.0.0.1:{self.port}"],
             stdout=self.log, stderr=self.log)
 
@@ -100,9 +109,15 @@ class Observe(unittest.TestCase):
         self.assertTrue(asked or query.startswith("up{"), query)
         self.assertEqual(asked - self.names, set(), query)
 
+    def test_prometheus_finds_no_fault_in_the_metrics(self):
+        with HttpRing(1) as ring:
+            ring.wait_healthy()
+            push_text(ring, 0, "counted")
+            self.assertEqual(run_tool(self, PROMTOOL, "check", "metrics", input=ring.get("/metrics")[2]), "")
+
     def test_prometheus_reads_its_configuration_and_its_alarms(self):
         # Only the containers have the file of the token.
-        run_tool(self, promtool(), "check", "config", "--syntax-only", os.path.join(OBSERVE, "prometheus.yml"))
+        run_tool(self, PROMTOOL, "check", "config", "--syntax-only", os.path.join(OBSERVE, "prometheus.yml"))
         rules = read("compose", "observe", "alarms.yml")
         queries = re.findall(r"expr: (.*)", rules)
         self.assertGreater(len(queries), 5)
@@ -118,7 +133,7 @@ class Observe(unittest.TestCase):
         rules = {"groups": [{"name": "dashboard", "rules": [
             {"record": f"query:{index}", "expr": query.replace("$__rate_interval", "1m")}
             for index, query in enumerate(queries)]}]}
-        run_tool(self, promtool(), "check", "rules", "/dev/stdin", input=json.dumps(rules))
+        run_tool(self, PROMTOOL, "check", "rules", "/dev/stdin", input=json.dumps(rules))
 
     def test_prometheus_asks_the_nodes_of_the_compose_file(self):
         compose = read("compose", "docker-compose.yml")
@@ -133,21 +148,21 @@ class Observe(unittest.TestCase):
             ring.wait_healthy()
             targets = [f"127.0.0.1:{port}" for port in ring.http]
             with Prometheus(ring) as prometheus, Dealer(ring, 0, "counted", 7) as client:
-                wait_until(lambda: prometheus.values("sum(up)") == [3], 30, "Prometheus has asked all nodes")
-                self.assertEqual(prometheus.alarms(), set())
+                wait_until(lambda: prometheus.values("sum(up)") == [3], "Prometheus has asked all nodes")
+                wait_until(lambda: prometheus.alarms() == set(), "no alarm sounds")
                 client.hello()
                 for number in range(1, 4):
                     client.push(number, [[0, b"counted"]])
                     client.receive_ack(number)
-                wait_until(lambda: prometheus.values("max(anel_sequence)") == [3], 30, "the messages are counted")
+                wait_until(lambda: prometheus.values("max(anel_sequence)") == [3], "the messages are counted")
                 for query in dashboard_queries():
                     query = query.replace("$__rate_interval", "1m")
-                    wait_until(lambda query=query: prometheus.values(query), 30, f"{query} has an answer")
+                    wait_until(lambda query=query: prometheus.values(query), f"{query} has an answer")
                 ring.nodes[2].kill()
                 wanted = {("AnelNotAnswering", targets[2]), ("AnelNodeGone", targets[0]), ("AnelNodeGone", targets[1])}
-                wait_until(lambda: prometheus.alarms() == wanted, 30, "who is gone and who misses it is told")
+                wait_until(lambda: prometheus.alarms() == wanted, "who is gone and who misses it is told")
                 ring.nodes[2].start()
-                wait_until(lambda: prometheus.alarms() == set(), 30, "and that all are there again")
+                wait_until(lambda: prometheus.alarms() == set(), "and that all are there again")
 
     def test_each_alarm_sounds_when_it_should_and_not_before(self):
         # series of an instance, a value each 10 s; {alarm: when it is silent, and when it sounds}
@@ -181,7 +196,7 @@ class Observe(unittest.TestCase):
             with self.subTest(alarm=alarm), tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
                 json.dump(test, file)
                 file.flush()
-                run_tool(self, promtool(), "test", "rules", file.name)
+                run_tool(self, PROMTOOL, "test", "rules", file.name)
 
     def test_the_alarms_are_those_of_the_document(self):
         documented = read("docs", "OPERATIONS.md").split("### Alarms")[1].split("\n## ")[0]
@@ -190,4 +205,6 @@ class Observe(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    if not PROMTOOL.exists():
+        skip_file("Prometheus could not be had")
     main()

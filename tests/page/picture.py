@@ -1,11 +1,11 @@
 """Takes the README's pictures of the status page, light and dark, on a ring of five with clients.
-Usage: picture.py BINARIES FOLDER   (./dev pictures)"""
+Usage: picture.py FOLDER   (./dev pictures)"""
 
 import os
 import subprocess
 import sys
 
-FOLDER = os.path.abspath(sys.argv.pop(2)) if len(sys.argv) > 2 else sys.exit(__doc__)
+FOLDER = os.path.abspath(sys.argv[1]) if len(sys.argv) > 1 else sys.exit(__doc__)
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
 
 from browser import Browser  # noqa: E402
@@ -27,8 +27,8 @@ def take(ring):
     with Browser() as browser:
         browser.screen(WIDTH, HEIGHT)
         browser.open(f"http://127.0.0.1:{ring.http[0]}/")
-        wait_until(lambda: browser.ask("document.querySelectorAll('#members .member').length === 5"), 90, "the ring is drawn")
-        wait_until(lambda: browser.ask(f"performance.now() > {SHOWN_AFTER_S * 1000}"), 120, "the charts have run", step=0.5)
+        wait_until(lambda: browser.ask("document.querySelectorAll('#members .member').length === 5"), "the ring is drawn")
+        wait_until(lambda: browser.ask(f"performance.now() > {SHOWN_AFTER_S * 1000}"), "the charts have run", step=0.5)
         for scheme in ("light", "dark"):
             browser.prefer(color_scheme=scheme, reduced_motion="no-preference")
             browser.picture(os.path.join(FOLDER, f"page-{scheme}.png"), whole=False)

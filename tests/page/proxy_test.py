@@ -12,10 +12,10 @@ import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
 
-from common import free_ports, main, wait_until  # noqa: E402
-from parts.http_ring import ROOT, HttpRing  # noqa: E402
+from common import REPOSITORY, free_ports, main, skip_file, wait_until  # noqa: E402
+from parts.http_ring import HttpRing  # noqa: E402
 
-CADDY = os.path.join(ROOT, "build", "tools", "usr", "bin", "caddy")
+CADDY = os.path.join(REPOSITORY, "build", "tools", "usr", "bin", "caddy")
 # Its certificate comes from an authority of its own, it changes nothing on this machine, and needs no port below 1024.
 FOR_THE_TEST = "{\n    admin off\n    skip_install_trust\n    auto_https disable_redirects\n}\n"
 
@@ -28,7 +28,7 @@ class Proxy(unittest.TestCase):
 
     def start_caddy(self, node_port):
         """The address of the page as the proxy shows it."""
-        with open(os.path.join(ROOT, "docs", "OPERATIONS.md"), encoding="utf-8") as file:
+        with open(os.path.join(REPOSITORY, "docs", "OPERATIONS.md"), encoding="utf-8") as file:
             shown = re.search(r"```\n(anel\.example\.org \{\n.*?)```", file.read(), re.DOTALL).group(1)
         port, = free_ports(1)
         shown = shown.replace("127.0.0.1:8080", f"127.0.0.1:{node_port}")
@@ -62,7 +62,7 @@ class Proxy(unittest.TestCase):
         with HttpRing(1) as ring:
             ring.wait_healthy()
             proxy = self.start_caddy(ring.http[0])
-            wait_until(lambda: self.status(f"{proxy}/readyz") == 200, 30, "the proxy answers")
+            wait_until(lambda: self.status(f"{proxy}/readyz") == 200, "the proxy answers")
             self.assertEqual(self.status(f"{proxy}/"), 401)
             link = ring.anel("status", "--page", "--data", ring.data).stdout.strip()
             with self.open(proxy + link[link.rindex("/"):]) as page:
@@ -73,4 +73,6 @@ class Proxy(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    if not os.path.exists(CADDY):
+        skip_file("caddy could not be had")
     main()

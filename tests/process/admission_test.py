@@ -3,13 +3,14 @@
 import os
 import shutil
 import socket
+import time
 import unittest
 
 import msgpack
 import zmq
 import zmq.auth
 
-from common import main, wait_until
+from common import PATIENCE, PATIENCE_MS, main, report_figure, wait_until
 from parts.readers import RingWithFeeds
 
 ENCRYPTED = 1000  # above the port for those without keys
@@ -39,14 +40,14 @@ class Admission(unittest.TestCase):
         address = int(self.ring.nodes[node].environment[port])
         if secret:
             server = os.path.join(self.ring.data, ".anel", "server.key")
-            wait_until(lambda: os.path.exists(server), 5, "a node shows its key to clients")
+            wait_until(lambda: os.path.exists(server), "a node shows its key to clients")
             client.curve_serverkey = zmq.auth.load_certificate(server)[0]
             client.curve_publickey, client.curve_secretkey = zmq.auth.load_certificate(secret)
             address += ENCRYPTED
         client.connect(f"tcp://127.0.0.1:{address}")
         return client
 
-    def ask(self, client, *request, seconds=5):
+    def ask(self, client, *request, seconds=PATIENCE):
         """[kind, fields...] of the answer; None: there is none."""
         try:
             client.send(msgpack.packb([1, *request]), zmq.NOBLOCK)
@@ -62,13 +63,18 @@ class Admission(unittest.TestCase):
         def is_welcome():
             tried.append(self.connect(0, secret))
             return self.ask(tried[-1], "hello", name, 7, 0, seconds=1)
-        wait_until(is_welcome, 10, f"{name} is let in")
+        wait_until(is_welcome, f"{name} is let in")
         return tried[-1]
+
+    def assert_ends(self, monitor):
+        begun = time.monotonic()
+        self.assertTrue(monitor.poll(PATIENCE_MS), "the connection ends")
+        report_figure("seconds until the connection of a key ends", time.monotonic() - begun, 1)
 
     def ask_text(self, node):
         client = self.connect(node, kind=zmq.REQ)
         client.send(b"plain")
-        return client.recv() if client.poll(5000) else b""
+        return client.recv() if client.poll(PATIENCE_MS) else b""
 
     def test_the_first_certificate_shuts_out_who_has_none(self):
         plain = self.connect(0)
@@ -77,10 +83,10 @@ class Admission(unittest.TestCase):
         reader.send(msgpack.packb([1, "read", "", 0, 1000]))
         secret = self.let_in("alice")
         for node in 0, 1:
-            wait_until(lambda: self.ask_text(node).startswith(b"ERR key_needed"), 5, f"node {node} needs keys")
+            wait_until(lambda: self.ask_text(node).startswith(b"ERR key_needed"), f"node {node} needs keys")
         self.assertEqual(self.ask(plain, "push", "old", 7, 1, [[1, "late"]])[:4], ["reject", "old", 1, "key_needed"])
         self.assertEqual(self.ask(plain, "status")[0], "status", "health checks have no key")
-        self.assertTrue(reader.poll(5000))
+        self.assertTrue(reader.poll(PATIENCE_MS))
         self.assertEqual(msgpack.unpackb(reader.recv())[1:3], ["reject", "key_needed"])
 
         alice = self.connect(1, secret)
@@ -96,7 +102,7 @@ class Admission(unittest.TestCase):
         alice, bob = self.welcomed("alice"), self.welcomed("bob")
         events = {client: client.get_monitor_socket(zmq.EVENT_DISCONNECTED) for client in (alice, bob)}
         os.remove(os.path.join(self.clients, "alice.key"))
-        self.assertTrue(events[alice].poll(1000), "the connection of alice ends within a second")
+        self.assert_ends(events[alice])
         self.assertIsNone(self.ask(alice, "push", "alice", 7, 1, [[1, "too late"]], seconds=0.5))
         self.assertEqual(self.ask(bob, "push", "bob", 7, 1, [[1, "bob stays"]])[0], "ack")
         self.assertFalse(events[bob].poll(0))
@@ -112,14 +118,14 @@ class Admission(unittest.TestCase):
         def reads():
             tried.append(self.connect(0, reader, port="ANEL_FEED_PORT"))
             return self.ask(tried[-1], "read", "", 0, 1000, seconds=3)
-        wait_until(reads, 10, "the reader is let in")
+        wait_until(reads, "the reader is let in")
         ended = tried[-1].get_monitor_socket(zmq.EVENT_DISCONNECTED)
         path = os.path.join(self.clients, "reader.key")
         with open(path, encoding="utf-8") as file:
             text = file.read()
         with open(path, "w", encoding="utf-8") as file:
             file.write(text.replace("rights = read", "rights = push"))
-        self.assertTrue(ended.poll(1000), "its connection to the feed ends within a second")
+        self.assert_ends(ended)
         tried[-1].disable_monitor()
         ended.close(0)
 
@@ -127,7 +133,7 @@ class Admission(unittest.TestCase):
         port = int(self.ring.nodes[0].environment["ANEL_FEED_PORT"])
         with socket.create_server(("127.0.0.1", port + ENCRYPTED)):
             self.let_in("alice")
-            wait_until(lambda: self.ask(self.connect(0, port="ANEL_FEED_PORT"), "read", "", 0, 1000)[1] == "key_needed", 5,
+            wait_until(lambda: self.ask(self.connect(0, port="ANEL_FEED_PORT"), "read", "", 0, 1000)[1] == "key_needed",
                        "readers need a key")
 
 

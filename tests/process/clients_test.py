@@ -6,8 +6,8 @@ import shutil
 import subprocess
 import unittest
 
-from common import BINARIES, Dealer, Ring, TimedOut, end_session, main, open_bytes, push_text, wait_until
-from parts.load import is_stopped, numbers_in, verify
+from common import BINARIES, IMPATIENT, Dealer, Ring, TimedOut, end_session, is_stopped, main, open_bytes, wait_until
+from parts.load import numbers_in, verify
 
 
 def hello_until(ring, node, client_id, instance, sent, kind):
@@ -20,7 +20,7 @@ def hello_until(ring, node, client_id, instance, sent, kind):
             except TimedOut:
                 return None
             return reply if kind in (reply[0], reply[3] if reply[0] == "reject" else None) else None
-    return wait_until(attempt, 30, f"node {node} answers the hello of {client_id} with {kind}", step=0.05)
+    return wait_until(attempt, f"node {node} answers the hello of {client_id} with {kind}", step=0.05)
 
 
 class Clients(unittest.TestCase):
@@ -36,15 +36,16 @@ class Clients(unittest.TestCase):
                     self.assertLessEqual(reply[2], last)
                     begin = max(first, min(reply[2], last))  # what stands there is acked by its last message
                     client.push(begin, [[1, b"%d" % number] for number in range(begin, last + 1)])
-                    client.receive_ack(last, 2)
+                    while reply[0] != "reject" and reply[:3] != ["ack", client_id, last]:
+                        reply = client.receive(2)
                 except TimedOut:
                     return False
-                return True
-        wait_until(attempt, 30, f"node {node} acks {last}")
+                return reply[0] == "ack"
+        wait_until(attempt, f"node {node} acks {last}")
 
     def test_a_node_goes_in_the_middle_of_a_batch(self):
         size = 2000
-        with Ring(BINARIES, nodes=3) as ring:
+        with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring:
             ring.wait_healthy()
             last = 0
             for turn, fault in enumerate(("kill", "pause", "stop") * 2):
@@ -88,7 +89,7 @@ class Clients(unittest.TestCase):
                     other.push(number, [[1, b"x" * 4000]])
                     other.receive_ack(number)
             # An epoch that ended before anything was written leaves a segment that says nothing of the output.
-            wait_until(lambda: numbers_in(ring, "journal")[0] > 1 and self.exact_from(ring) > 0, 20, "the journal is trimmed")
+            wait_until(lambda: numbers_in(ring, "journal")[0] > 1 and self.exact_from(ring) > 0, "the journal is trimmed")
             for node in ring.nodes:
                 node.kill()
             ring.start()
@@ -119,7 +120,7 @@ class Clients(unittest.TestCase):
             try:
                 first.stdin.write("of the first\n")
                 first.stdin.flush()
-                wait_until(lambda: b"of the first" in ring.output().messages, 20, "the first has a session")
+                wait_until(lambda: b"of the first" in ring.output().messages, "the first has a session")
                 # One outbox is one instance: two processes cannot have it at once.
                 same = ring.anel("send", "--outbox", outbox, "of nobody")
                 self.assertEqual(same.returncode, 2, same.stderr)
@@ -150,7 +151,7 @@ class Clients(unittest.TestCase):
 
     def wait_written(self, ring, *lines):
         wanted = {line.encode() for line in lines}
-        wait_until(lambda: wanted <= set(ring.output().messages), 30, f"{lines} are written")
+        wait_until(lambda: wanted <= set(ring.output().messages), f"{lines} are written")
 
     def test_what_a_sender_took_while_no_node_could_be_reached_goes_out_with_its_next_run(self):
         lines = [f"line {number}" for number in range(400)]
@@ -166,7 +167,7 @@ class Clients(unittest.TestCase):
                     self.wait_written(ring, *lines[:200])
                     ring.nodes[0].kill()
                 self.say(sender, *lines[200:])
-                wait_until(lambda: os.path.exists(outbox) and lines[-1].encode() in open_bytes(outbox), 30,
+                wait_until(lambda: os.path.exists(outbox) and lines[-1].encode() in open_bytes(outbox),
                            "the outbox has the last line")
                 sender.kill()
                 sender.wait()
@@ -211,7 +212,7 @@ class Clients(unittest.TestCase):
             self.say(sender, "one")
             self.wait_written(ring, "one")
             self.say(sender, "two")
-            wait_until(lambda: is_stopped(ring.nodes[0]), 30, "the node stops before it can ack the second line")
+            wait_until(lambda: is_stopped(ring.nodes[0]), "the node stops before it can ack the second line")
             shutil.copy(outbox, outbox + ".backup")
             ring.nodes[0].resume()
             self.assertEqual(sender.communicate(timeout=60)[1], "")
@@ -274,10 +275,14 @@ class Clients(unittest.TestCase):
                 self.assertEqual(client.hello()[3], "too_many_sessions")
                 client.push(1, [[1, "d"]])
                 self.assertEqual(client.receive()[3], "hello_first")
-            sent = ring.anel("send", "--id", "e", "--retry-for", "1", "e")
-            self.assertEqual(sent.returncode, 1, sent.stderr)
-            self.assertIn("refused: message 1: 'e': too_many_sessions: ", sent.stderr)
-            self.assertIn("what to do: wait, or raise ANEL_SESSIONS on all nodes", sent.stderr)
+
+            def is_refused():
+                """On a busy machine the sender may give up before it has any answer."""
+                sent = ring.anel("send", "--id", "e", "--retry-for", "1", "e")
+                self.assertEqual(sent.returncode, 1, sent.stderr)
+                return "refused: message 1: 'e': too_many_sessions: " in sent.stderr and sent.stderr
+            self.assertIn("what to do: wait, or raise ANEL_SESSIONS on all nodes", wait_until(is_refused, "it is told why"))
+            wait_until(lambda: all(ring.status(node)["connections"] == 1 for node in range(3)), "its hellos are over")
             # The place of "a" goes to "d".
             end_session(ring, "a")
             hello_until(ring, 1, "d", 7, 0, "welcome")

@@ -8,28 +8,28 @@ import zmq
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
 
+from harness import (BINARIES, PATIENCE, REPOSITORY, SEED, TimedOut, enter_namespaces,  # noqa: E402,F401
+                     report_figure, skip_file, wait_until)
 from ports import free_ports, free_rows  # noqa: E402,F401
-from ring import (Dealer, HttpRing, Output, Ring, TimedOut, end_session, open_bytes, output_bytes,  # noqa: E402,F401
-                  wait_until)
+from ring import (IMPATIENT, Dealer, HttpRing, Output, Ring, end_session, is_stopped, open_bytes,  # noqa: E402,F401
+                  output_bytes)
 
-if len(sys.argv) < 2:
-    sys.exit(f"usage: {sys.argv[0]} FOLDER_OF_BINARIES [unittest arguments]")
-BINARIES = os.path.abspath(sys.argv.pop(1))
 ANELD = os.path.join(BINARIES, "aneld")
+PATIENCE_MS = PATIENCE * 1000
 
 
-def push_text(ring, node, text, seconds=20):
-    """One plain text message, resent as a new one until it is taken. @return the ledger sequence."""
+def push_text(ring, node, text):
+    """One plain text message, sent again only if it was refused. @return the ledger sequence."""
     def attempt():
         with ring.context.socket(zmq.DEALER) as client:
-            client.linger = 0
+            client.linger, client.reconnect_ivl = 0, 10
             client.connect(ring.address(node))
             client.send(text if isinstance(text, bytes) else text.encode())
-            if not client.poll(3000):
+            if not client.poll(PATIENCE_MS):
                 return None
             answer = client.recv().split()
             return int(answer[1]) if answer[0] == b"OK" else None
-    return wait_until(attempt, seconds, f"node {node} takes a message")
+    return wait_until(attempt, f"node {node} takes a message")
 
 
 main = unittest.main

@@ -167,7 +167,7 @@ class Configuration(unittest.TestCase):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             self.assert_refused(self.start_in(ring.data, ID="1"), 14, "id = 1", "use an id that no living node has")
-            self.assertTrue(ring.is_healthy())
+            ring.wait_healthy()
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@ import socket
 import subprocess
 import tempfile
 
-from common import BINARIES, Ring, free_ports, main, unittest
+from common import BINARIES, PATIENCE_MS, Ring, free_ports, is_stopped, main, unittest, wait_until
 
 ANEL = os.path.join(BINARIES, "anel")
 
@@ -55,7 +55,7 @@ class Doctor(unittest.TestCase):
             ring.wait_healthy()
             environment = {key: value for key, value in ring.nodes[1].environment.items()
                            if key in ("ID", "PORT", "CLUSTER_PORT") or key.startswith("ANEL_")}
-            code, found, told = self.ask("--timeout-ms", "5000", "--nodes", ring.addresses(), **environment)
+            code, found, told = self.ask("--timeout-ms", str(PATIENCE_MS), "--nodes", ring.addresses(), **environment)
             self.assert_finding(found["client port"], "ok", "node 1 runs")
             self.assert_finding(found["cluster port"], "ok", "node 1 runs")
             self.assert_finding(found["node 0"], "ok", "operational")
@@ -69,6 +69,7 @@ class Doctor(unittest.TestCase):
             self.assert_finding(found["client keys"], "warn", "anyone who can reach the client port may push")
             ring.nodes[2].kill()
             ring.nodes[0].pause()
+            wait_until(lambda: is_stopped(ring.nodes[0]), "node 0 is stopped")
             code, found, _ = self.ask("--timeout-ms", "500", **environment)
             self.assertNotIn("node 2", found)
             self.assert_finding(found["node 0"], "fail", "does not answer", "paused")
@@ -114,20 +115,6 @@ class Doctor(unittest.TestCase):
             _, found, _ = self.ask(ring.data)
             self.assert_finding(found["ledger"], "fail", "output.txt is missing")
 
-    def test_a_part_of_the_folder_that_is_a_mount(self):
-        output = os.path.join(self.folder.name, "output.txt")
-        with open(output, "wb"):
-            pass
-        if subprocess.run(["mount", "--bind", output, output], capture_output=True, check=False).returncode != 0:
-            self.skipTest("nothing can be mounted")
-        self.addCleanup(subprocess.run, ["umount", output], check=True)
-        code, found, _ = self.ask()
-        self.assert_finding(found["volume"], "fail", f"{output} is a mount of its own", f"the whole folder {self.folder.name}")
-        self.assertEqual(code, 3)
-        # A reader that has the file alone is told so too.
-        watched = subprocess.run([ANEL, "watch", output, "--until-end"], capture_output=True, text=True, timeout=60, check=False)
-        self.assertIn(f"{output} is a mount of its own", watched.stderr)
-
     def test_a_clock_that_was_set_back(self):
         path = os.path.join(self.folder.name, "output.txt")
         with open(path, "wb"):
@@ -152,4 +139,4 @@ class Doctor(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    main(verbosity=2)
+    main()

@@ -65,12 +65,12 @@ class Export(unittest.TestCase):
     def test_it_follows_and_ends_as_told(self):
         process = self.start("--follow")
         self.piece(1, ["one"])
-        wait_until(lambda: os.path.exists(self.path("output.000001.jsonl")), 20, "the first piece is exported")
+        wait_until(lambda: os.path.exists(self.path("output.000001.jsonl")), "the first piece is exported")
         busy = self.export(code=2)
         self.assertEqual(len(busy.splitlines()), 1)
         self.assertIn("another anel export is using", busy)
         self.piece(2, ["two"])
-        wait_until(lambda: os.path.exists(self.path("output.000002.jsonl")), 20, "the second piece is exported")
+        wait_until(lambda: os.path.exists(self.path("output.000002.jsonl")), "the second piece is exported")
         process.send_signal(signal.SIGTERM)
         self.assertEqual(process.wait(20), 0)
 
@@ -82,7 +82,7 @@ class Export(unittest.TestCase):
             # It is at work: a part is there, or all of it already.
             wait_until(lambda: os.path.exists(self.path("output.000001.jsonl")) or
                        any(name.endswith(".part") for name in os.listdir(self.rows)) if os.path.isdir(self.rows) else False,
-                       20, "it is at work", step=0.001)
+                       "it is at work", step=0.001)
             process.kill()
             process.wait()
             if os.path.exists(self.path("output.000001.jsonl")):

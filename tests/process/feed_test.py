@@ -16,8 +16,10 @@ import unittest
 import msgpack
 import zmq
 
-from common import ANELD, main, push_text, wait_until
-from parts.load import Load, is_stopped, read_output
+from common import (ANELD, IMPATIENT, PATIENCE, PATIENCE_MS, SEED, is_stopped, main, push_text, report_figure,
+                    wait_until)
+from parts.attackers import MIB, resident
+from parts.load import Load, read_output
 from parts.readers import ANEL, Program, RingWithFeeds
 from parts.zmtp import MORE, Raw, frame
 
@@ -29,19 +31,19 @@ import anel.feed  # noqa: E402
 class FeedRing(RingWithFeeds):
     """Its feeds can be asked."""
 
-    def ask(self, node, *fields, seconds=5):
+    def ask(self, node, *fields):
         """One request over a REQ socket. @return the answer."""
         with self.context.socket(zmq.REQ) as reader:
             reader.linger = 0
             reader.connect(self.feed(node))
             reader.send(msgpack.packb([1, "read", *fields]))
-            if not reader.poll(int(seconds * 1000)):
+            if not reader.poll(PATIENCE_MS):
                 raise AssertionError(f"the feed of node {node} does not answer")
             return msgpack.unpackb(reader.recv())
 
-    def wait_end(self, node, least, seconds=20):
+    def wait_end(self, node, least):
         """Until the node's feed has so many durable bytes."""
-        return wait_until(lambda: self.ask(node, "", 0, 0)[4] >= least, seconds, f"feed {node} has {least} bytes")
+        return wait_until(lambda: self.ask(node, "", 0, 0)[4] >= least, f"feed {node} has {least} bytes")
 
 
 class Reader(threading.Thread):
@@ -81,7 +83,7 @@ class Reader(threading.Thread):
 
 class Feeds(unittest.TestCase):
     def test_readers_get_every_byte_once_through_kills_and_pauses(self):
-        with FeedRing(3) as ring, Load(ring) as load:
+        with FeedRing(3, settings=IMPATIENT) as ring, Load(ring) as load:
             ring.wait_healthy()
             everywhere = [ring.feed(node) for node in range(3)]
             with Program(ring, "sleeper", ANEL, "watch", ring.feed(2), "--from", "start") as sleeper, \
@@ -92,13 +94,13 @@ class Feeds(unittest.TestCase):
                     reader.start()
                 load.start_everywhere([0, 1, 2], batch=20, filler=400)
                 load.wait_acks(100)
-                wait_until(lambda: sleeper.bytes, 20, "the sleeper has read something")
+                wait_until(lambda: sleeper.bytes, "the sleeper has read something")
                 sleeper.process.send_signal(signal.SIGSTOP)
-                wait_until(lambda: is_stopped(sleeper), 10, "it sleeps")
+                wait_until(lambda: is_stopped(sleeper), "it sleeps")
                 slept_at = len(sleeper.bytes)
                 ring.nodes[0].kill()
                 load.wait_acks(100)
-                wait_until(lambda: len(follower.bytes) > slept_at, 20, "the follower has gone to another node")
+                wait_until(lambda: len(follower.bytes) > slept_at, "the follower has gone to another node")
                 ring.nodes[0].start()
                 ring.wait_healthy()
                 ring.nodes[1].pause()
@@ -111,12 +113,12 @@ class Feeds(unittest.TestCase):
                 output = read_output(ring)
                 self.assertGreater(len(output), 200_000)
                 for watch in (sleeper, follower, stubborn):
-                    wait_until(lambda watch=watch: len(watch.bytes) >= len(output), 30, f"{watch.path} has all")
+                    wait_until(lambda watch=watch: len(watch.bytes) >= len(output), f"{watch.path} has all")
                     self.assertTrue(watch.bytes == output, watch.path)
                 for reader in readers:
-                    wait_until(lambda reader=reader: reader.error or len(reader.data) >= len(output), 30, "Python too")
+                    wait_until(lambda reader=reader: reader.error or len(reader.data) >= len(output), "Python too")
                     reader.ending = True
-                    reader.join(10)
+                    reader.join(PATIENCE)
                     self.assertIsNone(reader.error)
                     self.assertTrue(reader.data == output)
 
@@ -192,9 +194,7 @@ class Feeds(unittest.TestCase):
         self.assertIn("feed_port", done.stderr)
 
     def test_strangers_and_greedy_readers_cost_the_others_nothing(self):
-        seed = int(os.environ.get("ANEL_SEED", random.randrange(2**32)))
-        print(f"{self.id()}: replay with ANEL_SEED={seed}")
-        dice = random.Random(seed)
+        dice = random.Random(SEED)
         with FeedRing(1) as ring:
             ring.wait_healthy()
             for number in range(20):
@@ -211,7 +211,7 @@ class Feeds(unittest.TestCase):
             good = msgpack.packb([1, "read", "", 0, 1000])
             with ring.context.socket(zmq.DEALER) as stranger:
                 stranger.linger = 0
-                stranger.sndtimeo = 5000
+                stranger.sndtimeo = PATIENCE_MS
                 stranger.connect(ring.feed(0))
                 for bad in [good[:length] for length in range(1, len(good))] + [b"\x93" + b"x" * 1000]:
                     stranger.send(bad)
@@ -235,7 +235,7 @@ class Feeds(unittest.TestCase):
                 while len(data) < len(output):
                     data += feed.read(timeout=20).data
             self.assertTrue(data == output)
-            self.check_memory(ring.nodes[0].pid)
+            report_figure("MiB beside readers that ask and do not read", resident(ring.nodes[0]) / MIB, 300)
             for reader in greedy:
                 reader.close()
             push_text(ring, 0, "still here")
@@ -263,16 +263,8 @@ class Feeds(unittest.TestCase):
                     for number in range(6):  # each envelope counts as another reader
                         reader.socket.sendall(frame(bytes([number]), MORE) + frame(b"", MORE) + frame(request))
                 return answer_to("127.0.0.9")[1:3] == ["reject", "too_many_readers"]
-            wait_until(crowd_has_all_it_can_get, 15, "the crowd's address is sent to another node")
+            wait_until(crowd_has_all_it_can_get, "the crowd's address is sent to another node")
             self.assertTrue(answer_to("127.0.0.1")[6])
-
-    def check_memory(self, pid):
-        with open(f"/proc/{pid}/maps", encoding="utf-8") as file:
-            if "/libasan" in file.read():
-                return  # a sanitizer keeps what was freed
-        with open(f"/proc/{pid}/status", encoding="ascii") as file:
-            resident = next(int(line.split()[1]) for line in file if line.startswith("VmRSS"))
-        self.assertLess(resident, 300 * 1024, "KiB, with 20 readers that asked for 200 answers each and read none")
 
     def test_idle_readers_hear_that_the_node_lives(self):
         with FeedRing(1) as ring:

@@ -1,9 +1,12 @@
-"""A node is stopped at an exact place; the ring goes on without it; it wakes up later and does no harm."""
+"""A node is stopped at an exact place; the ring goes on without it; it wakes up later and does no harm.
+
+The trap: the holder freezes after its last check and before its write.
+"""
 
 import unittest
 
-from common import BINARIES, Ring, main, wait_until
-from parts.load import Load, arm, check, is_stopped, numbers_in, read_output
+from common import BINARIES, IMPATIENT, Ring, is_stopped, main, wait_until
+from parts.load import Load, arm, check, numbers_in, read_output
 
 SEPARATOR = b"#" * 56 + b"\n"
 EPOCHS = 4  # that pass at least, besides the one that begins when the victim is missed
@@ -16,14 +19,14 @@ class Fencing(unittest.TestCase):
         """`provoke(ring, reached)`: what brings the victim to the place, again and again until it is there; else the
         clients do. `quiet`: there is one round already, and no client pushes until it stands there. `at_stop(output)`,
         `meanwhile(ring, load)`: while it stands there. Options are of the clients."""
-        with Ring(BINARIES, settings=settings) as ring, Load(ring) as load:
+        with Ring(BINARIES, settings=IMPATIENT | (settings or {})) as ring, Load(ring) as load:
             ring.wait_healthy()
             node = ring.nodes[victim]
             others = [other.id for other in ring.nodes if other.id != victim]
             node.kill()
             ring.wait_healthy(others)
             arm(ring, victim, f"{point}=stop")
-            wait_until(lambda: is_stopped(node) or ring.is_healthy(), 20, "the victim joins")
+            wait_until(lambda: is_stopped(node) or ring.is_healthy(), "the victim joins")
             # One client begins at the victim, so that it has work and closes rounds itself.
             if quiet:
                 load.start("early", others)
@@ -32,13 +35,8 @@ class Fencing(unittest.TestCase):
                 self.assertFalse(is_stopped(node), f"node {victim} came to {point} too early")
             else:
                 load.start_everywhere([victim, *others], **options)
-            if provoke is None:
-                wait_until(lambda: is_stopped(node), 20, f"node {victim} comes to {point}")
-            for _ in range(20):
-                if is_stopped(node):
-                    break
-                provoke(ring, lambda: is_stopped(node))
-            self.assertTrue(is_stopped(node), f"node {victim} did not come to {point}")
+            wait_until(lambda: is_stopped(node) or provoke and provoke(ring, lambda: is_stopped(node)),
+                       f"node {victim} comes to {point}")
 
             before = read_output(ring)
             if at_stop is not None:
@@ -85,14 +83,14 @@ class Fencing(unittest.TestCase):
     def lose_a_member(self, ring, reached):
         """Ends the epoch: the lowest node, that is the victim, calls for the next one."""
         ring.nodes[4].kill()
-        wait_until(lambda: reached() or ring.is_healthy([0, 1, 2, 3]), 20, "a view without node 4")
+        wait_until(lambda: reached() or ring.is_healthy([0, 1, 2, 3]), "a view without node 4")
         ring.nodes[4].start()
-        wait_until(lambda: reached() or ring.is_healthy(), 20, "a view with node 4")
+        wait_until(lambda: reached() or ring.is_healthy(), "a view with node 4")
 
     def wait_newer_checkpoint(self, ring, load):
         # Of the others, above the one that the victim is at.
         newest = max(numbers_in(ring, "checkpoint"), default=0)
-        wait_until(lambda: load.look() or max(numbers_in(ring, "checkpoint"), default=0) > newest + 20, 20,
+        wait_until(lambda: load.look() or max(numbers_in(ring, "checkpoint"), default=0) > newest + 20,
                    "newer checkpoints")
 
     # --- a round ------------------------------------------------------------------------------------
@@ -152,7 +150,7 @@ class Fencing(unittest.TestCase):
             ring.wait_healthy([1, 2, 3])
             ring.nodes[4].start()
             ring.wait_healthy([1, 2, 3, 4])
-            wait_until(lambda: load.look() or number not in numbers_in(ring, "journal"), 20, "the number is free again")
+            wait_until(lambda: load.look() or number not in numbers_in(ring, "journal"), "the number is free again")
         self.stop_at("grant.before_link", 0, settings=SHORT_SEGMENTS, provoke=self.lose_a_member, meanwhile=until_trimmed)
 
     def test_a_rotation_that_sealed(self):
@@ -179,7 +177,7 @@ class Fencing(unittest.TestCase):
         """It wakes up at one place and is stopped at the next, whole epochs later."""
         points = ["record.write", "record.written", "decide.before", "decide.after", "output.write",
                   "output.middle", "output.written", "sync.requested", "segment.sync", "segment.synced"]
-        with Ring(BINARIES) as ring, Load(ring) as load:
+        with Ring(BINARIES, settings=IMPATIENT) as ring, Load(ring) as load:
             ring.wait_healthy()
             ring.nodes[1].kill()
             ring.wait_healthy([0, 2, 3, 4])
@@ -190,11 +188,11 @@ class Fencing(unittest.TestCase):
             for _ in points:
                 # Stops that it meets on its way back into the ring count as well.
                 load.start(f"visitor-{len(copies)}", [1, 2, 3, 4, 0])
-                wait_until(lambda: load.look() or is_stopped(ring.nodes[1]), 20, "node 1 comes to a place")
+                wait_until(lambda: load.look() or is_stopped(ring.nodes[1]), "node 1 comes to a place")
                 load.wait_acks()
                 copies.append(read_output(ring))
                 ring.nodes[1].resume()
-                wait_until(lambda: is_stopped(ring.nodes[1]) or ring.is_healthy(), 20, "node 1 is back")
+                wait_until(lambda: is_stopped(ring.nodes[1]) or ring.is_healthy(), "node 1 is back")
             ring.wait_healthy()
             load.finish()
             end = read_output(ring)

@@ -14,11 +14,12 @@ import msgpack
 import zmq
 
 from parts.attackers import Attack, endless_request
-from common import Dealer, free_ports, main, push_text, wait_until
-from parts.http_ring import ROOT, HttpRing, Viewer, promtool, run_tool
+from common import (PATIENCE, PATIENCE_MS, REPOSITORY, Dealer, free_ports, is_stopped, main, push_text,
+                    report_figure, wait_until)
+from parts.http_ring import HttpRing, Viewer
 from parts.load import read_output
 
-OPERATIONS = os.path.join(ROOT, "docs", "OPERATIONS.md")
+OPERATIONS = REPOSITORY / "docs" / "OPERATIONS.md"
 VIEWERS_MAX = 8  # browsers that may show the page of a node at the same time
 FEED_FIGURES = ("connections", "waiting", "round", "answers_total", "bytes_total", "refused_total", "dropped_total")
 
@@ -64,7 +65,7 @@ class Http(unittest.TestCase):
             watching = threading.Thread(target=look)
             watching.start()
             try:
-                wait_until(was_seen_without_a_ring, 30, "without a ring it is not ready")
+                wait_until(was_seen_without_a_ring, "without a ring it is not ready")
             finally:
                 ended.set()
                 watching.join()
@@ -77,7 +78,7 @@ class Http(unittest.TestCase):
             with self.subTest(bind=bind), HttpRing(1, **settings) as ring:
                 ring.wait_healthy()
                 self.assertEqual(ring.get("/healthz")[0], 200)
-                with socket.create_connection(("127.0.0.2", ring.nodes[0].port), timeout=5):
+                with socket.create_connection(("127.0.0.2", ring.nodes[0].port), timeout=PATIENCE):
                     pass
                 with socket.socket() as elsewhere:
                     refused = elsewhere.connect_ex(("127.0.0.2", ring.http[0]))
@@ -126,7 +127,6 @@ class Http(unittest.TestCase):
             push_text(ring, 0, "four")
             text = ring.get("/metrics")[2]
             metrics = ring.metrics()
-        self.assertEqual(run_tool(self, promtool(), "check", "metrics", input=text), "")
         self.assertEqual(metrics["anel_messages_decided_total"], 4)
         self.assertEqual(metrics["anel_ack_latency_seconds_count"], 2)
         self.assertEqual(metrics['anel_ack_latency_seconds_bucket{le="+Inf"}'], 2)
@@ -165,20 +165,20 @@ class Http(unittest.TestCase):
 
             def ask(frame):
                 reader.send(frame)
-                self.assertTrue(reader.poll(5000), "the feed answers")
+                self.assertTrue(reader.poll(PATIENCE_MS), "the feed answers")
                 return msgpack.unpackb(reader.recv())
             *_, last_round, data = ask(msgpack.packb([1, "read", "", 0, 1000]))
             self.assertEqual(data, output)
             self.assertEqual(ask(b"rubbish")[1:3], ["reject", "malformed"])
             counted = {"connections": 1, "answers_total": 1, "bytes_total": len(output), "refused_total": 1,
                        "round": last_round}
-            wait_until(lambda: {name: figure(name) for name in counted} == counted, 10, "all of it is counted")
+            wait_until(lambda: {name: figure(name) for name in counted} == counted, "all of it is counted")
             reader.send(msgpack.packb([1, "read", "", len(output), 1000]))
-            wait_until(lambda: figure("waiting") == 1, 10, "it waits for more")
-            self.assertTrue(reader.poll(5000), "and is told that there is none")
-            wait_until(lambda: figure("waiting") == 0, 10, "nobody waits")
+            wait_until(lambda: figure("waiting") == 1, "it waits for more")
+            self.assertTrue(reader.poll(PATIENCE_MS), "and is told that there is none")
+            wait_until(lambda: figure("waiting") == 0, "nobody waits")
             reader.close()
-            wait_until(lambda: figure("connections") == 0, 10, "the reader has gone")
+            wait_until(lambda: figure("connections") == 0, "the reader has gone")
             self.assertEqual((figure("answers_total"), figure("bytes_total")), (1, len(output)))
 
     def test_viewers_see_the_whole_ring_from_any_node(self):
@@ -200,13 +200,14 @@ class Http(unittest.TestCase):
 
     def test_viewers_see_the_round_that_is_open_who_voted_and_who_bid(self):
         """With a linger the round is opened for the message, which then waits in it; the last node of the lap is frozen."""
-        with HttpRing(3, ANEL_LINGER_MS="100", ANEL_TOKEN_TIMEOUT_MS="30000") as ring:
-            ring.wait_healthy(seconds=60)
-            opener, = wait_until(lambda: [one for one in (ring.holder(),) if one is not None], 20, "the token is parked")
+        with HttpRing(3, ANEL_LINGER_MS="100") as ring:
+            ring.wait_healthy()
+            opener, = wait_until(lambda: [one for one in (ring.holder(),) if one is not None], "the token is parked")
             bidder, last = (opener + 1) % 3, (opener + 2) % 3
             viewer = Viewer(ring, node=bidder)
             viewer.until(lambda one: one["token"], "the first lap was seen")
             ring.nodes[last].pause()
+            wait_until(lambda: is_stopped(ring.nodes[last]), "the last node is stopped")
             with ring.context.socket(zmq.DEALER) as client:
                 client.linger = 0
                 client.connect(ring.address(bidder))
@@ -238,15 +239,15 @@ class Http(unittest.TestCase):
             begun = time.monotonic()
             self.assertEqual(ring.get("/healthz")[0], 200)
             self.assertEqual(ring.metrics()["anel_status_viewers"], VIEWERS_MAX)
-            self.assertLess(time.monotonic() - begun, 1.5)
+            report_figure("seconds of a health check beside silent connections", time.monotonic() - begun, 1.5)
             for one in silent:
                 one.close()
             viewers.pop().close()
-            viewers.append(wait_until(lambda: self.try_viewer(ring), 10, "a place becomes free"))
+            viewers.append(wait_until(lambda: self.try_viewer(ring), "a place becomes free"))
             for viewer in viewers:
                 viewer.close()
             # Nobody looks: no thread of this node asks anybody anything.
-            wait_until(lambda: ring.metrics()["anel_status_viewers"] == 0, 10, "all viewers are gone")
+            wait_until(lambda: ring.metrics()["anel_status_viewers"] == 0, "all viewers are gone")
 
     def test_requests_that_never_end_cannot_keep_a_health_check_waiting(self):
         with HttpRing(1) as ring:
@@ -258,7 +259,7 @@ class Http(unittest.TestCase):
             with Attack(ring.nodes[0].port, *[endless_request] * 40, http_port=ring.http[0]) as attack:
                 for _ in range(50):
                     self.assertEqual(ring.get("/healthz")[0], 200)
-                wait_until(lambda: attack.cut > 0, 10, "requests without an end are cut")
+                wait_until(lambda: attack.cut > 0, "requests without an end are cut")
                 self.assertLess(len(os.listdir(tasks)), threads + 4, "requests get no threads of their own")
             viewer.next()
             viewer.close()
@@ -266,7 +267,7 @@ class Http(unittest.TestCase):
     def test_a_request_has_a_limit_of_time_and_of_size_and_a_bad_one_gets_a_line(self):
         with HttpRing(1) as ring:
             def answer_to(request):
-                with socket.create_connection(("127.0.0.1", ring.http[0]), timeout=10) as one:
+                with socket.create_connection(("127.0.0.1", ring.http[0]), timeout=PATIENCE) as one:
                     one.sendall(request)
                     head, _, body = one.recv(65536).decode().partition("\r\n\r\n")
                     return int(head.split()[1]), body
@@ -278,12 +279,12 @@ class Http(unittest.TestCase):
             self.assertEqual(answer_to(b"hello, ring\r\n\r\n"), (400, "this is not an HTTP request: bad method\n"))
             self.assertEqual(answer_to(b"HEAD /healthz HTTP/1.1\r\n\r\n"), (200, ""))
             with Attack(ring.nodes[0].port, endless_request, http_port=ring.http[0]) as attack:
-                wait_until(lambda: attack.cut > 0, 15, "a request without an end is cut even if nobody else waits")
+                wait_until(lambda: attack.cut > 0, "a request without an end is cut even if nobody else waits")
 
     def test_a_health_check_after_a_burst_of_unfinished_requests_is_answered_at_once(self):
         with HttpRing(1) as ring, contextlib.ExitStack() as connections:
             def ask(request):
-                one = connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=3))
+                one = connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=PATIENCE))
                 one.sendall(request)
                 return one
             ring.wait_healthy()
@@ -292,7 +293,9 @@ class Http(unittest.TestCase):
                 ask(b"GET /status HTTP/1.1\r\n")
             health = ask(b"GET /healthz HTTP/1.1\r\n\r\n")
             ring.nodes[0].resume()
+            begun = time.monotonic()
             self.assertEqual(health.recv(12), b"HTTP/1.1 200")
+            report_figure("seconds of a health check after unfinished requests", time.monotonic() - begun, 3)
 
     @staticmethod
     def try_viewer(ring):

@@ -2,14 +2,14 @@
 has to read that starts again."""
 
 import os
+import time
 import unittest
 
-from common import BINARIES, Ring, main, wait_until
+from common import BINARIES, Ring, main, report_figure, wait_until
 from parts.load import Load, check, numbers_in
 
 SEGMENT_BYTES = 65536
-# The epoch must last: a busy machine is no reason to begin another.
-SETTINGS = {"ANEL_SEGMENT_BYTES": str(SEGMENT_BYTES), "ANEL_TOKEN_TIMEOUT_MS": "3000"}
+SETTINGS = {"ANEL_SEGMENT_BYTES": str(SEGMENT_BYTES)}
 ROUNDS = 6000
 NODES = 3
 SEGMENTS = 40       # at most: where a checkpoint takes long, the journal grows meanwhile
@@ -44,9 +44,9 @@ class Journal(unittest.TestCase):
                 for what, now in (("segments", len(segments)), ("bytes", sum(sizes)),
                                   ("checkpoints", len(numbers_in(ring, "checkpoint")))):
                     most[what] = max(most[what], now)
-                status = ring.status(0)  # none: the node was too busy to answer
-                return status is not None and status["round"] >= ROUNDS
-            wait_until(look, 240, f"{ROUNDS} rounds")
+                return ring.status(0)["round"]
+            for rounds in range(500, ROUNDS + 1, 500):
+                wait_until(lambda: look() >= rounds, f"{rounds} rounds")
             status = ring.status(0)
             self.assertEqual(status["epoch"], epoch, "all of it was one epoch")
             print(f"round {status['round']}, segments from {first} to {max(numbers_in(ring, 'journal'))}; at most {most}")
@@ -59,7 +59,9 @@ class Journal(unittest.TestCase):
             ring.nodes[1].kill()
             ring.nodes[1].start()
             load.start("at-who-was-away", [1])
-            load.wait_acks(1, BACK_WITHIN)
+            begun = time.monotonic()
+            load.wait_acks(1)
+            report_figure("seconds until a node is back", time.monotonic() - begun, BACK_WITHIN)
             load.finish()
             ring.wait_healthy()
             check(self, ring, load)

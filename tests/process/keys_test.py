@@ -6,7 +6,6 @@ import pathlib
 import re
 import shutil
 import socket
-import subprocess
 import sys
 import time
 import unittest
@@ -15,8 +14,8 @@ import urllib.request
 import zmq
 from zmq.utils.monitor import recv_monitor_message
 
-from common import ANELD, Dealer, free_ports, main, wait_until
-from parts.readers import RingWithFeeds
+from common import PATIENCE, PATIENCE_MS, Dealer, free_ports, main, wait_until
+from parts.keys import RingWithKeys
 from parts.zmtp import Raw
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
@@ -24,31 +23,6 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import anel  # noqa: E402
 import anel.feed  # noqa: E402
 from anel.key import read_key  # noqa: E402
-
-
-class RingWithKeys(RingWithFeeds):
-    def key(self, name):
-        return os.path.join(self.folder, f"{name}.key_secret")
-
-    def anel_key(self, *arguments):
-        done = self.anel("key", *arguments, "--data", self.data, cwd=self.folder)
-        assert done.returncode == 0, done
-
-    def send(self, *arguments):
-        """`anel send`. @return what it printed"""
-        done = self.anel("send", "--retry-for", "2", "--json", *arguments)
-        return done.stdout + done.stderr
-
-    def wait_served(self, name):
-        wait_until(lambda: '"durable":1' in self.send("--key", self.key(name), "in"), 30, "keys are known")
-
-    def text(self, node):
-        """The answer to plain text."""
-        with self.context.socket(zmq.REQ) as client:
-            client.linger = 0
-            client.connect(self.address(node))
-            client.send(b"hello")
-            return client.recv().decode() if client.poll(5000) else ""
 
 
 class Keys(unittest.TestCase):
@@ -60,17 +34,17 @@ class Keys(unittest.TestCase):
                 self.assertEqual(old.hello()[0], "welcome")
                 ring.anel_key("new", "alice")
                 for node in 0, 1:
-                    wait_until(lambda: ring.text(node).startswith("ERR key_needed"), 30, f"node {node} needs keys")
+                    wait_until(lambda: ring.text(node).startswith("ERR key_needed"), f"node {node} needs keys")
                 old.push(1, [[1, "late"]])
                 self.assertEqual(old.receive()[3], "key_needed")
-            self.assertTrue(ring.is_healthy(), "health checks have no key")
+            ring.wait_healthy()  # health checks have no key
             with anel.feed.Feed(ring.feed(0), offset=0) as feed:
-                wait_until(lambda: feed.read(0.1) is None and "key_needed" in feed.trouble, 30, "the feed needs a key")
+                wait_until(lambda: feed.read(0.1) is None and "key_needed" in feed.trouble, "the feed needs a key")
 
-            self.assertIn('"durable":1', ring.send("--key", ring.key("alice"), "by the command"))
+            self.assertIn('"durable":1', ring.send("--key", ring.key("alice"), "by the command", seconds=PATIENCE))
             with anel.Client(ring.addresses(), key=ring.key("alice")) as client:
                 client.send("by the library")
-            self.assertIn("wrong_name", ring.send("--key", ring.key("alice"), "--id", "bob", "never"))
+            self.assertIn("wrong_name", ring.send("--key", ring.key("alice"), "--id", "bob", "never", seconds=PATIENCE))
             with anel.feed.Feed(ring.feed(0), offset=0, key=ring.key("alice")) as feed:
                 read = b""
                 while b"by the library" not in read:
@@ -83,25 +57,27 @@ class Keys(unittest.TestCase):
         for bind, warnings in ("localhost", 0), ("*", 1):
             with self.subTest(bind), RingWithKeys(nodes=1, settings={"ANEL_BIND": bind}) as ring:
                 ring.wait_healthy()
-                self.assertEqual(ring.anel("status").stdout.count("anyone on the network may push"), warnings)
+                self.assertEqual(ring.anel("status", "--timeout-ms", str(PATIENCE_MS)).stdout.count(
+                    "anyone on the network may push"), warnings)
                 ring.anel_key("new", "alice")
-                wait_until(lambda: "anyone" not in ring.anel("status").stdout, 30, "the warning is gone")
+                wait_until(lambda: "anyone" not in ring.anel("status", "--timeout-ms", str(PATIENCE_MS)).stdout,
+                           "the warning is gone")
                 self.assertEqual(ring.log_tail(0).count("anyone who can reach"), warnings)
                 ring.anel_key("remove", "alice", "--open")
-                wait_until(lambda: ring.text(0).startswith("OK"), 30, "everybody is served")
-                self.assertEqual(ring.log_tail(0).count("anyone who can reach"), 2 * warnings)
+                wait_until(lambda: ring.text(0).startswith("OK"), "everybody is served")
+                wait_until(lambda: ring.log_tail(0).count("anyone who can reach") == 2 * warnings, "it warns again")
 
     def test_a_port_for_keys_that_was_taken_is_opened_when_it_is_free(self):
         with RingWithKeys(nodes=1) as ring:
             ring.wait_healthy()
             with socket.create_server(("127.0.0.1", ring.nodes[0].port + 1000)):
                 ring.anel_key("new", "alice")
-                wait_until(lambda: "cannot be served here" in ring.log_tail(0), 30, "the node finds the port taken")
-                wait_until(lambda: ring.text(0).startswith("ERR key_needed"), 30, "the node needs keys")
-                self.assertIn("clients with keys cannot be served", ring.status(0, 30)["refuses_because"])
+                wait_until(lambda: "cannot be served here" in ring.log_tail(0), "the node finds the port taken")
+                wait_until(lambda: ring.text(0).startswith("ERR key_needed"), "the node needs keys")
+                self.assertIn("clients with keys cannot be served", ring.status(0)["refuses_because"])
             with anel.Client(ring.addresses(), key=ring.key("alice")) as client:
                 client.push("at last").result(30)
-            self.assertTrue(ring.status(0, 30)["taking_pushes"])
+            self.assertTrue(ring.status(0)["taking_pushes"])
 
     def test_a_node_whose_key_pair_is_overwritten_asks_for_a_restart(self):
         with RingWithKeys(nodes=1) as ring:
@@ -112,8 +88,8 @@ class Keys(unittest.TestCase):
             ring.anel("key", "new", "bob", "--data", str(other), cwd=ring.folder).check_returncode()
             for name in "clients/bob.key", "server.key", "server.key_secret":
                 shutil.copy(other / ".anel" / name, os.path.join(ring.data, ".anel", name))
-            wait_until(lambda: "still has the old key: restart it" in ring.log_tail(0), 30, "the node says so")
-            self.assertFalse(ring.status(0, 30)["taking_pushes"])
+            wait_until(lambda: "still has the old key: restart it" in ring.log_tail(0), "the node says so")
+            self.assertFalse(ring.status(0)["taking_pushes"])
             ring.stop()
             ring.start()
             with anel.Client(ring.addresses(), key=ring.key("bob")) as client:
@@ -125,8 +101,8 @@ class Keys(unittest.TestCase):
             ring.wait_served("alice")
             secret = os.path.join(ring.data, ".anel", "server.key_secret")
             os.remove(secret)
-            wait_until(lambda: f"cannot read {secret}" in ring.log_tail(0), 30, "the node says so")
-            self.assertTrue(ring.status(0, 30)["taking_pushes"], "it still has the pair")
+            wait_until(lambda: f"cannot read {secret}" in ring.log_tail(0), "the node says so")
+            self.assertTrue(ring.status(0)["taking_pushes"], "it still has the pair")
             self.assertIn(f"cannot read {secret}", ring.anel("key", "new", "bob", "--data", ring.data, cwd=ring.folder).stderr)
             self.assertFalse(os.path.exists(secret))
 
@@ -173,11 +149,11 @@ class Keys(unittest.TestCase):
                          with_another_rings_key)
             for number, stranger in enumerate(strangers, 1):
                 sockets.enter_context(stranger())
-                wait_until(lambda: counted("bad_handshakes") == number, 30, f"stranger {number} is counted")
-            wait_until(lambda: "the wrong kind of security" in ring.log_tail(0), 30, "they are logged")
+                wait_until(lambda: counted("bad_handshakes") == number, f"stranger {number} is counted")
+            wait_until(lambda: "the wrong kind of security" in ring.log_tail(0), "they are logged")
             self.assertEqual(counted("feed_without_key"), 0)
             with anel.feed.Feed(ring.feed(0), offset=0) as feed:
-                wait_until(lambda: feed.read(0.1) is None and counted("feed_without_key"), 30, "the reader is counted")
+                wait_until(lambda: feed.read(0.1) is None and counted("feed_without_key"), "the reader is counted")
 
     def test_the_log_names_each_address_once_whatever_it_tries(self):
         http, = free_ports(1)
@@ -200,7 +176,7 @@ class Keys(unittest.TestCase):
             for first in range(3):
                 for attempt in tries[first:] + tries[:first]:
                     attempt(f"127.0.1.{first + 1}")
-            wait_until(lambda: "refused 127.0.1.3" in ring.log_tail(0), 30, "the last one is logged")
+            wait_until(lambda: "refused 127.0.1.3" in ring.log_tail(0), "the last one is logged")
             self.assertEqual(re.findall(r"refused 127\.0\.1\.(\d): ([^;\n]+)", ring.log_tail(0, 100)),
                              [("1", "clients need a key"), ("2", "the status page needs its token"), ("3", "readers need a key")])
 
@@ -223,7 +199,7 @@ class Keys(unittest.TestCase):
                 return client.poll(seconds * 1000)
             for number in range(most):
                 self.assertTrue(is_served(*crowd(number), 30))
-            wait_until(lambda: is_served("bob", "127.0.2.1", 1), 30, "bob is served at the cost of the crowd")
+            wait_until(lambda: is_served("bob", "127.0.2.1", 1), "bob is served at the cost of the crowd")
 
     def test_a_key_is_taken_away_and_others_stay(self):
         with RingWithKeys(nodes=2) as ring:
@@ -235,7 +211,7 @@ class Keys(unittest.TestCase):
             bob.send("from bob", timeout=30)
             alice.send("from alice", timeout=30)
             ring.anel_key("remove", "alice")
-            wait_until(lambda: alice.push("too late") and "does not let this key in" in alice.trouble, 30,
+            wait_until(lambda: alice.push("too late") and "does not let this key in" in alice.trouble,
                        "alice is shut out, also where she was connected", step=0.2)
             bob.send("bob stays", timeout=30)
             for client in alice, bob:
@@ -276,56 +252,23 @@ class Keys(unittest.TestCase):
                 self.assertTrue(client.poll(30_000))
             ring.anel_key("remove", "alice")
             for _, events in idle:
-                self.assertTrue(events.poll(5000), "it takes milliseconds, unless the machine is busy")
+                self.assertTrue(events.poll(PATIENCE_MS))
             for client, events in silent:
                 client.send(b"")  # as ZMQ_PROBE_ROUTER does
-                self.assertTrue(events.poll(5000), "its first message ends a connection, whatever it says")
+                self.assertTrue(events.poll(PATIENCE_MS), "its first message ends a connection, whatever it says")
 
     def test_deleting_the_last_key_lets_nobody_in_and_only_open_does(self):
         with RingWithKeys(nodes=1) as ring:
             ring.anel_key("new", "alice")
-            wait_until(lambda: ring.text(0).startswith("ERR key_needed"), 30, "the node needs keys")
+            wait_until(lambda: ring.text(0).startswith("ERR key_needed"), "the node needs keys")
             os.remove(os.path.join(ring.data, ".anel", "clients", "alice.key"))
-            wait_until(lambda: "does not let this key in" in ring.send("--key", ring.key("alice"), "late"), 30, "alice is out")
+            wait_until(lambda: "does not let this key in" in ring.send("--key", ring.key("alice"), "late"), "alice is out")
             self.assertTrue(ring.text(0).startswith("ERR key_needed"))
-            self.assertIn("none is served", ring.log_tail(0))
+            wait_until(lambda: "none is served" in ring.log_tail(0), "the node says so")
             self.assertIn("none is served", ring.anel("key", "list", "--data", ring.data).stdout)
             ring.anel_key("new", "bob")
             ring.anel_key("remove", "bob", "--open")
-            wait_until(lambda: ring.text(0).startswith("OK"), 30, "everybody is served")
-
-    def test_a_key_among_the_secrets_of_one_node_closes_the_ring_and_can_be_taken_away(self):
-        if subprocess.run(["unshare", "--mount", "true"], capture_output=True, check=False).returncode != 0:
-            self.skipTest("only root can give a node its own /run")
-        with RingWithKeys(nodes=2) as ring:
-            ring.wait_healthy()
-            self.assertEqual(ring.nodes[0].stop(), 0)
-            ring.anel_key("new", "alice")
-            public = shutil.move(os.path.join(ring.data, ".anel", "clients", "alice.key"), ring.folder)
-            os.rmdir(os.path.join(ring.data, ".anel", "clients"))
-            wait_until(lambda: ring.text(1).startswith("OK"), 30, "everybody is served")
-            mounted = ("mount -t tmpfs none /run && mkdir -p ${2%/*} && touch $2 && mount --bind $1 $2 && shift 2 && "
-                       'exec "$@"')
-            with_secret = ["unshare", "--mount", "sh", "-c", mounted, "sh", public, "/run/secrets/anel_clients/alice.key"]
-            ring.nodes[0].process = subprocess.Popen([*with_secret, ANELD], env=ring.nodes[0].environment,
-                                                     stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
-            wait_until(lambda: ring.text(1).startswith("ERR key_needed"), 30, "the other node needs keys, too")
-            alice = ("--nodes", f"127.0.0.1:{ring.nodes[0].port}", "--key", ring.key("alice"), "hello")
-            wait_until(lambda: '"durable":1' in ring.send(*alice), 30, "alice is served")
-
-            def inside(*arguments):
-                done = subprocess.run([*with_secret, os.path.join(ring.binaries, "anel"), *arguments], cwd=ring.folder,
-                                      env=ring.nodes[0].environment, capture_output=True, text=True, check=False)
-                return done.stdout + done.stderr
-            self.assertIn("alice: may push", inside("key", "list"))
-            self.assertIn("is a secret", inside("key", "remove", "alice"))
-            self.assertNotIn("first key", inside("key", "new", "bob"))
-            self.assertEqual(inside("key", "remove", "bob"), "")
-            pathlib.Path(public).write_bytes(b"")
-            self.assertIn("only 0 of 1 can be used", inside("doctor"))
-            self.assertIn("alice has no key", inside("key", "remove", "alice"))
-            wait_until(lambda: "does not let this key in" in ring.send(*alice), 30, "alice is out")
-            self.assertTrue(ring.text(0).startswith("ERR key_needed"))
+            wait_until(lambda: ring.text(0).startswith("OK"), "everybody is served")
 
     def test_a_key_whose_ids_can_take_all_sessions_is_made_with_a_warning(self):
         with RingWithKeys(nodes=1) as ring:

@@ -7,7 +7,7 @@ import subprocess
 import threading
 import unittest
 
-from common import BINARIES, Dealer, Ring, main, wait_until
+from common import BINARIES, Dealer, Ring, main, report_figure, wait_until
 
 MIB = 1024 * 1024
 BATCHES = 4
@@ -40,15 +40,14 @@ class Large(unittest.TestCase):
             client.hello()
             for number in range(1, 201):
                 client.push(number, [[1, b"x" * MIB]])
-                client.receive_ack(number, 60)
+                client.receive_ack(number)
             # 64 MiB are kept, and up to 32 have come since the last checkpoint.
-            wait_until(lambda: cached_bytes(os.path.join(ring.data, "output.txt")) < 128 * MIB, 30, "the rest has left")
+            wait_until(lambda: cached_bytes(os.path.join(ring.data, "output.txt")) < 128 * MIB, "the rest has left")
 
     def test_a_round_of_binary_megabytes_is_made_within_the_token_time_out(self):
         payloads = [bytes([control]) * MIB for control in (0x01, 0x80, 0x7f)]
         batch = [[1, payload] for payload in payloads]
-        # A machine that does not run the ring for a while must not cost it an epoch here.
-        with Ring(BINARIES, nodes=3, settings={"ANEL_TOKEN_TIMEOUT_MS": "10000"}) as ring:
+        with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             before = sum(map(seconds_with_the_token, ring.nodes))
             failed = []
@@ -59,7 +58,7 @@ class Large(unittest.TestCase):
                         self.assertEqual(client.hello()[0], "welcome")
                         for number in range(BATCHES):
                             client.push(1 + number * len(batch), batch)
-                            client.receive_ack((number + 1) * len(batch), 300)
+                            client.receive_ack((number + 1) * len(batch))
                 except AssertionError as error:
                     failed.append(error)
 
@@ -70,13 +69,13 @@ class Large(unittest.TestCase):
                 thread.join()
             self.assertEqual(failed, [])
             spent = sum(map(seconds_with_the_token, ring.nodes)) - before
-            self.assertLess(spent / (3 * BATCHES * len(batch)) * ROUND_MIB, TOKEN_TIMEOUT_S)
+            report_figure("seconds of the largest round", spent / (3 * BATCHES * len(batch)) * ROUND_MIB, TOKEN_TIMEOUT_S)
             for node in range(3):
                 written = [payload for one in ring.output().rounds for container, payload in one if container == node]
                 self.assertEqual(len(written), BATCHES * len(batch))
                 for at, payload in enumerate(written):
                     self.assertTrue(payload == b"\\x%02x" % payloads[at % 3][0] * MIB, f"message {at} of node {node}")
-            self.assertEqual(ring.stop(60), [0] * 3)
+            self.assertEqual(ring.stop(), [0] * 3)
 
 
 if __name__ == "__main__":

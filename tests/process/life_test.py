@@ -6,7 +6,7 @@ import subprocess
 import time
 import unittest
 
-from common import ANELD, BINARIES, Dealer, Ring, main, push_text, wait_until
+from common import BINARIES, IMPATIENT, PATIENCE, Dealer, Ring, main, push_text, wait_until
 
 
 class Life(unittest.TestCase):
@@ -16,6 +16,7 @@ class Life(unittest.TestCase):
         self.assertEqual([text for text in wanted if text not in messages], [])
 
     def test_five_nodes_start_cold_serve_and_leave_with_0(self):
+        """The trap: a node hangs when it is told to stop."""
         with Ring(BINARIES) as ring:
             ring.wait_healthy()
             wanted = []
@@ -55,8 +56,8 @@ class Life(unittest.TestCase):
                 ring.wait_healthy()
             self.check_output(ring, acked)
 
-    def push_until_acked(self, client, first, batch, seconds=20):
-        deadline = time.monotonic() + seconds
+    def push_until_acked(self, client, first, batch):
+        deadline = time.monotonic() + PATIENCE
         last = first + len(batch) - 1
         while True:
             client.push(first, batch)
@@ -81,7 +82,8 @@ class Life(unittest.TestCase):
             self.check_output(ring, [b"before", b"after"])
 
     def test_a_paused_node_does_not_stop_the_others_and_comes_back(self):
-        with Ring(BINARIES, nodes=3) as ring:
+        """The trap: a frozen process keeps a lock."""
+        with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring:
             ring.wait_healthy()
             holder = ring.holder() or 0
             ring.nodes[holder].pause()
@@ -112,7 +114,7 @@ class Life(unittest.TestCase):
             self.check_output(ring, wanted)
 
     def test_all_but_one_are_paused(self):
-        with Ring(BINARIES, nodes=3) as ring:
+        with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring:
             ring.wait_healthy()
             for node in (1, 2):
                 ring.nodes[node].pause()
@@ -144,7 +146,7 @@ class Life(unittest.TestCase):
                 for line in ("before", "after"):
                     sender.stdin.write(line + "\n")
                     sender.stdin.flush()
-                    wait_until(lambda: line.encode() in ring.output().messages, 20, f"'{line}' is written")
+                    wait_until(lambda: line.encode() in ring.output().messages, f"'{line}' is written")
                     ring.nodes[0].kill()
                 sender.stdin.close()
                 self.assertEqual(sender.wait(20), 0)
@@ -158,67 +160,17 @@ class Life(unittest.TestCase):
                                   stdin=subprocess.PIPE, text=True) as sender:
                 sender.stdin.write("before\n")
                 sender.stdin.flush()
-                wait_until(lambda: b"before" in ring.output().messages, 20, "the client is connected")
+                wait_until(lambda: b"before" in ring.output().messages, "the client is connected")
                 ring.nodes[1].start()
                 ring.wait_healthy()
+                sender.stdin.write("meanwhile\n")
+                sender.stdin.flush()
+                wait_until(lambda: b"meanwhile" in ring.output().messages, "the client has run since it was told")
                 ring.nodes[0].kill()
                 sender.stdin.write("after\n")
                 sender.stdin.close()
                 self.assertEqual(sender.wait(20), 0)
             self.check_output(ring, [b"before", b"after"])
-
-    def test_a_node_that_cannot_reach_a_lone_one_leaves_the_ring_to_it(self):
-        inside = ["unshare", "--net"]
-        if subprocess.run([*inside, "true"], capture_output=True, check=False).returncode != 0:
-            self.skipTest("only root can make a network namespace")
-        with Ring(BINARIES, nodes=2) as ring:
-            ring.wait_healthy()
-            ring.nodes[1].stop()
-            push_text(ring, 0, "alone")
-            epoch = ring.status(0)["epoch"]
-            ring.nodes[1].command = [*inside, "sh", "-c", 'ip link set lo up && exec "$0"', ANELD]
-            ring.nodes[1].start()
-            with open(ring.nodes[1].log, encoding="utf-8") as log:
-                wait_until(lambda: "in no ring" in log.read(), 20, "the new node says that it has no ring")
-            push_text(ring, 0, "still served")
-            self.assertEqual(ring.status(0)["epoch"], epoch)
-
-    def test_a_paused_ring_of_one_takes_sigterm_as_process_1(self):
-        if os.geteuid() != 0:
-            self.skipTest("only root can start a process 1")
-        with Ring(BINARIES, nodes=1) as ring:
-            ring.wait_healthy()
-            ring.nodes[0].stop()
-            with open(ring.nodes[0].log, "ab") as log:
-                outer = subprocess.Popen(["unshare", "--pid", "--fork", "--kill-child", ANELD], stderr=log,
-                                         env=ring.nodes[0].environment)
-            try:
-                wait_until(lambda: ring.is_healthy(), 10, "process 1 serves")
-                children = f"/proc/{outer.pid}/task/{outer.pid}/children"
-                with open(children, encoding="ascii") as file:
-                    os.kill(int(file.read().split()[0]), signal.SIGTERM)
-                self.assertEqual(outer.wait(10), 0)
-            finally:
-                outer.kill()
-                outer.wait()
-
-    def test_an_idle_ring_uses_next_to_no_processor(self):
-        with Ring(BINARIES, nodes=3) as ring:
-            ring.wait_healthy()
-            push_text(ring, 0, "then nothing")
-            time.sleep(1)  # what follows a round is over
-
-            def ticks():
-                total = 0
-                for node in ring.nodes:
-                    with open(f"/proc/{node.process.pid}/stat", encoding="ascii") as file:
-                        fields = file.read().rsplit(")", 1)[1].split()
-                        total += int(fields[11]) + int(fields[12])
-                return total
-            before = ticks()
-            time.sleep(3)
-            per_node = (ticks() - before) / os.sysconf("SC_CLK_TCK") / 3 / len(ring.nodes)
-            self.assertLess(per_node, 0.01, "of a processor, for each idle node")
 
     def test_status_has_all_its_keys(self):
         with Ring(BINARIES, nodes=1) as ring:

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Nodes whose names go on to other addresses while clients use them, as the names of containers that are made anew do.
 
 The names stand in an /etc/hosts that nobody but this test sees, so only root can run it.
@@ -6,31 +5,11 @@ The names stand in an /etc/hosts that nobody but this test sees, so only root ca
 
 import os
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-from common import BINARIES, Ring, main, wait_until
-
-INSIDE = "ANEL_TEST_INSIDE_NAMESPACE"
-SKIPPED = 77
-
-
-def enter():
-    """Starts this program once more, where it may change /etc/hosts; or ends it as skipped."""
-    if os.environ.get(INSIDE):
-        os.unlink(os.environ[INSIDE])  # it stands under /etc/hosts now
-        return
-    trial = subprocess.run(["unshare", "--mount", "mount", "--make-rprivate", "/"], capture_output=True, check=False)
-    if os.geteuid() != 0 or trial.returncode != 0:
-        print("skipped: only root can make a mount namespace")
-        sys.exit(SKIPPED)
-    with tempfile.NamedTemporaryFile("w", suffix=".hosts", delete=False) as hosts:
-        os.environ[INSIDE] = hosts.name
-    os.execvp("unshare", ["unshare", "--mount", "sh", "-c",
-                          'mount --make-rprivate / && mount --bind "$0" /etc/hosts && exec "$@"',
-                          hosts.name, *sys.orig_argv])
+from common import BINARIES, Ring, enter_namespaces, main, report_figure, wait_until
 
 
 class NamedRing(Ring):
@@ -74,10 +53,10 @@ class Names(unittest.TestCase):
                         ring.nodes[turn - 1].stop()
                         ring.move(turn - 1)
                         ring.nodes[turn - 1].start()
-                        ring.wait_healthy(seconds=60)
+                        ring.wait_healthy()
                     sender.stdin.write(f"line {turn}\n")
                     sender.stdin.flush()
-                    wait_until(lambda: b"line %d" % turn in ring.output().messages, 25, f"line {turn} is written")
+                    wait_until(lambda: b"line %d" % turn in ring.output().messages, f"line {turn} is written")
                 sender.stdin.close()
                 self.assertEqual(sender.wait(60), 0)
             finally:
@@ -94,9 +73,11 @@ class Names(unittest.TestCase):
             begun = time.monotonic()
             sent = ring.anel("send", "--nodes", f"nobody.test:5000,{ring.addresses()}", "x")
             self.assertEqual(sent.returncode, 0, sent.stderr)
-            self.assertLess(time.monotonic() - begun, 20)
+            report_figure("seconds of a send beside a name that does not exist", time.monotonic() - begun, 20)
 
 
 if __name__ == "__main__":
-    enter()
-    main(verbosity=2)
+    enter_namespaces("--mount")
+    with tempfile.NamedTemporaryFile(suffix=".hosts") as own_hosts:
+        subprocess.run(["mount", "--bind", own_hosts.name, "/etc/hosts"], check=True)
+        main()

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 from common import BINARIES, Dealer, Ring, main, push_text, wait_until
-from parts.load import Load, check, numbers_in, verify
+from parts.load import Load, numbers_in, verify
 
 SHORT_SEGMENTS = {"ANEL_SEGMENT_BYTES": "65536"}
 CHECKPOINT_ROUNDS = 9  # a checkpoint is made after so many rounds at most
@@ -99,7 +99,7 @@ class Outside(unittest.TestCase):
             with Dealer(ring, 0, "other", 1) as client:  # nobody will ack this
                 client.send("hello", "other", 1, 0)
                 # The holder notices first; the others may come upon a consequence, and be gone before it.
-                wait_until(lambda: any(not node.running and node.process.returncode == 12 for node in ring.nodes), 20,
+                wait_until(lambda: any(not node.running and node.process.returncode == 12 for node in ring.nodes),
                            "a node names what was done")
             ended = [node for node in ring.nodes if not node.running]
             for node in ended:
@@ -151,7 +151,7 @@ class Outside(unittest.TestCase):
                 client.hello()
                 for number in range(1, 100):
                     client.push(number, [[0, b"other"]])
-                    wait_until(lambda: client.socket.poll(0) or not all(node.running for node in ring.nodes), 20,
+                    wait_until(lambda: client.socket.poll(0) or not all(node.running for node in ring.nodes),
                                "an ack, or an end")
                     if not all(node.running for node in ring.nodes):
                         break
@@ -200,8 +200,8 @@ class Outside(unittest.TestCase):
             ring.nodes[2].kill()  # it finds nobody at its start, and the others find it
             self.goes_on(ring, 20)
 
-    # What is mapped and has no bytes any more cannot even be read (SIGBUS). Who looks at the file first names it, and who
-    # comes upon it by its map can say no more than that there is such a file.
+    # The trap: a file is shortened while it is mapped, and the process that reads it gets a signal (SIGBUS). A node that
+    # looks at the file first names it. One that comes upon it by its map can only say that there is such a file.
     def emptied(self, part, provoke):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
@@ -210,7 +210,7 @@ class Outside(unittest.TestCase):
             kept = copy_of(place)
             os.truncate(place, 0)
             provoke(ring)
-            wait_until(lambda: any(node.exit_code == 12 for node in ring.nodes), 20, "who comes upon it ends")
+            wait_until(lambda: any(node.exit_code == 12 for node in ring.nodes), "who comes upon it ends")
             for node in ring.nodes:
                 line = ring.log_tail(node.id).splitlines()[-1]
                 if node.exit_code == 12:
@@ -227,7 +227,7 @@ class Outside(unittest.TestCase):
         def write(ring):
             with Dealer(ring, 0, "other", 1) as client:
                 client.send("hello", "other", 1, 0)
-                wait_until(lambda: not all(node.running for node in ring.nodes), 20, "the holder comes upon it")
+                wait_until(lambda: not all(node.running for node in ring.nodes), "the holder comes upon it")
         self.emptied(newest_segment, write)
 
     def test_the_ledger_is_emptied(self):
@@ -235,6 +235,7 @@ class Outside(unittest.TestCase):
         self.emptied(lambda ring: ".anel/ledger", lambda ring: ring.nodes[2].kill())
 
     def test_the_checkpoints_are_removed(self):
+        """The trap: the folder of checkpoints is removed while the ring runs, and the journal is trimmed all the same."""
         for views, deed in ((1, shutil.rmtree), (3, shutil.rmtree), (3, lambda path: os.rename(path, path + ".old"))):
             with self.subTest(views=views):
                 self.checkpoints_are_removed(views, deed)
@@ -251,8 +252,8 @@ class Outside(unittest.TestCase):
                 ring.wait_healthy()
             self.push(ring, 10, known=10)
             due = ring.status(0)["round"] - CHECKPOINT_ROUNDS
-            wait_until(lambda: [one > due for one in numbers_in(ring, "checkpoint")] == [True], 20, "no checkpoint is due")
-            wait_until(lambda: len(numbers_in(ring, "journal")) == 1, 20, "the segments it covers are trimmed")
+            wait_until(lambda: [one > due for one in numbers_in(ring, "checkpoint")] == [True], "no checkpoint is due")
+            wait_until(lambda: len(numbers_in(ring, "journal")) == 1, "the segments it covers are trimmed")
             # A node that was late for the first view makes a second one, and that has a segment of its own.
             segment = numbers_in(ring, "journal")[0]
             self.assertTrue(segment > 1 or views == 1)
@@ -264,14 +265,14 @@ class Outside(unittest.TestCase):
                 acked = 20
                 while acked < 100 and all(node.running for node in ring.nodes):
                     client.push(acked + 1, [[0, b"%d" % (acked + 1)]])
-                    try:
-                        client.receive_ack(acked + 1, 1)
-                    except AssertionError:  # of a ring that lost who missed them
-                        break
+                    wait_until(lambda: client.socket.poll(0) or not all(node.running for node in ring.nodes),
+                               "an ack, or an end")
+                    if not client.socket.poll(0) or client.receive()[0] != "ack":
+                        break  # the ring has lost the node that missed them
                     acked += 1
             # The others may come upon a consequence.
             told = ".anel/checkpoint was removed or replaced while the ring ran: stop all nodes and put it back"
-            wait_until(lambda: any(told in ring.log_tail(node.id) and node.exit_code == 12 for node in ring.nodes), 20,
+            wait_until(lambda: any(told in ring.log_tail(node.id) and node.exit_code == 12 for node in ring.nodes),
                        "a node misses them")
             self.assertIn(segment, numbers_in(ring, "journal"))
             for node in ring.nodes:
@@ -318,7 +319,7 @@ class Outside(unittest.TestCase):
         with Ring(BINARIES, nodes=1, settings=SHORT_SEGMENTS) as ring:
             ring.wait_healthy()
             self.push(ring, 20)
-            wait_until(lambda: numbers_in(ring, "checkpoint"), 20, "a checkpoint")
+            wait_until(lambda: numbers_in(ring, "checkpoint"), "a checkpoint")
             node = ring.nodes[0]
             self.assertEqual(node.stop(), 0)
             kept = path_in(ring, "..", "kept")

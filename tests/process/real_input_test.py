@@ -1,16 +1,14 @@
-"""The package list of this machine, split over five clients at five nodes: each line once, in each client's order."""
+"""Real text, split over five clients at five nodes: each line once, in each client's order."""
 
 import os
 import re
-import shutil
 import subprocess
 import unittest
 
-from common import BINARIES, Ring, main
+from common import BINARIES, REPOSITORY, Ring, main
 from parts.load import verify
 
-LINES = 100_000
-LEAST = 10_000
+FOLDERS = ("client", "common", "docs", "ring", "tests")
 NAMED = {b"\n": rb"\n", b"\r": rb"\r", b"\t": rb"\t", b"\\": rb"\\"}
 # What the classic format does not show raw: control characters, U+2028 and U+2029, the backslash.
 UNSHOWN = re.compile("[\x00-\x1f\x7f-\x9f\u2028\u2029\\\\]|[\udc80-\udcff]")
@@ -24,34 +22,18 @@ def escaped(line):
     return UNSHOWN.sub(escape, line.decode("utf-8", "surrogateescape")).encode()
 
 
-def lines_of(*command):
-    if shutil.which(command[0]) is None:
-        return []
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as program:
-        lines = {}  # each once, in their order
-        for line in program.stdout:
-            lines.setdefault(line.rstrip(b"\n"))
-            if len(lines) >= LINES:
-                program.kill()
-                break
-        return list(lines)
-
-
-def package_list():
-    """Different lines; each names something real. Enough of them, or none."""
-    lines = lines_of("apt-cache", "dumpavail")
-    if len(lines) < LEAST:
-        fields = ("Package", "Version", "Maintainer", "Depends", "Description", "Conffiles", "db-fsys:Files")
-        lines = lines_of("dpkg-query", "-W", "-f", "".join(f"{field}: ${{{field}}}\n" for field in fields))
-    return lines if len(lines) >= LEAST else []
+def real_lines():
+    """The lines of this project's own pages and sources, each once. They have backslashes, and more than ASCII."""
+    paths = [*REPOSITORY.glob("*.md"), *(path for folder in FOLDERS for path in (REPOSITORY / folder).rglob("*"))]
+    texts = (path.read_bytes() for path in sorted(paths) if path.suffix in (".md", ".cpp", ".hpp", ".py"))
+    return list(dict.fromkeys(line for text in texts for line in text.split(b"\n")))
 
 
 class RealInput(unittest.TestCase):
     def parts(self, clients):
-        """The package list, a part for each client."""
-        lines = package_list()
-        if not lines:
-            self.skipTest("no package list of Debian here")
+        """A part of the lines for each client."""
+        lines = real_lines()
+        self.assertGreater(len(lines), 10_000)
         self.assertTrue(any(not line.isascii() for line in lines), "no line has more than ASCII")
         return [lines[start::clients] for start in range(clients)]
 

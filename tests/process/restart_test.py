@@ -42,7 +42,7 @@ class Restart(unittest.TestCase):
             def all_crashed():
                 load.look()
                 return not any(node.running for node in ring.nodes)
-            wait_until(all_crashed, 30, "all nodes have crashed")
+            wait_until(all_crashed, "all nodes have crashed")
             self.assertEqual({node.process.returncode for node in ring.nodes}, {77})
             verify(self, ring)
             for node in ring.nodes:

@@ -2,13 +2,14 @@
 feed get each byte once."""
 
 import glob
+import itertools
 import json
 import os
 import signal
 import unittest
 
-from common import Output, main, push_text, wait_until
-from parts.load import Load, arm, check, is_stopped, read_output, verify
+from common import IMPATIENT, Output, is_stopped, main, push_text, wait_until
+from parts.load import Load, arm, check, read_output, verify
 from parts.readers import ANEL, Program, RingWithFeeds
 
 # Where a holder or whoever enters the new file may stand: before, in and behind everything that gives it its name.
@@ -23,7 +24,7 @@ def finished(ring):
 class RotatingRing(RingWithFeeds):
     def __init__(self, nodes=3, **settings):
         short_files = {"ANEL_OUTPUT_BYTES": "20000", "ANEL_OUTPUT_SECONDS_MIN": "0"}
-        super().__init__(nodes, settings=dict(short_files, **settings))
+        super().__init__(nodes, settings=IMPATIENT | short_files | settings)
 
 
 class Readers:
@@ -88,7 +89,7 @@ class Makers:
         self.sleeper.process.send_signal(signal.SIGCONT)
         messages = [text.decode() for text in Output(output).messages]
         for one in (self.lines, self.sleeper):
-            wait_until(lambda one=one: len(messages_of(one.path)) >= len(messages), 60, f"{one.path} has each message")
+            wait_until(lambda one=one: len(messages_of(one.path)) >= len(messages), f"{one.path} has each message")
             test.assertEqual(messages_of(one.path), messages)
         check_rows(test, self.ring, self.rows)
         test.assertIsNone(self.export.process.poll(), self.export.errors)
@@ -101,7 +102,7 @@ def check_rows(test, ring, rows):
         if os.path.samefile(file, newest):
             continue  # it is about to lose the name
         path = os.path.join(rows, os.path.basename(file).replace(".txt", ".jsonl"))
-        wait_until(lambda path=path: os.path.exists(path), 30, f"{path} is exported")
+        wait_until(lambda path=path: os.path.exists(path), f"{path} is exported")
         with open(file, "rb") as written:
             test.assertEqual(messages_of(path), [text.decode() for text in Output(written.read()).messages])
 
@@ -160,21 +161,21 @@ class Rotation(unittest.TestCase):
                 arm(ring, 0, f"{place}={action}@{2 if place.startswith('grant') else 1}")
                 def reached():
                     return is_stopped(node) if action == "stop" else not node.running
-                wait_until(lambda: reached() or ring.is_healthy(), 20, "it joins")
+                wait_until(lambda: reached() or ring.is_healthy(), "it joins")
                 # Who opens the rounds begins the new files: where that is another, a new epoch decides anew who it is.
-                for turn in range(20):
-                    if reached():
-                        break
-                    other = ring.nodes[1 + turn % 2]
+                others = itertools.cycle(ring.nodes[1:])
+
+                def begin_another_epoch():
+                    other = next(others)
                     other.kill()
                     files = len(finished(ring))
-                    wait_until(lambda: reached() or len(finished(ring)) >= files + 2, 30, "an epoch goes on in new files")
+                    wait_until(lambda: reached() or len(finished(ring)) >= files + 2, "an epoch goes on in new files")
                     other.start()
-                    wait_until(lambda: reached() or ring.is_healthy(), 20, "the other one joins")
-                self.assertTrue(reached(), f"node 0 did not come to {place}")
+                    wait_until(lambda: reached() or ring.is_healthy(), "the other one joins")
+                wait_until(lambda: reached() or begin_another_epoch(), f"node 0 comes to {place}")
                 before = len(finished(ring))
                 load.wait_acks(20)
-                wait_until(lambda: len(finished(ring)) >= before + 2, 30, "the others went on in two more files")
+                wait_until(lambda: len(finished(ring)) >= before + 2, "the others went on in two more files")
                 if action == "stop":
                     node.environment.pop("ANEL_FAIL_POINTS")
                     node.resume()
@@ -196,7 +197,7 @@ class Rotation(unittest.TestCase):
                 files = finished(ring)
                 self.assertGreater(len(files), 2)
                 names = [os.path.basename(file).replace(".txt", ".jsonl") for file in files]
-                wait_until(lambda: os.path.isdir(rows) and set(names) <= set(os.listdir(rows)), 30, "all are exported")
+                wait_until(lambda: os.path.isdir(rows) and set(names) <= set(os.listdir(rows)), "all are exported")
             for file, name in zip(files, names):
                 with open(file, encoding="utf-8") as lines:
                     written = [line.rstrip("\n")[len("Mensagem: "):] for line in lines if line.startswith("Mensagem")]
@@ -251,7 +252,7 @@ class Rotation(unittest.TestCase):
             while len(finished(ring)) < 2:
                 push_text(ring, 0, "x" * 1000)
             with Program(ring, "watch", ANEL, "watch", ring.data, "--from", "start") as watch:
-                wait_until(lambda: watch.bytes == read_output(ring), 30, "all is shown")
+                wait_until(lambda: watch.bytes == read_output(ring), "all is shown")
 
                 def is_closed():
                     try:
@@ -259,7 +260,7 @@ class Rotation(unittest.TestCase):
                                        for link in glob.glob(f"/proc/{watch.process.pid}/fd/*"))
                     except FileNotFoundError:  # one was closed just now
                         return False
-                wait_until(is_closed, 30, "the first file is closed")
+                wait_until(is_closed, "the first file is closed")
 
 
 if __name__ == "__main__":

@@ -19,7 +19,7 @@ class Send(unittest.TestCase):
 
     def wait_for_more(self):
         before = len(self.ring.output().messages)
-        wait_until(lambda: len(self.ring.output().messages) > before + 200, 60, "messages are written", 0.1)
+        wait_until(lambda: len(self.ring.output().messages) > before + 200, "messages are written", step=0.1)
 
     def finish(self):
         """Each message must be in the output once, in the order of its thread. @return all else that the program said."""
@@ -63,7 +63,7 @@ class Command(unittest.TestCase):
         for number, arguments in enumerate((["--file", "/dev/stdin"], ["-"])):
             sender = self.start(*arguments)
             sender.stdin.write(b"one\n")
-            wait_until(lambda: len(self.ring.output().messages) > number, 60, "the line is written")
+            wait_until(lambda: len(self.ring.output().messages) > number, "the line is written")
             sender.terminate()
             self.assertIn(sender.wait(60), (1, 3))  # 3: the ack was still on its way
             self.assertIn(b"stopped before the end of the input", sender.stderr.read())

@@ -14,7 +14,10 @@ import tempfile
 import termios
 import urllib.request
 
-from common import BINARIES, Ring, free_ports, free_rows, main, push_text, unittest, wait_until
+import zmq
+
+from common import (ANELD, BINARIES, PATIENCE, PATIENCE_MS, Output, Ring, free_ports, free_rows, main, output_bytes,
+                    push_text, unittest, wait_until)
 
 ANEL = os.path.join(BINARIES, "anel")
 OPERATIONS = pathlib.Path(__file__).resolve().parent.parent.parent / "docs" / "OPERATIONS.md"
@@ -36,7 +39,8 @@ class Watching(unittest.TestCase):
         cls.ring.wait_healthy()
 
     def watch(self, *arguments, **options):
-        command = [ANEL, "status", "--watch", "--interval-ms", "50", "--nodes", self.ring.addresses(), *arguments]
+        command = [ANEL, "status", "--watch", "--interval-ms", "50", "--timeout-ms", str(PATIENCE_MS),
+                   "--nodes", self.ring.addresses(), *arguments]
         process = subprocess.Popen(command, **options)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
@@ -69,7 +73,7 @@ class Watching(unittest.TestCase):
             text += os.read(leader, 65536).decode()
             return until(text)
         try:
-            wait_until(read, 30, "the table is drawn")
+            wait_until(read, "the table is drawn")
             os.write(leader, b"\x03")
             self.assertEqual(watching.wait(20), 0)
         finally:
@@ -107,7 +111,7 @@ class Watching(unittest.TestCase):
         watching = self.watch(stdout=subprocess.PIPE, text=True)
         self.assertIn("ADDRESS", watching.stdout.readline())
         push_text(self.ring, 0, "one more")
-        wait_until(lambda: re.search(r" [1-9]\d* messages/s", watching.stdout.readline()), 60, "a rate above 0 is shown")
+        wait_until(lambda: re.search(r" [1-9]\d* messages/s", watching.stdout.readline()), "a rate above 0 is shown")
         watching.send_signal(signal.SIGINT)
         watching.wait(20)
         watching.stdout.close()
@@ -124,33 +128,40 @@ class Scripts(unittest.TestCase):
         without = {name for name in commands() if "--json" not in help_of(name)}
         self.assertEqual(without, PRINT_NO_DATA)
 
-    def test_a_ring_that_was_up_says_what_came_of_it(self):
-        with tempfile.TemporaryDirectory() as folder:
-            done = subprocess.run([ANEL, "up", "--json", "--nodes", "1", "--clients", "1", "--interval-ms", "0",
-                                   "--linger-ms", "0", "--seconds", "2", "--data", folder,
-                                   "--base-port", str(free_ports(1)[0])], capture_output=True, text=True, timeout=120, check=False)
-            self.assertEqual(done.returncode, 0, done.stderr)
-            told = json.loads(done.stdout)
-            self.assertEqual(told["endings"]["node 0"], "exit code 0")
-            self.assertGreater(told["messages"], 0)
-            output = pathlib.Path(folder, "output.txt").read_text(encoding="utf-8")
-            self.assertEqual(output.count("Container "), told["messages"])
+    def up_until(self, folder, nodes, condition):
+        """Runs `anel up` with a client for each node, until condition(port of the last node) holds. @return its JSON"""
+        ports = free_ports(nodes)
+        with subprocess.Popen([ANEL, "up", "--json", "--nodes", str(nodes), "--clients", str(nodes), "--interval-ms", "50",
+                               "--linger-ms", "0", "--data", folder, "--base-port", str(ports[0])],
+                              stdout=subprocess.PIPE, text=True) as up:
+            try:
+                wait_until(lambda: up.poll() is not None or condition(ports[-1]), "the ring has written enough")
+            finally:
+                up.send_signal(signal.SIGINT)
+            told = up.communicate(timeout=PATIENCE)[0]
+        self.assertEqual(up.returncode, 0)
+        return json.loads(told)
 
-    def test_a_ring_of_three_goes_on_with_seven_nodes_and_with_one(self):
-        with tempfile.TemporaryDirectory() as folder:
-            written = 0
-            for nodes in (3, 7, 1):
-                done = subprocess.run([ANEL, "up", "--json", "--nodes", str(nodes), "--clients", str(nodes), "--interval-ms", "50",
-                                       "--linger-ms", "0", "--seconds", "3", "--data", folder,
-                                       "--base-port", str(free_ports(nodes)[0])],
-                                      capture_output=True, text=True, timeout=120, check=False)
-                self.assertEqual(done.returncode, 0, done.stderr)
-                told = json.loads(done.stdout)
-                self.assertEqual({told["endings"][f"node {node}"] for node in range(nodes)}, {"exit code 0"})
-                written += told["messages"]
-                output = pathlib.Path(folder, "output.txt").read_text(encoding="utf-8")
-                self.assertEqual(output.count("Container "), written)
-                self.assertIn(f"Container {nodes - 1} ", output)
+    def test_a_ring_of_three_goes_on_with_seven_nodes_and_with_one_and_says_what_came_of_it(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        context = self.enterContext(zmq.Context())
+        written = 0
+
+        def new_messages():
+            return [message for one in Output(output_bytes(folder) or b"").rounds for message in one][written:]
+
+        def takes_text(port):
+            with context.socket(zmq.REQ) as client:
+                client.linger, client.rcvtimeo = 0, PATIENCE_MS
+                client.connect(f"tcp://127.0.0.1:{port}")
+                client.send(b"at the last node")
+                return client.recv().startswith(b"OK")
+        for nodes in (3, 7, 1):
+            told = self.up_until(folder, nodes, lambda port: new_messages() and takes_text(port))
+            self.assertEqual({told["endings"][f"node {node}"] for node in range(nodes)}, {"exit code 0"})
+            self.assertEqual(len(new_messages()), told["messages"])
+            self.assertIn((nodes - 1, b"at the last node"), new_messages())
+            written += told["messages"]
 
     def test_a_ring_that_is_up_shows_itself_in_a_browser(self):
         with tempfile.TemporaryDirectory() as folder:
@@ -158,7 +169,7 @@ class Scripts(unittest.TestCase):
             up = subprocess.Popen([ANEL, "up", "--nodes", "2", "--clients", "0", "--quiet", "--data", folder,
                                    "--base-port", str(clients), "--http-base-port", str(http)], stderr=subprocess.PIPE, text=True)
             self.addCleanup(up.wait)
-            self.addCleanup(up.kill)
+            self.addCleanup(up.send_signal, signal.SIGINT)
             told = [up.stderr.readline(), up.stderr.readline()]
             self.assertEqual(told[1], f"anel up: the ring in a browser: http://127.0.0.1:{http}/\n")
             for node in range(2):
@@ -193,7 +204,8 @@ class Scripts(unittest.TestCase):
             program = cells[0].strip("`") or program
             table.setdefault(program, set()).update(int(code) for code in cells[1].split(","))
         self.assertEqual(table.pop("all"), {0, 2})
-        table.pop("aneld")
+        said = subprocess.run([ANELD, "--help"], capture_output=True, text=True, check=True).stdout.split("Exit codes:")[1]
+        self.assertEqual(table.pop("aneld") - {134}, {int(code) for code in re.findall(r"(\d+) \w", said)} - {0, 2})
         helped = {}
         for name in commands():
             told = re.search(r"Exit codes?: (.*?)(\n\n|$)", help_of(name), re.DOTALL)
@@ -205,4 +217,4 @@ class Scripts(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    main(verbosity=2)
+    main()

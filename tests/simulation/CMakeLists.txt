@@ -7,26 +7,30 @@ target_link_libraries(simulation PUBLIC common ring_core trace_text fmt::fmt Thr
 add_executable(simulate main.cpp)
 target_link_libraries(simulate PRIVATE simulation CLI11::CLI11)
 
-# Sanitizers make these two eight times as slow, and see the same code in a fifth of the run.
+# Sanitizers make the simulator eight times as slow, and see the same code in fewer seeds.
 if(ANEL_SANITIZE)
-  set(large_rings 60)
-  set(rounds 20000)
+  set(seeds 300)
+  set(large_rings 20)
 else()
-  set(large_rings 300)
-  set(rounds 100000)
+  set(seeds 1000)
+  set(large_rings 30)
 endif()
 
-# ANEL_SIMULATION_SEEDS sets the number of seeds where none is named here; 10,000 without it.
-add_test(NAME simulation.all_faults COMMAND simulate --nodes 1..7 --faults all)
-add_test(NAME simulation.large_rings COMMAND simulate --seeds ${large_rings} --nodes 10..64 --faults all)
-add_test(NAME simulation.no_faults COMMAND simulate --seeds 50 --nodes 1..7 --faults none)
-add_test(NAME simulation.same_seed_same_history COMMAND simulate --seeds 20 --twice)
-add_test(NAME simulation.trace_can_be_read_back COMMAND simulate --seed 7 --nodes 3 --trace)
-add_test(NAME simulation.months_of_one_epoch COMMAND simulate --months ${rounds})
-add_test(NAME simulation.a_campaign_without_some_kind_of_fault_fails COMMAND simulate --seeds 1 --nodes 3 --faults none --every-kind)
-set_tests_properties(simulation.a_campaign_without_some_kind_of_fault_fails
-                     PROPERTIES PASS_REGULAR_EXPRESSION "too little happened: no fault of the kind 'power cut'")
-set_tests_properties(simulation.all_faults simulation.large_rings simulation.no_faults simulation.trace_can_be_read_back simulation.same_seed_same_history simulation.months_of_one_epoch
-                     simulation.a_campaign_without_some_kind_of_fault_fails
-                     PROPERTIES LABELS simulation)
-set_tests_properties(simulation.all_faults simulation.large_rings PROPERTIES TIMEOUT 900)
+anel_test(all_faults SANITIZED COMMAND simulate --seeds ${seeds} --nodes 1..7 --faults all)
+anel_test(large_rings SANITIZED COMMAND simulate --seeds ${large_rings} --nodes 10..64 --faults all)
+anel_test(no_faults SANITIZED COMMAND simulate --seeds 50 --nodes 1..7 --faults none)
+anel_test(same_seed_same_history SANITIZED COMMAND simulate --seeds 20 --twice)
+anel_test(trace_can_be_read_back SANITIZED COMMAND simulate --seed 7 --nodes 3 --trace)
+anel_test(months_of_one_epoch SANITIZED COMMAND simulate --months 20000)
+# So many seeds must meet every kind of fault.
+anel_test(every_kind_of_fault TIER full COMMAND simulate --seeds 10000 --nodes 1..7 --faults all)
+anel_test(many_large_rings TIER full COMMAND simulate --seeds 300 --nodes 10..64 --faults all)
+anel_test(more_months_of_one_epoch TIER full COMMAND simulate --months 100000)
+anel_test(campaign TIER release COMMAND simulate --seeds 100000 --nodes 1..7 --faults all)
+
+# The trap: tests pass because nothing happened.
+anel_test(missing_kind_of_fault COMMAND simulate --seeds 1 --nodes 3 --faults none --every-kind)
+if(NOT ANEL_SANITIZE)
+  set_tests_properties(simulation.missing_kind_of_fault
+                       PROPERTIES PASS_REGULAR_EXPRESSION "too little happened: no fault of the kind 'power cut'")
+endif()

@@ -2,17 +2,18 @@
 # The README's commands on bare releases of Debian, each in a root folder of its own. For root.
 #
 #   run.sh [RELEASE...]     `./dev up` until output.txt grows, then `./dev test`; without names on 12, 13 and unstable
-#   run.sh --short          the release of 12 and 13 that this machine does not run: a ring that writes, and the unit tests
+#   run.sh other            on the release of 12 and 13 that this machine does not run
 #
-# Bare roots are kept in ANEL_SYSTEMS_DIR (/var/cache/anel-systems) for the next time. Exit code 77: not root.
+# The tests run as a user who is not root, without a network, and with warnings as errors.
+# Bare roots are kept in build/systems for the next time. Exit code 77: not root.
 set -euo pipefail
 
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 sources=$(readlink -f "$here/../..")
-cache=${ANEL_SYSTEMS_DIR:-/var/cache/anel-systems}
+cache=$sources/build/systems
 
 say() { printf 'systems: %s\n' "$*"; }
-[ "$(id -u)" -eq 0 ] || { say "only root can make a bare root folder"; exit 77; }
+[ "$(id -u)" -eq 0 ] || { echo "skipped: only root can make a bare root folder"; exit 77; }
 
 # A new root of the release in $root, with git and these sources.
 prepare() {
@@ -27,15 +28,12 @@ prepare() {
     root=$(mktemp -d "$cache/run.XXXXXX")
     cp -a --reflink=auto "$bare/." "$root"
     cp -L /etc/resolv.conf /etc/hosts "$root/etc/"
-    mkdir "$root/root/anel"
+    mkdir "$root/srv/anel"
     tar -C "$sources" --exclude=./build --exclude='./shared_data/.anel' --exclude='./shared_data/*' -c . |
-        tar -C "$root/root/anel" -x
-    mkdir -p "$root/root/anel/shared_data"
+        tar -C "$root/srv/anel" -x
+    mkdir -p "$root/srv/anel/shared_data"
 }
-clean_up() {
-    [ -z "${kept:-}" ] || mv -T "$root/root/.ccache" "$kept" 2>/dev/null || true
-    [ -z "${root:-}" ] || rm -rf --one-file-system "$root"
-}
+clean_up() { [ -z "${root:-}" ] || rm -rf --one-file-system "$root"; }
 trap clean_up EXIT
 trap 'exit 143' TERM
 trap 'exit 130' INT
@@ -44,7 +42,7 @@ trap 'exit 130' INT
 within() {
     local alone=()
     if [ "$1" = --alone ]; then alone=(--alone); shift; fi
-    "$here/enter.sh" "${alone[@]}" "$root" bash -euc "cd /root/anel; $1"
+    "$here/enter.sh" "${alone[@]}" "$root" bash -euc "cd /srv/anel; export ANEL_WERROR=ON; $1"
 }
 
 # `./dev up`, until the file has a hundred lines; then Ctrl-C, which has to end it well.
@@ -58,31 +56,20 @@ first_ring='
     done
     kill -INT $!
     wait $! || { tail -n 40 /tmp/up.log; exit 1; }
-    build/*/bin/anel verify shared_data'
-
-if [ "${1:-}" = --short ]; then
-    # shellcheck source=/dev/null
-    case "$(. /etc/os-release && echo "${VERSION_CODENAME:-}")" in bookworm) release=trixie ;; *) release=bookworm ;; esac
-    prepare "$release"
-    # What the compiler made is kept, as it is outside. If two runs meet, the second one does without.
-    kept=$cache/$release.ccache
-    mv -T "$kept" "$root/root/.ccache" 2>/dev/null || mkdir "$root/root/.ccache"
-    within "./dev install build"
-    within --alone "
-        cmake --preset quick -DANEL_WERROR=ON -DANEL_TESTS=ON >/tmp/configure.log 2>&1 || { cat /tmp/configure.log; exit 1; }
-        nice -n 19 cmake --build --preset quick --parallel $(nproc) --target aneld anel tests/unit/all
-        $first_ring
-        ctest --test-dir build/quick -L unit --parallel 2 --output-on-failure --no-tests=error"
-    say "$release: passed"
-    exit
-fi
+    build/release/bin/anel verify shared_data'
+as_a_user='chown -R 12345:12345 . && HOME=/nowhere exec setpriv --reuid 12345 --regid 12345 --clear-groups'
 
 [ $# -gt 0 ] || set -- bookworm trixie sid
+if [ "$1" = other ]; then
+    # shellcheck source=/dev/null
+    case "$(. /etc/os-release && echo "${VERSION_CODENAME:-}")" in bookworm) set -- trixie ;; *) set -- bookworm ;; esac
+fi
 failed=()
 for release; do
     prepare "$release"
     say "$release: ./dev up"
-    if within "$first_ring" && say "$release: ./dev test" && within "./dev test"; then
+    if within "$first_ring" && say "$release: ./dev test" && within "./dev install test" &&
+        within --alone "$as_a_user ./dev test"; then
         say "$release: passed"
     else
         failed+=("$release")

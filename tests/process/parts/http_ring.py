@@ -1,30 +1,10 @@
 """A ring whose nodes have HTTP ports, and one who looks at it: for the tests of what people and machines see."""
 
 import json
-import os
-import shutil
-import subprocess
 import urllib.request
 
-from common import BINARIES, wait_until
+from common import BINARIES, PATIENCE, wait_until
 from ring import HttpRing as RingWithHttp
-
-ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..")
-
-
-def promtool():
-    path = os.pathsep.join([os.environ.get("PATH", ""), os.path.join(ROOT, "build", "tools", "usr", "bin")])
-    found = shutil.which("promtool", path=path)
-    if found is None:
-        raise AssertionError("promtool is not there: ./dev test gets it")
-    return found
-
-
-def run_tool(case, *command, **options):
-    """Fails with what the tool said, unless it was content."""
-    done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False, **options)
-    case.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-    return done.stdout + done.stderr
 
 
 class HttpRing(RingWithHttp):
@@ -36,7 +16,7 @@ class Viewer:
     """One that looks at the stream of a node."""
 
     def __init__(self, ring, node=0):
-        self.answer = urllib.request.urlopen(f"http://127.0.0.1:{ring.http[node]}/events", timeout=20)
+        self.answer = urllib.request.urlopen(f"http://127.0.0.1:{ring.http[node]}/events", timeout=PATIENCE)
 
     def next(self, kind="picture"):
         """The data of the next event of this kind."""
@@ -49,8 +29,8 @@ class Viewer:
                 return json.loads(line.removeprefix("data: "))
         raise AssertionError("the stream ended")
 
-    def until(self, condition, what, seconds=20):
-        return wait_until(lambda: (lambda seen: seen if condition(seen) else None)(self.next()), seconds, what)
+    def until(self, condition, what):
+        return wait_until(lambda: (lambda seen: seen if condition(seen) else None)(self.next()), what)
 
     def close(self):
         self.answer.close()

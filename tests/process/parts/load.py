@@ -13,7 +13,7 @@ import random
 import threading
 import time
 
-from common import Dealer, TimedOut, output_bytes, wait_until
+from common import PATIENCE, Dealer, TimedOut, output_bytes, wait_until
 
 FINAL = ("too_large", "malformed", "conflict", "session_retired")
 
@@ -22,7 +22,7 @@ class Pusher(threading.Thread):
     """One client with an outbox. `nodes`: where it may go, in this order, beginning with the first. `may_push`: a
     condition that it waits for before each new batch. `limit`: no new batch begins after so many messages."""
 
-    PATIENCE = 0.4  # s without an answer: the next node
+    NEXT_NODE_AFTER = 0.4  # s without an answer
 
     def __init__(self, ring, client_id, nodes, batch=3, filler=0, may_push=None, limit=math.inf):
         super().__init__(name=client_id, daemon=True)
@@ -60,7 +60,7 @@ class Pusher(threading.Thread):
 
     def answer(self, node):
         """Notes what the next answer says. @return its kind, or a reject's code; None: silence."""
-        if not node.socket.poll(int(self.PATIENCE * 1000)):
+        if not node.socket.poll(int(self.NEXT_NODE_AFTER * 1000)):
             return None
         kind, *fields = node.receive()
         if kind in ("ack", "welcome"):
@@ -87,7 +87,7 @@ class Pusher(threading.Thread):
                         time.sleep(0.002)
                         continue
                     if self.may_push:
-                        wait_until(self.may_push, 20, self.may_push.__name__, step=0.002)
+                        wait_until(self.may_push, self.may_push.__name__, step=0.002)
                     self.sent += self.batch
                 first = self.acked + 1
                 node.push(first, [[0, self.payload(number)] for number in range(first, self.sent + 1)])
@@ -125,7 +125,7 @@ class Load:
         for pusher in self.pushers:
             pusher.aborted = True
         for pusher in self.pushers:
-            pusher.join(10)
+            pusher.join(PATIENCE)
 
     def start(self, client_id, nodes, **options):
         pusher = Pusher(self.ring, client_id, nodes, limit=0 if self.on_demand else math.inf, **options)
@@ -143,7 +143,7 @@ class Load:
             if pusher.error is not None:
                 raise AssertionError(f"{pusher.client_id} failed") from pusher.error
 
-    def wait_acks(self, more=10, seconds=30):
+    def wait_acks(self, more=10):
         """Until every client has got `more` messages acked that it had not got acked before."""
         marks = {pusher: pusher.acked + more for pusher in self.pushers if not pusher.ending}
         if self.on_demand:
@@ -153,9 +153,9 @@ class Load:
         def reached():
             self.look()
             return all(pusher.acked >= mark for pusher, mark in marks.items())
-        wait_until(reached, seconds, f"{more} more acks for each client")
+        wait_until(reached, f"{more} more acks for each client")
 
-    def wait_reject(self, code, seconds=30):
+    def wait_reject(self, code):
         """Until every client was refused with `code` once more."""
         marks = {pusher: pusher.rejects.get(code, 0) for pusher in self.pushers}
         for pusher in self.pushers:
@@ -164,18 +164,18 @@ class Load:
         def reached():
             self.look()
             return all(pusher.rejects.get(code, 0) > mark for pusher, mark in marks.items())
-        wait_until(reached, seconds, f"each client is told {code}")
+        wait_until(reached, f"each client is told {code}")
 
-    def finish(self, seconds=30):
+    def finish(self):
         """No new messages; waits until all are acked."""
         for pusher in self.pushers:
             pusher.ending = True
-        deadline = time.monotonic() + seconds
+        deadline = time.monotonic() + PATIENCE
         for pusher in self.pushers:
             pusher.join(max(0.0, deadline - time.monotonic()))
             self.look()
             if pusher.is_alive():
-                raise TimedOut(f"{pusher.client_id}: {pusher.acked} of {pusher.sent} acked within {seconds} s")
+                raise TimedOut(f"{pusher.client_id}: {pusher.acked} of {pusher.sent} acked within {PATIENCE} s")
 
 
 def check(test, ring, load):
@@ -216,12 +216,3 @@ def arm(ring, node, points):
     if points:
         node.environment["ANEL_FAIL_POINTS"] = points
     node.start()
-
-
-def is_stopped(node):
-    """SIGSTOP has taken effect on the process; one that is gone, killed by another fault say, is not stopped."""
-    try:
-        with open(f"/proc/{node.process.pid}/stat", encoding="ascii") as file:
-            return file.read().rsplit(")", 1)[1].split()[0] == "T"
-    except (FileNotFoundError, ProcessLookupError):
-        return False

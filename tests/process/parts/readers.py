@@ -52,5 +52,5 @@ class Program:
         self.process.wait()
 
     def check(self, test, output):
-        wait_until(lambda: len(self.bytes) >= len(output), 30, f"{self.path} has {len(output)} bytes")
+        wait_until(lambda: len(self.bytes) >= len(output), f"{self.path} has {len(output)} bytes")
         test.assertTrue(self.bytes == output, f"{self.path}: {len(self.bytes)} bytes, {len(output)} were written")

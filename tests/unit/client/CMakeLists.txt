@@ -4,5 +4,4 @@ add_executable(unit_client main.cpp births_test.cpp session_test.cpp session_tro
                outbox_file_test.cpp outbox_copies_test.cpp options_test.cpp output_test.cpp status_test.cpp bench_summary_test.cpp feed_cursor_test.cpp
                export_test.cpp lookup_test.cpp shell_test.cpp disk.cpp ${CMAKE_SOURCE_DIR}/tests/bench/ring/summary.cpp)
 target_link_libraries(unit_client PRIVATE anel_client anel_command ring_core ring_inspect PkgConfig::zmq Boost::unit_test_framework ${CMAKE_DL_LIBS})
-add_test(NAME unit_client COMMAND unit_client)
-set_tests_properties(unit_client PROPERTIES LABELS unit TIMEOUT 300)
+anel_test(client SANITIZED COMMAND unit_client)

@@ -1,5 +1,6 @@
 // What is encoded is decoded as it was, every kind and every size of number.
 #include <boost/test/unit_test.hpp>
+#include <fstream>
 #include <set>
 
 #include "common/client_protocol.hpp"
@@ -147,6 +148,22 @@ BOOST_AUTO_TEST_CASE(a_frame_is_plain_text_unless_it_begins_like_msgpack_and_lik
                               encode_push("a", {1}, {1}, {{1, "x"}})}) {
         BOOST_TEST(!is_plain_text(frame));
     }
+}
+
+BOOST_AUTO_TEST_CASE(the_page_of_the_protocol_has_each_reject_code_and_says_whether_it_is_final) {
+    std::ifstream page{ANEL_DOCS "/PROTOCOL.md"};
+    std::string line;
+    while (std::getline(page, line) && !line.ends_with("Reject codes")) {
+    }
+    std::set<std::string> told;
+    while (std::getline(page, line) && !line.starts_with("## ")) {
+        if (line.starts_with("| `")) told.insert(line.substr(0, line.find(" | ", line.find(" | ") + 1)));
+    }
+    std::set<std::string> known;
+    for (const auto code : all_codes) {
+        known.insert("| `" + std::string{name_of(code)} + "` | " + (is_final(code) ? "yes" : "no"));
+    }
+    BOOST_TEST(told == known, boost::test_tools::per_element());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

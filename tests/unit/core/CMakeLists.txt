@@ -6,5 +6,4 @@ add_executable(unit_core main.cpp anonymous_test.cpp attack_test.cpp births_test
                ring_test.cpp ring_token_test.cpp round_builder_test.cpp schedules_test.cpp sessions_test.cpp
                shares_test.cpp token_handler_test.cpp unusual_form_test.cpp)
 target_link_libraries(unit_core PRIVATE ring_core nlohmann_json::nlohmann_json Boost::unit_test_framework)
-add_test(NAME unit_core COMMAND unit_core)
-set_tests_properties(unit_core PROPERTIES LABELS unit TIMEOUT 400)
+anel_test(core SANITIZED COMMAND unit_core)

@@ -29,15 +29,9 @@ add_executable(unit_ledger
   world/world.cpp)
 target_link_libraries(unit_ledger PRIVATE ring_inspect fail_points Boost::unit_test_framework)
 target_compile_definitions(unit_ledger PRIVATE BOOST_TEST_DYN_LINK)
-# Each call of a whole life dies, fails or loses its power: minutes of it, and hours under a sanitizer, which sees the
-# same code in the other suites. So these have a label that the sanitizers' runs leave out.
-set(exhaustive a_crash,after_a_power_cut,disk_faults)
-string(REPLACE "," ":!" others "!${exhaustive}")
-add_test(NAME ledger COMMAND unit_ledger --color_output=no --run_test=${others})
-add_test(NAME ledger.exhaustive COMMAND unit_ledger --color_output=no --run_test=${exhaustive})
-set_tests_properties(ledger PROPERTIES LABELS unit TIMEOUT 600)
-set_tests_properties(ledger.exhaustive PROPERTIES LABELS exhaustive TIMEOUT 900)
-set_tests_properties(ledger ledger.exhaustive PROPERTIES
-  # tsan waits a second at each exit of a process unless told otherwise.
-  # One seed, so that a run tells of the code and not of the seed; others by hand (docs/TESTING.md).
-  ENVIRONMENT "TSAN_OPTIONS=atexit_sleep_ms=0;ANEL_SEED=1732886394")
+anel_test(ledger SANITIZED COMMAND unit_ledger --run_test=!a_crash:!after_a_power_cut:!disk_faults)
+# Each call of a whole life dies, fails or loses its power. A sanitizer would take hours, and sees the same code above.
+anel_test(ledger.crashes COMMAND unit_ledger --run_test=a_crash)
+anel_test(ledger.power_cuts COMMAND unit_ledger --run_test=after_a_power_cut:!@adopted)
+anel_test(ledger.disk_faults COMMAND unit_ledger --run_test=disk_faults)
+anel_test(ledger.power_cuts_after_adoption TIER full COMMAND unit_ledger --run_test=@adopted)

@@ -220,7 +220,8 @@ BOOST_AUTO_TEST_CASE(the_ledger_goes_on_after_a_power_cut_at_any_point_whatever_
     campaign("", 1000);
 }
 
-BOOST_AUTO_TEST_CASE(the_ledger_goes_on_after_a_power_cut_if_adopted_output_ends_mid_line_near_the_end_of_a_block) {
+BOOST_AUTO_TEST_CASE(the_ledger_goes_on_after_a_power_cut_if_adopted_output_ends_mid_line_near_the_end_of_a_block,
+                     *boost::unit_test::label("adopted")) {
     campaign(std::string((std::size_t{1} << 20U) - 3000, 'x'), 300);
 }
 

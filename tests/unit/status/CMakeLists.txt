@@ -2,5 +2,4 @@
 add_executable(unit_status main.cpp ack_timer_test.cpp histogram_test.cpp http_access_test.cpp http_server_test.cpp
                observer_test.cpp output_tail_test.cpp picture_stream_test.cpp picture_test.cpp)
 target_link_libraries(unit_status PRIVATE ring_status Boost::unit_test_framework spdlog::spdlog Threads::Threads)
-add_test(NAME unit_status COMMAND unit_status)
-set_tests_properties(unit_status PROPERTIES LABELS unit TIMEOUT 60)
+anel_test(status SANITIZED COMMAND unit_status)

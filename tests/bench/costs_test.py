@@ -1,0 +1,59 @@
+"""Figures of memory and processor time that have a limit, and no test of behaviour beside them: `./dev bench --limits`."""
+
+import asyncio
+import os
+import sys
+import time
+import unittest
+
+from common import BINARIES, REPOSITORY, Dealer, Ring, report_figure
+
+sys.path.insert(0, str(REPOSITORY / "client" / "python"))
+
+import anel.aio  # noqa: E402
+
+
+def processor_seconds(node):
+    with open(f"/proc/{node.pid}/stat", encoding="ascii") as file:
+        return sum(map(int, file.read().rsplit(")", 1)[1].split()[11:13])) / os.sysconf("SC_CLK_TCK")
+
+
+def resident_mib(node):
+    with open(f"/proc/{node.pid}/statm", encoding="ascii") as file:
+        return int(file.read().split()[1]) * os.sysconf("SC_PAGESIZE") / 2**20
+
+
+class Costs(unittest.TestCase):
+    def test_an_idle_node_needs_little_memory_and_next_to_no_processor(self):
+        with Ring(BINARIES) as ring:
+            ring.wait_healthy()
+            with Dealer(ring, 0, "then nothing", 1) as client:
+                client.hello()
+                client.push(1, [[1, "one"]])
+                client.receive_ack(1)
+            time.sleep(1)  # what follows a round is over
+            before = sum(map(processor_seconds, ring.nodes))
+            time.sleep(3)
+            share = (sum(map(processor_seconds, ring.nodes)) - before) / 3 / len(ring.nodes)
+            report_figure("share of a processor for an idle node", share, 0.01)
+            report_figure("MiB of an idle node", max(map(resident_mib, ring.nodes)), 32)
+
+    def test_waiting_pushes_are_cancelled_as_cheaply_from_the_end_as_from_the_front(self):
+        async def cost(order):
+            client = anel.aio.Client("127.0.0.1:1", options=anel.Options(window_messages=1))
+            (await client.push("fills the window")).cancel()
+            pushes = [asyncio.create_task(client.push("waits")) for _ in range(30_000)]
+            for _ in range(2):  # turns of the loop until all of them wait
+                await asyncio.sleep(0)
+            begun = time.thread_time()
+            for push in order(pushes):
+                push.cancel()
+            await asyncio.wait(pushes)
+            with self.assertRaises(anel.Closed):
+                await client.close(0)
+            return time.thread_time() - begun
+        report_figure("times the cost from the front", asyncio.run(cost(reversed)) / asyncio.run(cost(iter)), 5)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,29 @@
+"""What the tests of the pages share."""
+
+import os
+import pathlib
+import socket
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
+
+import harness  # noqa: E402
+from harness import PATIENCE, REPOSITORY, wait_until  # noqa: E402,F401
+from ports import free_ports, free_rows  # noqa: E402,F401
+
+BINARIES = pathlib.Path(harness.BINARIES)
+
+
+def need_default_ports():
+    """The pages use the default ports. If a ring of somebody's runs there, a test must not write to it."""
+    for port in range(5000, 5006):
+        with socket.socket() as probe:
+            if probe.connect_ex(("127.0.0.1", port)) == 0:
+                raise unittest.SkipTest(f"another program listens at port {port}")
+
+
+def wait_healthy(nodes="127.0.0.1:5000..5004"):
+    asking = [BINARIES / "anel", "status", "--healthy", "--nodes", nodes]
+    wait_until(lambda: subprocess.run(asking, capture_output=True, check=False).returncode == 0, f"{nodes} are one ring")

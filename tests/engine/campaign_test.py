@@ -1,0 +1,39 @@
+"""Whole machines lose their network or their power, their disks hang, their nodes and servers are killed and frozen.
+ANEL_TURNS: how many faults (8), ANEL_SEED. Only root can make the machines (machines.py)."""
+
+import itertools
+import os
+import sys
+import unittest
+from functools import partial
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+
+from machines import BINARIES, MACHINES, MachineRing, enter_machines  # noqa: E402
+from common import main  # noqa: E402
+from disks import DiskRing, skip_without_disks  # noqa: E402
+from judge import fail_at_random  # noqa: E402
+
+# Longer than a ring waits for a node. No acks are demanded meanwhile: a server whose disk hangs may stay the leader of the
+# log for more than 90 s (seen with nats-server 2.15.1).
+HANG_SECONDS = 12
+
+
+class WholeMachines(DiskRing, MachineRing):
+    """Each has a network and a disk of its own."""
+
+
+class Campaign(unittest.TestCase):
+    def test_everything_fails_at_random(self):
+        with WholeMachines(BINARIES, ping_ms=0.2) as ring:
+            cut_off = [(partial(ring.cut, one), partial(ring.mend, one)) for one in range(MACHINES)]
+            power_cuts = [(partial(ring.cut_power, [one]), lambda: None) for one in range(MACHINES)]
+            disks = itertools.cycle(ring.disks)
+            hang = (lambda: next(disks).hang(HANG_SECONDS), lambda: None)
+            fail_at_random(self, ring, [*cut_off, *power_cuts, hang])
+
+
+if __name__ == "__main__":
+    skip_without_disks()
+    enter_machines()
+    main()

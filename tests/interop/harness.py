@@ -1,0 +1,54 @@
+"""What all tests in Python share: where the programs are, how a test waits, and how it says that it cannot run."""
+
+import os
+import pathlib
+import subprocess
+import sys
+import time
+
+REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
+BINARIES = os.path.abspath(os.environ.get("ANEL_BIN", REPOSITORY / "build" / "release" / "bin"))
+SEED = int(os.environ.get("ANEL_SEED", "1"))
+# Seconds that a test waits for something that must happen. It only ends a hang: no machine is meant to be this slow.
+PATIENCE = 120
+
+
+class TimedOut(AssertionError):
+    """A condition did not come true in time."""
+
+
+def wait_until(condition, what, step=0.01):
+    """Gives back the first true value of condition(), asked every `step` seconds; what: a sentence for the failure."""
+    deadline = time.monotonic() + PATIENCE
+    while True:
+        value = condition()
+        if value:
+            return value
+        if time.monotonic() > deadline:
+            raise TimedOut(f"not within {PATIENCE} s: {what}")
+        time.sleep(step)
+
+
+def report_figure(what, value, limit):
+    """Prints a figure that depends on how busy the machine is, such as a time. Only `./dev bench --limits` demands that
+    it keeps its limit."""
+    print(f"figure: {what}: {value:.3g}, at most {limit:.3g}", file=sys.stderr)
+    if "ANEL_LIMITS" in os.environ and value > limit:
+        raise AssertionError(f"{what}: {value:.3g} is more than {limit:.3g}")
+
+
+def skip_file(why):
+    """Ends this program, so that all its tests count as skipped."""
+    print(f"skipped: {why}")
+    sys.exit(77)
+
+
+def enter_namespaces(*flags):
+    """Starts this program once more under `unshare FLAGS`, so that what it mounts or connects ends with it. Or skips it."""
+    if "ANEL_TEST_IN_NAMESPACES" in os.environ:
+        return
+    trial = subprocess.run(["unshare", *flags, "true"], capture_output=True, check=False)
+    if trial.returncode != 0:
+        skip_file("only root can make namespaces" if os.geteuid() != 0 else "this machine lets nobody make namespaces")
+    os.environ["ANEL_TEST_IN_NAMESPACES"] = "1"
+    os.execvp("unshare", ["unshare", *flags, *sys.orig_argv])

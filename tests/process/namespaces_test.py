@@ -1,0 +1,92 @@
+"""Nodes in what containers are made of: a network, mounts or process numbers of their own. Only root can run it."""
+
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import tempfile
+import unittest
+
+from common import ANELD, BINARIES, PATIENCE, Ring, enter_namespaces, free_ports, main, push_text, wait_until
+from parts.keys import RingWithKeys
+from parts.readers import ANEL
+
+
+class Namespaces(unittest.TestCase):
+    def test_a_node_that_cannot_reach_a_lone_one_leaves_the_ring_to_it(self):
+        # The lone node may be silent for two time-outs before the other one rightly takes the ring.
+        with Ring(BINARIES, nodes=2, settings={"ANEL_TOKEN_TIMEOUT_MS": "2000"}) as ring:
+            ring.wait_healthy()
+            ring.nodes[1].stop()
+            push_text(ring, 0, "alone")
+            ring.wait_healthy([0])
+            epoch = ring.status(0)["epoch"]
+            ring.nodes[1].command = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$0"', ANELD]
+            with open(ring.nodes[1].log, encoding="utf-8") as log:
+                log.seek(0, os.SEEK_END)
+                ring.nodes[1].start()
+                wait_until(lambda: "in no ring" in log.read(), "the new node says that it has no ring")
+            push_text(ring, 0, "still served")
+            self.assertEqual(ring.status(0)["epoch"], epoch)
+
+    def test_a_node_that_is_process_1_ends_with_0_after_sigterm(self):
+        with Ring(BINARIES, nodes=1) as ring:
+            node = ring.nodes[0]
+            node.kill()
+            node.command = ["unshare", "--pid", "--fork", "--kill-child", ANELD]
+            node.start()
+            ring.wait_healthy()
+            with open(f"/proc/{node.pid}/task/{node.pid}/children", encoding="ascii") as file:
+                os.kill(int(file.read().split()[0]), signal.SIGTERM)
+            self.assertEqual(node.process.wait(PATIENCE), 0)
+
+    def test_doctor_and_watch_name_an_output_that_is_a_mount_of_its_own(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-mount-"))
+        output = pathlib.Path(folder, "output.txt")
+        output.touch()
+        subprocess.run(["mount", "--bind", output, output], check=True)
+        self.addCleanup(subprocess.run, ["umount", output], check=True)
+
+        def run(*words):
+            return subprocess.run([ANEL, *words], capture_output=True, text=True, timeout=PATIENCE, check=False)
+        doctor = run("doctor", "--port", str(free_ports(1)[0]), folder)
+        self.assertRegex(doctor.stdout, f"(?m)^fail +volume .*{output} is a mount of its own.*the whole folder {folder}")
+        self.assertEqual(doctor.returncode, 3)
+        self.assertIn(f"{output} is a mount of its own", run("watch", output, "--until-end").stderr)
+
+    def test_a_key_among_the_secrets_of_one_node_closes_the_ring_and_can_be_taken_away(self):
+        with RingWithKeys(nodes=2) as ring:
+            ring.wait_healthy()
+            self.assertEqual(ring.nodes[0].stop(), 0)
+            ring.anel_key("new", "alice")
+            public = shutil.move(os.path.join(ring.data, ".anel", "clients", "alice.key"), ring.folder)
+            os.rmdir(os.path.join(ring.data, ".anel", "clients"))
+            wait_until(lambda: ring.text(1).startswith("OK"), "everybody is served")
+            mounted = ("mount -t tmpfs none /run && mkdir -p ${2%/*} && touch $2 && mount --bind $1 $2 && shift 2 && "
+                       'exec "$@"')
+            with_secret = ["unshare", "--mount", "sh", "-c", mounted, "sh", public, "/run/secrets/anel_clients/alice.key"]
+            ring.nodes[0].process = subprocess.Popen([*with_secret, ANELD], env=ring.nodes[0].environment,
+                                                     stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+            wait_until(lambda: ring.text(1).startswith("ERR key_needed"), "the other node needs keys, too")
+            alice = ("--nodes", f"127.0.0.1:{ring.nodes[0].port}", "--key", ring.key("alice"), "hello")
+            wait_until(lambda: '"durable":1' in ring.send(*alice), "alice is served")
+
+            def inside(*arguments):
+                done = subprocess.run([*with_secret, os.path.join(ring.binaries, "anel"), *arguments], cwd=ring.folder,
+                                      env=ring.nodes[0].environment, capture_output=True, text=True, check=False)
+                return done.stdout + done.stderr
+            self.assertIn("alice: may push", inside("key", "list"))
+            self.assertIn("is a secret", inside("key", "remove", "alice"))
+            self.assertNotIn("first key", inside("key", "new", "bob"))
+            self.assertEqual(inside("key", "remove", "bob"), "")
+            pathlib.Path(public).write_bytes(b"")
+            self.assertIn("only 0 of 1 can be used", inside("doctor"))
+            self.assertIn("alice has no key", inside("key", "remove", "alice"))
+            wait_until(lambda: "does not let this key in" in ring.send(*alice), "alice is out")
+            self.assertTrue(ring.text(0).startswith("ERR key_needed"))
+
+
+if __name__ == "__main__":
+    enter_namespaces("--mount")
+    main()

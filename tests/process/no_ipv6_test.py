@@ -1,0 +1,30 @@
+"""Nodes on a machine that has no IPv6, and two addresses of IPv4. Only root can make it."""
+
+import subprocess
+import unittest
+
+import addresses_test
+from common import BINARIES, Ring, enter_namespaces, main
+
+FIRST, SECOND = "10.99.0.1", "10.99.0.2"
+NETWORK = ("ip link set lo up && echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6 && "
+           "ip link add first type veth peer name other && ip link set first up && ip link set other up && "
+           f"ip address add {FIRST}/24 dev first && ip address add {SECOND}/24 dev first")
+
+
+class WithoutIpv6(unittest.TestCase):
+    assert_reached = addresses_test.Addresses.assert_reached
+    test_over_ipv4 = addresses_test.Addresses.test_over_ipv4
+
+    def test_nodes_that_listen_at_the_second_address_find_each_other(self):
+        class Second(Ring):
+            def address(self, node):
+                return f"tcp://{SECOND}:{self.nodes[node].port}"
+        with Second(BINARIES, nodes=2, settings={"ANEL_BIND": SECOND}) as ring:
+            ring.wait_healthy()
+
+
+if __name__ == "__main__":
+    enter_namespaces("--net")
+    subprocess.run(NETWORK, shell=True, check=True)
+    main()

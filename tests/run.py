@@ -1,0 +1,255 @@
+"""Builds and runs the tests of a tier, and says what came of them. docs/TESTING.md has more.
+
+  ./dev test            everything that proves the ring on one machine
+  ./dev test full       that, each real part once, and the address sanitizer
+  ./dev test release    that, the other Debian, models, mutants, fuzzers, campaigns and the thread sanitizer
+
+Names after the tier choose tests: `unit` is all unit tests, `process.life` is one test, `asan:unit.core` is one with the
+address sanitizer, and `asan:` is all of those.
+
+Exit codes: 0 no test failed, 1 a test or the build failed, 2 usage, 130 interrupted.
+"""
+
+import argparse
+import contextlib
+import ctypes
+import json
+import os
+import pathlib
+import random
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import xml.etree.ElementTree as xml
+from dataclasses import dataclass
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+BUILD = ROOT / "build"
+LEFT_BEHIND = BUILD / "failed"  # the folders of tests that failed
+# Each tier adds the tests with its label, and perhaps a preset. `limits` is `./dev bench --limits`.
+TIERS = {"quick": "release", "full": "asan", "release": "tsan"}
+FOR_TESTS = ("ANEL_SEED", "ANEL_TURNS", "ANEL_WERROR", "ANEL_ENGINE_DIR", "ANEL_REWRITE", "ANEL_POWER_CUT_SAMPLES")
+
+
+@dataclass
+class Result:
+    name: str
+    verdict: str  # passed, failed or skipped
+    seconds: float
+    output: str
+
+    def skips(self):
+        """(what, why) of this test, or of those of its cases that were skipped."""
+        said = re.findall(r"^skipped: (.*)", self.output, re.MULTILINE)
+        if self.verdict == "skipped":
+            return [(self.name, said[0] if said else "it does not say why")]
+        cases = [line.split(": ", 1) for line in said]  # of Boost.Test
+        cases += re.findall(r"^ *(\w+) \(.*(?:\n(?! *\w+ \().*)?\.\.\. skipped ['\"](.*)['\"]$", self.output, re.MULTILINE)
+        return [(f"{self.name}, {case[0]}", case[-1]) for case in cases]
+
+    def failed_case(self):
+        """The first one, as unittest or Boost.Test names it; empty: neither does."""
+        found = re.search(r'^(?:FAIL|ERROR): (\w+)|error: in "([^"]+)"', self.output, re.MULTILINE)
+        return found[found.lastindex] if found else ""
+
+
+def dev(*words):
+    if subprocess.run([ROOT / "dev", *words], check=False).returncode != 0:
+        sys.exit(f"dev test: no test was run, because this failed: ./dev {' '.join(words)}")
+
+
+def prefix_of(preset):
+    return "" if preset == "release" else f"{preset}:"
+
+
+def is_chosen(test, names):
+    return not names or any(test == name or test.startswith(name if name.endswith(":") else name + ".") for name in names)
+
+
+def tests_of(preset):
+    """{name: labels} of all tests of a preset."""
+    listed = json.loads(subprocess.check_output(["ctest", "--test-dir", BUILD / preset, "--show-only=json-v1"]))
+    return {prefix_of(preset) + test["name"]: one["value"]
+            for test in listed["tests"] for one in test["properties"] if one["name"] == "LABELS"}
+
+
+def prepare(options):
+    """Installs and builds, all before the first test begins. @return {preset: names of its tests that are to run}"""
+    if options.tier == "limits":
+        labels, presets = {"limits"}, ["release"]
+    else:
+        tiers = list(TIERS)[:list(TIERS).index(options.tier) + 1]
+        labels, presets = set(tiers[-1:] if options.rest else tiers), [TIERS[tier] for tier in tiers]
+    if options.names:
+        named = {name.split(":")[0] if ":" in name else "release" for name in options.names}
+        presets = [preset for preset in presets if preset in named]
+    if options.tier != "quick":
+        dev("install-tier", options.tier)
+    known = {}
+    for preset in presets:
+        dev("compile", preset, "all", *(["full"] if preset == "release" and options.tier != "quick" else []))
+        known[preset] = tests_of(preset)
+    chosen = {preset: [test for test, has in tests.items() if labels & set(has) and is_chosen(test, options.names)]
+              for preset, tests in known.items()}
+    for name in options.names:
+        if not any(is_chosen(test, [name]) for tests in chosen.values() for test in tests):
+            tiers = [tier for tier in TIERS for tests in known.values() if tier in tests.get(name, [])]
+            way = f"run ./dev test {tiers[0]} {name}" if tiers else "--list names those that it has"
+            print(f"dev test: this tier has no test '{name}'; {way}", file=sys.stderr)
+            sys.exit(2)
+    return chosen
+
+
+def environment_for(tier, folder):
+    """That of the caller, without what would send a test to somebody's ring or to a proxy."""
+    environment = {name: value for name, value in os.environ.items()
+                   if name in FOR_TESTS or not name.startswith("ANEL_") and name not in ("ID", "PORT", "CLUSTER_PORT")}
+    environment["no_proxy"] = ",".join(filter(None, [os.environ.get("no_proxy"), "127.0.0.1,localhost,::1"]))
+    environment.update(TMPDIR=folder, BOOST_TEST_COLOR_OUTPUT="no",
+                       TSAN_OPTIONS=f"suppressions={ROOT}/tests/tsan.supp:log_path={folder}/race:atexit_sleep_ms=0")
+    if tier == "limits":
+        environment["ANEL_LIMITS"] = "1"
+    return environment
+
+
+def run_ctest(preset, tests, tier, environment):
+    """Shows a line for each test that ends, and the output of one that fails. @return the Results"""
+    report, prefix = BUILD / preset / "report.xml", prefix_of(preset)
+    report.unlink(missing_ok=True)
+    # Tests of processes wait for most of their time, so more run at once than there are processors.
+    at_once = 1 if tier == "limits" else (3 if tier == "quick" else 2) * len(os.sched_getaffinity(0))
+    names = "|".join(re.escape(test.removeprefix(prefix)) for test in tests)
+    command = ["ctest", "--test-dir", BUILD / preset, "--tests-regex", f"^({names})$", "--parallel", str(at_once),
+               "--timeout", str(6 * 3600 if tier == "release" else 1200), "--output-junit", report, "--output-on-failure",
+               "--test-output-size-passed", "1000000", "--test-output-size-failed", "1000000"]
+    print(f"== running {len(tests)} tests of {preset}", flush=True)
+    with subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          text=True, errors="replace") as ctest:
+        try:
+            for line in ctest.stdout:
+                if re.match(r"\d+% tests passed", line):
+                    break  # the closing lines are ours
+                if not re.match(r" +Start +\d+: |Internal ctest |Test project ", line):
+                    print(re.sub(r"^( *\d+/\d+) Test +#\d+: ", rf"\1 {prefix}", line), end="", flush=True)
+            ctest.communicate()
+        finally:
+            ctest.terminate()
+    return [result_of(case, prefix) for case in xml.parse(report).iter("testcase")]
+
+
+def result_of(case, prefix):
+    # ctest also says "not run" of a test whose program is missing, and that is a failure.
+    skipped = any(one.get("message") == "SKIP_RETURN_CODE=77" for one in case.iter("skipped"))
+    verdict = "passed" if case.get("status") == "run" else "skipped" if skipped else "failed"
+    return Result(prefix + case.get("name"), verdict, float(case.get("time")), case.findtext("system-out") or "")
+
+
+def reap(*_):
+    """As process 1 does: until then a child that has ended still counts as a process."""
+    with contextlib.suppress(ChildProcessError):
+        while os.waitpid(-1, os.WNOHANG)[0]:
+            pass
+
+
+def end_children():
+    """Ends what tests have left running. They get some seconds to take down what they have started themselves."""
+    kill_at, told = time.monotonic() + 40, set()
+    while children := list(map(int, pathlib.Path(f"/proc/self/task/{os.getpid()}/children").read_text().split())):
+        for child in children:
+            with contextlib.suppress(ProcessLookupError):
+                if child not in told:
+                    told.add(child)
+                    os.kill(child, signal.SIGTERM)
+                    os.kill(child, signal.SIGCONT)
+                elif time.monotonic() > kill_at:
+                    os.kill(child, signal.SIGKILL)
+        time.sleep(0.02)
+
+
+@contextlib.contextmanager
+def nothing_left_behind():
+    """Gives a folder for temporary files. Afterwards it is gone, and so is every process that was started meanwhile."""
+    ctypes.CDLL(None).prctl(36, 1)  # PR_SET_CHILD_SUBREAPER: a process whose parent has ended becomes our child
+    signal.signal(signal.SIGCHLD, reap)
+    folder = tempfile.mkdtemp(prefix="anel-test-")
+    os.chmod(folder, 0o755)  # some tests become another user
+    try:
+        yield folder
+    finally:
+        for number in (signal.SIGINT, signal.SIGTERM):
+            signal.signal(number, signal.SIG_IGN)
+        end_children()
+        subprocess.run(["rm", "-rf", "--one-file-system", folder], check=False)
+
+
+def close(results, tier, seconds):
+    """Prints the closing lines."""
+    print("== the slowest")
+    for result in sorted(results, key=lambda one: -one.seconds)[:10]:
+        print(f"{result.seconds:7.1f} s  {result.name}")
+    if tier == "limits":
+        print("== figures")
+        for result in results:
+            for figure in re.findall(r"figure: (.*)", result.output):
+                print(f"  {result.name}: {figure}")
+    if skips := [skip for result in results for skip in result.skips()]:
+        print("== skipped")
+        for what, why in dict.fromkeys(skips):
+            print(f"  {what}: {why}")
+    if failed := [result for result in results if result.verdict == "failed"]:
+        print(f"== failed; their folders are in {LEFT_BEHIND.relative_to(ROOT)}, and each command runs one again")
+        seed = f"ANEL_SEED={os.environ['ANEL_SEED']} " if "ANEL_SEED" in os.environ else ""
+        verb = {"quick": "test", "limits": "bench --limits"}.get(tier, f"test {tier}")
+        for result in failed:
+            case = result.failed_case()
+            print(f"  {seed}./dev {verb} {result.name}" + (f"    # {case}" if case else ""))
+    print(f"== {tier}, after {int(seconds) // 60} min {int(seconds) % 60} s")
+    print(", ".join(f"{sum(one.verdict == word for one in results)} {word}" for word in ("passed", "failed", "skipped")))
+
+
+def parse():
+    parser = argparse.ArgumentParser(prog="./dev test", usage="./dev test [full|release] [NAME...] [--rest] [--list]",
+                                     description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("names", nargs="*", help=argparse.SUPPRESS)
+    parser.add_argument("--rest", action="store_true", help="only what this tier adds to the one before")
+    parser.add_argument("--list", action="store_true", help="builds, and prints the names of the tests")
+    options = parser.parse_intermixed_args()
+    options.tier = options.names.pop(0) if options.names and options.names[0] in (*TIERS, "limits") else "quick"
+    return options
+
+
+def main():
+    begun, options = time.monotonic(), parse()
+    chosen = prepare(options)
+    if options.list:
+        print(*(test for tests in chosen.values() for test in tests), sep="\n")
+        return 0
+    if options.tier == "release":  # the other tiers have fixed seeds
+        print(f"== ANEL_SEED={os.environ.setdefault('ANEL_SEED', str(random.randrange(2**31)))}")
+    shutil.rmtree(LEFT_BEHIND, ignore_errors=True)
+    with nothing_left_behind() as folder:
+        environment = environment_for(options.tier, folder)
+        results = [result for preset, tests in chosen.items() if tests
+                   for result in run_ctest(preset, tests, options.tier, environment)]
+        # A node that a test kills in the end cannot tell by its exit code that it had a race.
+        if races := [path.read_text(errors="replace") for path in pathlib.Path(folder).glob("race.*")]:
+            print(*races, sep="\n")
+            results.append(Result("tsan:", "failed", 0, ""))
+        has_failed = any(result.verdict == "failed" for result in results)
+        if has_failed:
+            subprocess.run(["cp", "-a", "--one-file-system", folder, LEFT_BEHIND], check=False)
+    close(results, options.tier, time.monotonic() - begun)
+    return 1 if has_failed else 0
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        print("dev test: interrupted", file=sys.stderr)
+        sys.exit(130)
