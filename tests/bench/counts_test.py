@@ -180,14 +180,14 @@ class Counts(unittest.TestCase):
         self.assertGreaterEqual(int(calls["statx"]), 100)
         self.assertLess(sum(int(calls.get(name, 0)) for name in ("stat", "fstat", "newfstatat")), 100)
 
-    def test_a_message_that_is_a_round_of_its_own(self):
+    def test_a_message_that_is_a_round_of_its_own_costs_no_more_than_its_bounds(self):
         costs = self.counted(lambda: push_single(self.clients[0], 100), 100)
         self.check(costs, BOUNDS["single"])
         # The same counts, held against the other bounds: those do tell a ring that gathers nothing.
         for what, cost in costs.items():
             self.assertGreater(cost, BOUNDS["batched"][what], f"{what} in batches: the bound lets too much pass")
 
-    def test_messages_in_batches(self):
+    def test_messages_in_batches_cost_no_more_than_their_bounds(self):
         self.check(self.counted(lambda: push_batched(self.clients, 40, BATCH), 3 * 40 * BATCH), BOUNDS["batched"])
 
 

@@ -39,11 +39,11 @@ class Musts(unittest.TestCase):
     def verdicts(self, results):
         return {must.what: must.verdict for must in musts.all_musts(results)}
 
-    def test_what_is_reached_passes_and_what_is_not_fails(self):
+    def test_a_target_that_is_reached_passes_and_one_that_is_missed_fails(self):
         self.assertEqual(self.verdicts(made_up(1_000_000))["100 B messages"], "PASS")
         self.assertEqual(self.verdicts(made_up(999_999))["100 B messages"], "FAIL")
 
-    def test_what_must_stay_below_fails_above(self):
+    def test_a_figure_above_its_upper_limit_fails(self):
         results = made_up(1_000_000)
         self.assertEqual(self.verdicts(results)["idle ring, all nodes"], "PASS")
         results.put("anel-idle", [{"percent_of_a_core": 1.5, "written_bytes": 4096, "largest_node_mib": 33}])
@@ -58,7 +58,7 @@ class Musts(unittest.TestCase):
         results.put("pipeline-100", [{"messages_per_second": rate} for rate in (1, 3_900_000, 9_000_000)])
         self.assertEqual(self.verdicts(results)["100 B against the plain pipeline"], "PASS")
 
-    def test_what_was_not_measured_is_neither(self):
+    def test_a_target_that_was_not_measured_neither_passes_nor_fails(self):
         empty = Results(os.path.join(FOLDER.name, f"{next(NUMBERS)}.json"))
         self.assertEqual(set(self.verdicts(empty).values()), {"not measured"})
 

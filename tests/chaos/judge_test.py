@@ -52,78 +52,78 @@ class Finds(unittest.TestCase):
         for word in words:
             self.assertIn(word, findings)
 
-    def test_nothing_where_all_is_well(self):
+    def test_the_judge_finds_nothing_in_a_correct_output(self):
         self.assertEqual(self.findings(), [])
 
-    def test_a_message_that_is_lost(self):
+    def test_the_judge_finds_a_lost_message(self):
         del self.rounds[7][0]
         self.assert_found("wire-1: its message 9 stands where 8 is due")
 
-    def test_the_last_message_that_is_lost(self):
+    def test_the_judge_finds_that_the_last_message_is_lost(self):
         del self.rounds[39]
         self.assert_found("wire-1", "nothing", "send-1: message 40 was acked")
 
-    def test_a_message_that_stands_twice(self):
+    def test_the_judge_finds_a_message_that_is_written_twice(self):
         self.rounds[20].insert(1, entry(payload("wire-1", 21)))
         self.assert_found("wire-1: its message 21 stands where 22 is due")
 
-    def test_a_line_of_a_sender_that_stands_twice(self):
+    def test_the_judge_finds_a_line_of_a_sender_that_is_written_twice(self):
         self.rounds[30].append(entry(payload("send-1", 3, one_line=True)))
         self.assert_found("send-1: ", "stand where they should not")
 
-    def test_a_text_that_stands_twice(self):
+    def test_the_judge_finds_a_text_that_is_written_twice(self):
         self.rounds[30].append(entry(b"text-1 3 "))
         self.assert_found("text-1: a text stands twice")
 
-    def test_two_messages_of_one_client_that_changed_places(self):
+    def test_the_judge_finds_two_messages_of_one_client_that_changed_places(self):
         self.rounds[3][0], self.rounds[4][0] = self.rounds[4][0], self.rounds[3][0]
         self.assert_found("wire-1: its message 5 stands where 4 is due", "wire-1: message 4 was acked as sequence 10")
 
-    def test_bytes_that_changed(self):
+    def test_the_judge_finds_changed_bytes_in_a_message(self):
         self.rounds[5][0] = self.rounds[5][0].replace(b"wire-1 6 ", b"wire-1 6 ?")
         self.assert_found("wire-1: message 6 was changed", "wire-1: message 6 was acked as sequence 16")
 
-    def test_a_message_that_nobody_sent(self):
+    def test_the_judge_finds_a_message_that_nobody_sent(self):
         self.rounds[5].append(entry(b"forged 1 "))
         self.assert_found("messages of 'forged', who sent none")
 
-    def test_a_message_without_a_name(self):
+    def test_the_judge_finds_a_message_without_the_name_of_a_client(self):
         self.rounds[5].append(entry(b"what"))
         self.assert_found("nobody sends such")
 
-    def test_a_run_that_ended_and_lacks_a_line(self):
+    def test_the_judge_finds_a_missing_line_in_a_run_that_ended(self):
         del self.rounds[9][1]
         self.assert_found("send-1: message 10 of")
 
-    def test_a_killed_run_with_a_hole(self):
+    def test_the_judge_finds_a_hole_in_a_killed_run(self):
         del self.rounds[24][1]
         self.assert_found("send-1: [26, 27, 28, 29, 30] stand where they should not")
 
-    def test_a_text_that_was_answered_and_is_missing(self):
+    def test_the_judge_finds_that_an_answered_text_is_missing(self):
         del self.rounds[39][2]
         self.assert_found("text-1: message 40 was acked as sequence 120, where 'nothing' stands")
 
-    def test_an_ack_beyond_the_file(self):
+    def test_the_judge_finds_an_ack_beyond_the_end_of_the_file(self):
         self.wire.acks.append((40, 4000, 140))
         self.assert_found("wire-1: message 40 was acked as sequence 4000")
 
-    def test_what_was_never_acked(self):
+    def test_the_judge_finds_a_message_that_was_never_acked(self):
         self.wire.acked = 39
         self.assert_found("wire-1: 39 of 40 acked")
 
-    def test_one_round_that_acks_give_two_numbers_and_two_with_one(self):
+    def test_the_judge_finds_acks_that_give_two_rounds_the_same_number(self):
         self.wire.acks[10] = (11, 31, 110)
         self.assert_found("acks name round 110 for messages of two rounds")
 
-    def test_rounds_that_changed_places(self):
+    def test_the_judge_finds_rounds_that_changed_places(self):
         self.wire.acks[10], self.wire.acks[11] = (11, 31, 112), (12, 34, 111)
         self.assert_found("is block 10, round 111 is 11")
 
-    def test_a_container_that_is_not_there(self):
+    def test_the_judge_finds_a_message_of_a_container_that_does_not_exist(self):
         self.rounds[5][0] = self.rounds[5][0].replace(b"Container 1 ", b"Container 5 ")
         self.assert_found("there is no container 5")
 
-    def test_blanks_and_half_a_round(self):
+    def test_the_judge_finds_a_blank_line_and_half_a_round(self):
         self.rounds[5].append(b"    \n")
         self.assert_found("not rounds and nothing but rounds")
         self.rounds[5].pop()
@@ -131,14 +131,14 @@ class Finds(unittest.TestCase):
         judge = Judge(b"".join(b"".join(one) + SEPARATOR for one in self.rounds)[:-len(SEPARATOR)], 5)
         self.assertIn("the file is not rounds and nothing but rounds", judge.findings())
 
-    def test_an_order_that_timestamps_deny(self):
+    def test_the_judge_finds_an_order_that_contradicts_the_timestamps(self):
         self.sender.runs = [run._replace(timestamp=0) for run in self.sender.runs]
         self.assertGreater(timestamp("wire-1", 1), 0)
         self.assert_found("block 0: (0, 1, 'send-1', 1) stands behind", "order: 35 more")
 
 
 class Follows(unittest.TestCase):
-    def test_it_finds_bytes_that_changed_behind_it(self):
+    def test_the_follower_finds_bytes_that_changed_after_it_read_them(self):
         with tempfile.TemporaryDirectory() as folder:
             path = os.path.join(folder, "output.txt")
             with open(path, "wb") as file:
@@ -150,7 +150,7 @@ class Follows(unittest.TestCase):
             self.assertEqual(list(follower.findings(b"as it is.")), ["bytes that the reader saw have changed"])
             self.assertEqual(list(follower.findings(b"as it")), ["the reader saw 9 bytes, the output has 5"])
 
-    def test_it_goes_from_file_to_file_and_finds_a_name_that_went_back(self):
+    def test_the_follower_goes_from_file_to_file_and_finds_a_name_that_went_back_to_an_older_file(self):
         with tempfile.TemporaryDirectory() as folder:
             def put(name, text):
                 with open(os.path.join(folder, name), "wb") as file:

@@ -153,7 +153,7 @@ class Partition(unittest.TestCase):
             load.wait_acks(10)
             self.finish(ring, load)
 
-    def test_one_direction_between_two_neighbours(self):
+    def test_the_ring_goes_on_without_one_of_two_neighbours_whose_link_is_cut_in_one_direction(self):
         """All others hear both: one of the two has to stay out, or the ring would stop again and again."""
         with ring_under_load(ALL) as (ring, load):
             silence = self.longest_silence(load, lambda: ring.cut([1], [2]), lambda: ring.is_healthy([0, 1, 3, 4]))
@@ -174,13 +174,13 @@ class Partition(unittest.TestCase):
         ring.heal()
         ring.wait_healthy()
 
-    def test_a_holder_that_is_cut_off_under_load(self):
+    def test_the_ring_goes_on_when_the_holder_is_cut_off_under_load(self):
         with ring_under_load(ALL) as (ring, load):
             for _ in range(3):
                 self.cut_off(ring, load, ring.holder() or 0)
             self.finish(ring, load)
 
-    def test_a_holder_that_is_cut_off_with_a_parked_token(self):
+    def test_the_ring_goes_on_when_the_holder_of_a_parked_token_is_cut_off(self):
         with NetworkRing(BINARIES) as ring, Load(ring) as load:
             ring.wait_healthy()
             parked = wait_until(lambda: [node for node in ALL if ring.status(node).get("parked")],
@@ -190,7 +190,7 @@ class Partition(unittest.TestCase):
             self.finish(ring, load)
 
     # --- addresses --------------------------------------------------------------------------------------
-    def test_nodes_that_come_back_under_other_addresses(self):
+    def test_nodes_that_come_back_under_other_addresses_rejoin_the_ring(self):
         """As containers do that are taken off a network and put back; two of them have changed places."""
         with ring_under_load(ALL) as (ring, load):
             for moves in ({1: "10.77.0.41"}, {2: "10.77.0.13", 3: "10.77.0.12"}):
@@ -204,7 +204,7 @@ class Partition(unittest.TestCase):
                 load.wait_acks(10)
             self.finish(ring, load)
 
-    def test_a_node_whose_address_was_given_to_another_one_while_it_was_away(self):
+    def test_a_node_rejoins_although_its_address_was_given_to_another_node_while_it_was_away(self):
         with ring_under_load(ALL) as (ring, load):
             ring.part([2], [3], [0, 1, 4])
             ring.wait_healthy([0, 1, 4])

@@ -83,7 +83,7 @@ class Disk(unittest.TestCase):
                 self.assertEqual(byte, end, f"{heading}: {name}")
                 end += size
 
-    def test_the_printed_ledger_is_one(self):
+    def test_the_ledger_that_the_page_prints_is_valid(self):
         output = PAGE.split("\n### `output.txt`\n")[1].split("```\n")[1].encode()
         _, records = self.check_segment(printed(".anel/journal/1"), output)
         self.assertEqual(sum(record["text_bytes"] for record in records), len(output))

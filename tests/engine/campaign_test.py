@@ -24,7 +24,7 @@ class WholeMachines(DiskRing, MachineRing):
 
 
 class Campaign(unittest.TestCase):
-    def test_everything_fails_at_random(self):
+    def test_no_message_is_lost_when_machines_links_and_disks_fail_at_random(self):
         with WholeMachines(BINARIES, ping_ms=0.2) as ring:
             cut_off = [(partial(ring.cut, one), partial(ring.mend, one)) for one in range(MACHINES)]
             power_cuts = [(partial(ring.cut_power, [one]), lambda: None) for one in range(MACHINES)]

@@ -45,7 +45,7 @@ class EngineTest(unittest.TestCase):
             engine.stop()
         return refusal
 
-    def test_nodes_are_killed(self):
+    def test_no_message_is_lost_when_the_holder_or_all_nodes_are_killed(self):
         with EngineRing(BINARIES) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2])
@@ -64,7 +64,7 @@ class EngineTest(unittest.TestCase):
             load.wait_acks()
             finish(self, ring, load)
 
-    def test_the_engine_loses_its_leader(self):
+    def test_the_ring_goes_on_after_the_engine_loses_its_leader(self):
         """One pause and no change of views, although the engine elects a leader for seconds."""
         with EngineRing(BINARIES) as ring, Load(ring) as load:
             ring.wait_healthy()
@@ -85,7 +85,7 @@ class EngineTest(unittest.TestCase):
             self.assertTrue(any("ledger_away" in pusher.rejects for pusher in load.pushers))
             finish(self, ring, load)
 
-    def test_a_machine_is_replaced(self):
+    def test_a_replaced_machine_catches_up_from_an_empty_folder_or_from_a_backup(self):
         """A node with an empty folder reads everything from the log, and one with a backup the rest."""
         with EngineRing(BINARIES) as ring, Load(ring) as load:
             ring.wait_healthy()
@@ -213,7 +213,7 @@ class EngineTest(unittest.TestCase):
                 ring.wait_same(push_text(ring, 0, f"message {number}"))
                 wait_until(lambda: open_bytes(seen.name) == output_bytes(ring.data), "tail has shown all")
 
-    def test_nodes_without_an_id_agree_who_has_which(self):
+    def test_nodes_without_an_id_agree_on_which_node_has_which_id(self):
         ring = EngineRing(BINARIES)
         for node in ring.nodes:
             del node.environment["ID"]
@@ -263,7 +263,7 @@ class EngineTest(unittest.TestCase):
             self.assertRegex(ask_doctor(dict(node.environment, ANEL_LEDGER=ring.engine.address + "/small")),
                              rf"(?m)^warn +ledger .*sync each write: {ring.engine.hosts[2]}:4222$")
 
-    def test_everything_fails_at_random(self):
+    def test_no_message_is_lost_when_everything_fails_at_random(self):
         """A short slice of `./dev chaos --engine`."""
         with EngineRing(BINARIES) as ring:
             fail_at_random(self, ring)

@@ -13,7 +13,7 @@ from parts.load import Load  # noqa: E402
 
 
 class MachinesTest(unittest.TestCase):
-    def test_a_machine_is_cut_off_and_comes_back(self):
+    def test_the_ring_goes_on_while_a_machine_is_cut_off_and_the_machine_comes_back(self):
         """Not the one whose server leads the log: the others would need seconds to elect another."""
         with MachineRing(BINARIES, ping_ms=2) as ring, Load(ring) as load:
             ring.wait_healthy()

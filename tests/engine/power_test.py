@@ -15,7 +15,7 @@ from parts.load import Load  # noqa: E402
 
 
 class PowerCuts(unittest.TestCase):
-    def test_no_message_is_lost(self):
+    def test_no_message_is_lost_when_machines_lose_power(self):
         chance = random.Random(SEED)
         with DiskRing(BINARIES) as ring, Load(ring) as load:
             ring.wait_healthy()

@@ -59,7 +59,7 @@ class Installed(unittest.TestCase):
         return subprocess.run(["cmake", "-S", folder, "-B", folder / "build", f"-DCMAKE_PREFIX_PATH={self.prefix}",
                                "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Werror"], capture_output=True, text=True, check=False)
 
-    def test_a_project_that_uses_find_package(self):
+    def test_a_project_that_uses_find_package_builds_and_pushes_to_a_ring(self):
         folder = self.in_a_folder("cmake")
         configured = self.with_cmake(folder)
         self.assertEqual(configured.returncode, 0, configured.stderr)
@@ -73,7 +73,7 @@ class Installed(unittest.TestCase):
         self.assertNotEqual(configured.returncode, 0)
         self.assertIn("compatible with requested version", " ".join(configured.stderr.split()))
 
-    def test_a_compiler_that_asks_pkg_config(self):
+    def test_a_program_built_with_the_flags_of_pkg_config_works(self):
         folder = self.in_a_folder("pkg-config")
         found = next(self.prefix.rglob("anel.pc"))
         environment = dict(os.environ, PKG_CONFIG_PATH=str(found.parent))
@@ -83,7 +83,7 @@ class Installed(unittest.TestCase):
         run("g++", "-std=c++20", "-Wall", "-Wextra", "-Werror", EXAMPLE / "push.cpp", "-o", folder / "push", *flags)
         self.works(folder / "push")
 
-    def test_a_shared_library_may_have_it_inside(self):
+    def test_the_static_library_can_be_linked_into_a_shared_library(self):
         folder = self.in_a_folder("shared")
         archive = next(self.prefix.rglob("libanel.a"))
         run("g++", "-shared", "-o", folder / "all.so", "-Wl,--whole-archive", archive, "-Wl,--no-whole-archive",

@@ -81,15 +81,15 @@ class Bash(unittest.TestCase):
         script = 'source "$1"; shift; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _anel; printf "%s\\n" "${COMPREPLY[@]}"'
         return set(run("bash", "-c", script, "-", BUILT / "completion" / "anel", "anel", *words).stdout.split("\n")) - {""}
 
-    def test_it_is_what_the_program_prints(self):
+    def test_the_bash_completion_file_is_what_the_program_prints(self):
         self.assertEqual((BUILT / "completion" / "anel").read_text(), run(BINARIES / "anel", "completion", "bash").stdout)
 
-    def test_every_command_and_every_flag(self):
+    def test_bash_completes_every_command_and_every_flag(self):
         self.assertEqual(self.complete(""), set(COMMANDS) | flags_in(help_of("anel")))
         for command in COMMANDS:
             self.assertEqual(self.complete(command, "-"), flags_in(help_of("anel", command)), command)
 
-    def test_values_and_paths(self):
+    def test_bash_completes_values_and_paths(self):
         self.assertEqual(self.complete("export", "--format", ""), {"jsonl", "csv"})
         self.assertEqual(self.complete("watch", "--from", "s"), {"start"})
         self.assertEqual(self.complete("completion", ""), {"bash", "zsh"})
@@ -100,7 +100,7 @@ class Bash(unittest.TestCase):
 
 
 class Zsh(unittest.TestCase):
-    def test_it_is_what_the_program_prints(self):
+    def test_the_zsh_completion_file_is_what_the_program_prints(self):
         self.assertEqual((BUILT / "completion" / "_anel").read_text(), run(BINARIES / "anel", "completion", "zsh").stdout)
 
     def offered(self, *words):
@@ -112,14 +112,14 @@ class Zsh(unittest.TestCase):
                   'words=("$@" ""); _anel')
         return run("zsh", "-fc", script, "-", BUILT / "completion" / "_anel", "anel", *words).stdout
 
-    def test_every_command_and_every_flag(self):
+    def test_zsh_completes_every_command_and_every_flag(self):
         self.assertTrue(shutil.which("zsh"), "zsh is not installed")
         self.assertEqual(set(re.findall(r"^([a-z]+):", self.offered(), re.MULTILINE)), set(COMMANDS))
         for command in COMMANDS:
             offered = set(re.findall(r"^(-\S*?)\[", self.offered(command), re.MULTILINE))
             self.assertEqual(offered, flags_in(help_of("anel", command)), command)
 
-    def test_the_real_completion_system_takes_it(self):
+    def test_every_zsh_specification_has_the_form_that_zsh_expects(self):
         """Every specification is read by zsh's own _arguments, which names what it cannot read."""
         for command in COMMANDS:
             for spec in self.offered(command).splitlines()[1:]:

@@ -66,7 +66,7 @@ class Example(unittest.TestCase):
     def test_every_line_is_written_once_while_nodes_die(self):
         push_while_nodes_die(self, BINARIES, self.command, cwd=FOLDER / "example", env=ENVIRONMENT)
 
-    def test_it_ends_with_an_error_when_another_client_takes_its_name(self):
+    def test_the_example_ends_with_an_error_when_another_client_takes_its_name(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             with subprocess.Popen(self.command(ring.addresses()), stdin=subprocess.PIPE, stderr=subprocess.PIPE,

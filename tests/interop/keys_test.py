@@ -144,7 +144,7 @@ class Keys(unittest.TestCase):
                 wait_until(lambda: why in client.trouble, "the library knows why")
                 client.close(0)
 
-    def test_who_is_not_let_in_is_told_so(self):
+    def test_a_client_whose_key_is_not_let_in_is_told_so(self):
         self.anel("key", "new", "alice")
         self.anel("key", "new", "bob")
         key = self.path("alice.key_secret")

@@ -46,7 +46,7 @@ class Interop(SharedRing):
         for _, payload in batch:
             self.assertEqual(self.times_in_output(payload), 1, payload)
 
-    def test_req_with_the_empty_delimiter(self):
+    def test_a_req_socket_with_its_empty_delimiter_can_say_hello_push_and_say_bye(self):
         with self.ring.context.socket(zmq.REQ) as asking:
             asking.linger = 0
             asking.rcvtimeo = 20_000
@@ -59,7 +59,7 @@ class Interop(SharedRing):
             self.assertEqual(msgpack.unpackb(asking.recv())[1:], ["bye", "python-req"])
         self.assertEqual(self.times_in_output(b"over req"), 1)
 
-    def test_who_asks_for_the_nodes_is_told_again_when_they_change_but_not_req(self):
+    def test_a_dealer_that_asks_for_the_nodes_is_told_again_when_they_change_but_a_req_socket_is_not(self):
         with Ring(BINARIES, nodes=2) as ring:
             ring.wait_healthy()
             places = [f"127.0.0.1:{node.port}" for node in ring.nodes]
@@ -160,7 +160,7 @@ class Interop(SharedRing):
             self.assertEqual(first.receive()[1:4], ["python-taken", 2, "conflict"])
         self.assertEqual(self.times_in_output(b"too late"), 0)
 
-    def test_the_anel_command_says_the_same(self):
+    def test_the_anel_command_writes_each_message_once_and_in_order(self):
         sent = self.ring.anel("send", "--id", "command", "--json", "from the command")
         self.assertEqual(sent.returncode, 0, sent.stderr)
         self.assertEqual(self.times_in_output(b"from the command"), 1)

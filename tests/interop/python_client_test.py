@@ -141,7 +141,7 @@ class UnderFaults(unittest.TestCase):
                 self.assertGreaterEqual(durable.acked_sequence, place[text])
                 self.assertTrue(messages[durable.acked_sequence - 1].startswith(f"{pusher.name} "))
 
-    def test_nodes_die_and_freeze(self):
+    def test_no_message_is_lost_while_nodes_die_and_freeze(self):
         with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.wait_acks()
@@ -170,7 +170,7 @@ class UnderFaults(unittest.TestCase):
             ring.wait_healthy()
             self.check(ring, load)
 
-    def test_all_nodes_of_five_are_killed_and_restarted(self):
+    def test_no_message_is_lost_when_all_five_nodes_are_killed_and_restarted(self):
         with Ring(BINARIES) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.wait_acks()
@@ -199,7 +199,7 @@ class OnOneRing(unittest.TestCase):
         with Dealer(self.ring, 2, client_id, instance) as late:
             return late.hello(sent=1)
 
-    def test_a_message_is_durable_and_the_session_is_gone_behind_the_block(self):
+    def test_a_message_is_durable_and_the_session_is_gone_after_the_with_block(self):
         with anel.Client(self.ring.addresses(), "sync") as client:
             durable = client.send("sync one", timeout=20)
             self.assertEqual(self.ring.output().messages[durable.acked_sequence - 1], b"sync one")
@@ -211,7 +211,7 @@ class OnOneRing(unittest.TestCase):
             client.push("late")
         client.close()
 
-    def test_the_same_with_asyncio(self):
+    def test_an_asyncio_message_is_durable_and_the_session_is_gone_after_the_with_block(self):
         async def body():
             async with anel.aio.Client(self.ring.addresses(), "aio") as client:
                 durable = await client.send("aio one")
@@ -302,7 +302,7 @@ class OnOneRing(unittest.TestCase):
         client.close(bye=False)
         self.assertEqual(self.told_to_a_late_hello("kept", client.instance)[:3], ["welcome", "kept", 1])
 
-    def test_who_loses_its_client_id_is_told(self):
+    def test_a_client_that_loses_its_client_id_is_told(self):
         with self.assertRaises(anel.Refused) as raised:
             with anel.Client(self.ring.addresses(), "shared") as first:
                 first.send("shared 1", timeout=20)
@@ -365,7 +365,7 @@ class OnOneRing(unittest.TestCase):
 class OnNarrowNodes(unittest.TestCase):
     """Nodes that take less than clients may know before the first welcome, and cut connections that bring more."""
 
-    def test_what_they_cannot_take_is_refused_and_holds_nothing_up(self):
+    def test_a_message_too_large_for_the_nodes_is_refused_and_holds_nothing_up(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_MESSAGE_BYTES": "1KiB"}) as ring:
             with anel.Client(ring.addresses()) as client:
                 futures = [client.push(text) for text in ("before", "x" * 9000, "y" * 1500, "behind")]
@@ -384,7 +384,7 @@ class WithoutARing(unittest.TestCase):
     def setUp(self):
         self.nodes = f"127.0.0.1:{free_ports(1)[0]}"
 
-    def test_time_is_over_for_who_waits_and_the_client_goes_on_trying(self):
+    def test_a_call_that_waits_times_out_and_the_client_goes_on_trying(self):
         client = anel.Client(self.nodes, options=anel.Options(window_messages=2))
         with self.assertRaisesRegex(TimeoutError, "no ack after 0.05 s"):
             client.send("one", timeout=0.05)
@@ -399,7 +399,7 @@ class WithoutARing(unittest.TestCase):
             client.close(timeout=0.05)
         self.assertIsInstance(future.exception(0), anel.Closed)
 
-    def test_the_same_with_asyncio(self):
+    def test_an_asyncio_call_that_waits_times_out_and_close_fails_the_pending_message(self):
         async def body():
             client = anel.aio.Client(self.nodes, options=anel.Options(window_messages=1))
             future = await client.push("one")

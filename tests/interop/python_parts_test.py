@@ -19,7 +19,7 @@ class Reading(unittest.TestCase):
     def answer(self, offset, data):
         return msgpack.packb([1, "output", "ledger", offset, offset + len(data), 9, data])
 
-    def test_it_is_behind_the_last_line_that_was_given_out(self):
+    def test_the_offset_of_a_reader_is_just_after_the_last_line_that_was_given_out(self):
         place = Place(5, "")
         place.add_answer(self.answer(5, b"one\ntwo\nthr"))
         self.assertEqual((place.line(), place.offset, place.ledger), (b"one", 9, "ledger"))
@@ -31,7 +31,7 @@ class Reading(unittest.TestCase):
         self.assertEqual((place.chunk(), place.offset), (Chunk(19, b"four", 23, 9), 23))
         self.assertIsNone(place.chunk())
 
-    def test_it_is_the_end_where_none_is_named(self):
+    def test_a_reader_that_names_no_offset_begins_at_the_end(self):
         place = Place(None, "")
         self.assertEqual((place.chunk(), place.line(), place.offset), (None, None, None))
         self.assertEqual(msgpack.unpackb(place.request())[2:], ["", 0, 0])
@@ -78,7 +78,7 @@ class Choices(unittest.TestCase):
         self.assertEqual(parse_nodes(["a:1", "b:2"]), [Address("a", 1), Address("b", 2)])
         self.assertEqual(str(parse_address("[::1]:5000")), "[::1]:5000")
 
-    def test_what_cannot_be_is_refused(self):
+    def test_invalid_addresses_and_options_are_refused(self):
         for bad in ("", ",", "a", "a:0", "a:65536", ":1", "a b:1", "a:1..", "a:5..4", "a:1..100", "tcp://a:1",
                     "a:\u0661"):
             with self.subTest(bad), self.assertRaises(ValueError):

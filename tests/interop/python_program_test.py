@@ -192,7 +192,7 @@ asyncio.run(main())
             self.assertEqual(self.times_in_output(text), 1, text)
 
     @unittest.skipUnless(importlib.util.find_spec("gevent"), "python3-gevent is not installed")
-    def test_under_gevent_others_run_while_it_waits(self):
+    def test_other_greenlets_run_while_the_client_waits_under_gevent(self):
         code, out, err = run_program("""
 import sys
 from gevent import monkey

@@ -19,7 +19,7 @@ class Sending(unittest.TestCase):
         world.welcome()
         self.assertEqual(world.pushes, [(1, ["early"])])
 
-    def test_a_session_taken_over_goes_on_behind_what_stands_there(self):
+    def test_a_session_that_is_taken_over_goes_on_after_its_last_written_message(self):
         world = World().begin(last=41)
         world.push("m")
         self.assertEqual(world.pushes, [(42, ["m"])])
@@ -28,7 +28,7 @@ class Sending(unittest.TestCase):
         world.ack(42)
         self.assertEqual(world.outcomes, {"m": Durable(142, 9)})
 
-    def test_idle_it_sends_at_once_and_under_way_it_gathers_a_batch(self):
+    def test_a_client_sends_at_once_when_idle_and_gathers_a_batch_while_a_push_is_under_way(self):
         world = World().begin()
         world.push("a")
         world.push("b")
@@ -160,7 +160,7 @@ class Leaving(unittest.TestCase):
         self.assertEqual((world.session.state, world.ended), (State.ENDED, 1))
         self.assertTrue(world.are(Durable, "a"))
 
-    def test_who_never_said_hello_ends_at_once(self):
+    def test_a_client_that_never_said_hello_ends_at_once(self):
         world = World()
         world.tick()
         world.step(Leave())
@@ -187,7 +187,7 @@ class Leaving(unittest.TestCase):
 class Births(unittest.TestCase):
     """A session's birth: named in each hello behind a push, and never exchanged."""
 
-    def test_each_hello_behind_a_push_names_the_session_that_it_was_pushed_under(self):
+    def test_each_hello_after_a_push_names_the_session_that_it_was_pushed_under(self):
         world = World().begin()
         world.push("a")
         world.step(Disconnected("gone"))
@@ -195,7 +195,7 @@ class Births(unittest.TestCase):
         world.reject(1, "gap")
         self.assertEqual(world.named, [0, 3, 3])
 
-    def test_who_has_pushed_nothing_may_begin_in_any_session(self):
+    def test_a_client_that_has_pushed_nothing_may_begin_in_any_session(self):
         world = World().begin()
         world.step(Disconnected("gone"))
         world.birth = 9
@@ -217,7 +217,7 @@ class Births(unittest.TestCase):
         self.assertTrue(world.are(Unknown, "a"))
         self.assertEqual(world.outcomes["a"].code, "session_retired")
 
-    def test_who_begins_anew_names_no_birth(self):
+    def test_a_client_that_begins_anew_names_no_birth(self):
         world = World().begin()
         world.push("a")
         world.ack(1)

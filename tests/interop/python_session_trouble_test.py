@@ -117,7 +117,7 @@ class FailingOver(unittest.TestCase):
         world.begin()  # the node that was named is believed: somebody has begun a new ledger
         self.assertIs(world.session.state, State.PUSHING)
 
-    def test_when_all_nodes_fail_it_pauses_before_it_tries_again(self):
+    def test_the_client_pauses_before_it_tries_again_when_all_nodes_fail(self):
         world = World()
         world.tick()
         for _ in range(3):
@@ -128,7 +128,7 @@ class FailingOver(unittest.TestCase):
         world.tick(0.02)
         self.assertEqual(world.opened, [0, 1, 2, 0])
 
-    def test_codes_that_are_not_final_send_it_to_the_next_node(self):
+    def test_codes_that_are_not_final_send_the_client_to_the_next_node(self):
         for code in ("no_ring", "shutting_down", "disk_full", "too_many_sessions", "key_needed", "one that is not known"):
             with self.subTest(code):
                 world = World().begin()
@@ -154,7 +154,7 @@ class FailingOver(unittest.TestCase):
         world.step(Disconnected("gone"))  # it was this node's turn again
         self.assertEqual((world.session.trouble, world.session.reason_code), ("gone", "closed"))
 
-    def test_busy_is_waited_for_and_resent_from_there(self):
+    def test_a_client_that_is_told_busy_waits_and_resends_from_the_refused_message(self):
         world = World().begin()
         world.push_many(8)
         del world.pushes[:]
@@ -224,7 +224,7 @@ class Refusals(unittest.TestCase):
         self.assertTrue(world.are(Refused, "a"))
         self.assertEqual((world.outcomes["a"].code, world.ended), ("wrong_name", 1))
 
-    def test_who_was_second_with_a_first_hello_says_it_again(self):
+    def test_a_client_whose_first_hello_meets_a_conflict_says_hello_again(self):
         world = World()
         world.push("a")
         world.step(Connected())
@@ -356,7 +356,7 @@ class Refusals(unittest.TestCase):
         world.meet(max_message_bytes=10, max_batch_bytes=40)
         self.assertEqual((world.outcomes, world.ended), ({}, 0))
 
-    def test_a_refused_hello_ends_it(self):
+    def test_a_refused_hello_ends_the_client(self):
         world = World()
         world.push("a")
         world.step(Connected())

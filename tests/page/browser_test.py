@@ -69,7 +69,7 @@ class Page(unittest.TestCase):
         self.assertIn("nodes 0, 1, 2, 3, 4", self.browser.ask("document.getElementById('picture_text').textContent"))
         self.look("light")
 
-    def test_an_open_round_shows_who_voted_and_who_bid(self):
+    def test_an_open_round_shows_which_nodes_voted_and_which_bid(self):
         """A lap is over long before a picture of it is made, so the page is given one that shows it half way."""
         self.until("shown && shown.ring.parked", "a picture of the ring at rest")
         self.browser.ask("""document.getElementById('pause').click();
@@ -145,7 +145,7 @@ class Page(unittest.TestCase):
         self.browser.press(" ", "Space", " ")
         self.until("document.getElementById('output').innerText.includes('while it pauses')", "it goes on")
 
-    def test_the_token_moves_rests_and_holds_still_for_those_who_want_it(self):
+    def test_the_token_moves_rests_when_parked_and_holds_still_with_reduced_motion(self):
         place = "document.getElementById('token').getAttribute('cx')"
         self.until("document.querySelectorAll('#members .member.holder').length === 1", "the token is parked")
         self.until("/parked at node \\d/.test(document.getElementById('round').innerText)", "and the page says where")
@@ -158,7 +158,7 @@ class Page(unittest.TestCase):
         moving = "tokenMotion({...shown.ring, parked: false}, {point: {hops: 100}}).speed"
         self.assertGreater(self.browser.ask(moving), 0)
 
-    def test_dark_light_and_a_phone(self):
+    def test_the_page_fits_and_is_readable_in_dark_and_light_on_a_screen_and_on_a_phone(self):
         grounds = set()
         for scheme in ("light", "dark"):
             self.browser.prefer(color_scheme=scheme)
@@ -175,7 +175,7 @@ class Page(unittest.TestCase):
             grounds.add(ground)
         self.assertEqual(len(grounds), 2, "dark is not light")
 
-    def test_whatever_can_be_named_has_a_name(self):
+    def test_every_element_that_can_have_an_accessible_name_has_one(self):
         self.assertEqual(self.browser.ask("document.documentElement.lang"), "en")
         nameless = self.browser.ask("""[...document.querySelectorAll('svg, button, a, [tabindex], table, section')]
             .filter((one) => !(one.getAttribute('aria-label') || one.getAttribute('aria-labelledby') ||

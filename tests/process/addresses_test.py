@@ -45,17 +45,17 @@ class Addresses(unittest.TestCase):
             cluster_port = int(ring.nodes[0].environment["CLUSTER_PORT"])
             socket.create_connection((host.strip("[]"), cluster_port), timeout=PATIENCE).close()
 
-    def test_over_ipv4(self):
+    def test_a_node_is_reached_over_ipv4(self):
         for settings in ({}, EVERYWHERE):
             self.assert_reached("127.0.0.1", settings)
 
     @unittest.skipUnless(has_ipv6(), "this machine has no IPv6")
-    def test_over_ipv6(self):
+    def test_a_node_is_reached_over_ipv6(self):
         for settings in ({}, EVERYWHERE):
             self.assert_reached("[::1]", settings)
 
     @unittest.skipUnless(has_ipv6(), "this machine has no IPv6")
-    def test_a_ring_of_both_kinds(self):
+    def test_nodes_with_ipv4_and_ipv6_addresses_form_one_ring(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             ring.stop()

@@ -76,7 +76,7 @@ class Admission(unittest.TestCase):
         client.send(b"plain")
         return client.recv() if client.poll(PATIENCE_MS) else b""
 
-    def test_the_first_certificate_shuts_out_who_has_none(self):
+    def test_the_first_certificate_shuts_out_clients_that_have_none(self):
         plain = self.connect(0)
         self.assertEqual(self.ask(plain, "hello", "old", 7, 0)[0], "welcome")
         reader = self.connect(0, port="ANEL_FEED_PORT")

@@ -27,7 +27,7 @@ class Bounds(unittest.TestCase):
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
         cls.files = hard
 
-    def test_ten_thousand_connections_then_more_than_allowed_then_new_ones_when_others_go(self):
+    def test_a_node_holds_ten_thousand_connections_cuts_more_and_takes_new_ones_when_others_go(self):
         most = min(10_000, self.files - 1500)
         if most < 2100:
             self.skipTest(f"ulimit -Hn is {self.files}: too few open files for a crowd")

@@ -43,7 +43,7 @@ class Clients(unittest.TestCase):
                 return reply[0] == "ack"
         wait_until(attempt, f"node {node} acks {last}")
 
-    def test_a_node_goes_in_the_middle_of_a_batch(self):
+    def test_each_message_is_written_once_when_a_node_goes_in_the_middle_of_a_batch(self):
         size = 2000
         with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring:
             ring.wait_healthy()

@@ -39,7 +39,7 @@ class Configuration(unittest.TestCase):
         self.assertGreater(len(keys), 20)
         return keys
 
-    def test_a_wrong_value_of_every_key_from_every_place(self):
+    def test_a_wrong_value_of_any_key_is_refused_from_a_flag_the_environment_or_a_file(self):
         for key, variable in self.keys():
             if key == "data":
                 continue  # any text may be a folder's name
@@ -59,7 +59,7 @@ class Configuration(unittest.TestCase):
                                 preexec_fn=told_to_stop, capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual(result.returncode, 0, result.stderr)
 
-    def test_flags_before_environment_before_file(self):
+    def test_a_flag_overrides_the_environment_and_the_environment_overrides_the_file(self):
         path = os.path.join(self.folder.name, "aneld.toml")
         with open(path, "w", encoding="ascii") as file:
             file.write("port = 5003\nlinger_ms = 3\nsessions = 3\n")
@@ -67,7 +67,7 @@ class Configuration(unittest.TestCase):
         for line in ("port = 5001 ", "linger_ms = 2 ", "sessions = 3 "):
             self.assertIn(line, result.stdout)
 
-    def test_unknown_keys_flags_and_missing_files(self):
+    def test_unknown_keys_unknown_flags_and_missing_files_are_refused(self):
         path = os.path.join(self.folder.name, "aneld.toml")
         with open(path, "w", encoding="ascii") as file:
             file.write("tokn_timeout_ms = 3\n")
@@ -93,10 +93,10 @@ class Configuration(unittest.TestCase):
                 self.assertNotIn("secret", result.stderr)
                 self.assert_refused(result, 2, "***@a:1")
 
-    def test_an_id_that_the_peers_do_not_name(self):
+    def test_an_id_that_the_peers_do_not_name_is_refused(self):
         self.assert_refused(self.run_aneld(ID="3", ANEL_PEERS="0=a:1,1=b:1"), 2, "id = 3", "0, 1")
 
-    def test_help_and_version(self):
+    def test_the_node_prints_its_help_and_its_version(self):
         result = self.run_aneld("--help")
         self.assertEqual(result.returncode, 0)
         self.assertIn("--token-timeout-ms", result.stdout)
@@ -114,7 +114,7 @@ class Configuration(unittest.TestCase):
         self.assertEqual(done.returncode, expected, done)
         return done.stdout + done.stderr
 
-    def test_a_folder_that_is_not_there_or_is_a_file(self):
+    def test_a_data_folder_that_is_missing_or_is_a_file_is_refused(self):
         self.assert_refused(self.start_in("/nowhere/at/all"), 12, "/nowhere/at/all")
         path = os.path.join(self.folder.name, "file")
         with open(path, "w", encoding="ascii"):
@@ -146,14 +146,14 @@ class Configuration(unittest.TestCase):
         self.assertIn("format jsonl", self.repair("--adopt"))
         self.assert_refused(self.start_in(self.folder.name), 12, "has output format jsonl")
 
-    def test_a_ledger_of_another_format(self):
+    def test_a_ledger_of_another_format_is_refused(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_DATA": self.folder.name}) as ring:
             ring.wait_healthy()
             ring.stop()
         self.assert_refused(self.start_in(self.folder.name, ANEL_FORMAT="jsonl"), 12, "jsonl")
 
     # --- ports and ids ------------------------------------------------------------------------------
-    def test_a_port_in_use(self):
+    def test_a_node_refuses_to_start_when_one_of_its_ports_is_in_use(self):
         names = ("PORT", "CLUSTER_PORT", "ANEL_HTTP_PORT", "ANEL_FEED_PORT")
         for taken in names:
             with socket.socket() as other:
@@ -163,7 +163,7 @@ class Configuration(unittest.TestCase):
                 ports[taken] = str(other.getsockname()[1])
                 self.assert_refused(self.run_aneld(ANEL_DATA=self.folder.name, **ports), 13, ports[taken])
 
-    def test_a_second_node_with_the_id_of_a_first_one(self):
+    def test_a_second_node_with_the_id_of_a_living_one_is_refused(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             self.assert_refused(self.start_in(ring.data, ID="1"), 14, "id = 1", "use an id that no living node has")

@@ -32,20 +32,20 @@ class Disk(unittest.TestCase):
             ring.wait_healthy()
             check(self, ring, load)
 
-    def test_no_room_for_a_record(self):
+    def test_clients_are_told_disk_full_until_there_is_room_for_a_record(self):
         self.no_room_for("record.reserve")
 
-    def test_no_room_for_the_output(self):
+    def test_clients_are_told_disk_full_until_there_is_room_for_the_output(self):
         self.no_room_for("output.reserve")
 
-    def test_no_room_for_the_output_of_a_decided_round(self):
+    def test_a_decided_round_and_its_acks_wait_until_there_is_room_for_its_output(self):
         """Although it was reserved: the round waits, and so do its acks."""
         self.no_room_for("output.write")
 
-    def test_no_room_for_a_segment(self):
+    def test_clients_are_told_disk_full_until_there_is_room_for_a_segment(self):
         self.no_room_for("segment.reserve")
 
-    def test_no_room_for_a_segment_at_one_node_alone(self):
+    def test_another_node_is_granted_the_epoch_when_one_node_has_no_room_for_a_segment(self):
         """The lowest, which calls first each time: another one has to be granted the epoch."""
         with Ring(BINARIES, nodes=3) as ring, Load(ring) as load:
             ring.wait_healthy()
@@ -88,10 +88,10 @@ class Disk(unittest.TestCase):
             ring.wait_healthy()
             check(self, ring, load)
 
-    def test_no_room_for_a_checkpoint(self):
+    def test_the_ring_goes_on_without_room_for_a_checkpoint_and_writes_one_later(self):
         self.no_room_for_a_checkpoint("checkpoint.write")
 
-    def test_no_room_for_block_sums(self):
+    def test_the_ring_goes_on_without_room_for_block_sums_and_writes_a_checkpoint_later(self):
         self.no_room_for_a_checkpoint("blocks.write", filler=20_000)
 
     # --- failing ------------------------------------------------------------------------------------
@@ -125,47 +125,47 @@ class Disk(unittest.TestCase):
             load.finish()
             check(self, ring, load)
 
-    def test_no_record_can_be_written(self):
+    def test_a_node_that_cannot_write_a_record_exits_and_the_others_go_on(self):
         self.failing("record.write=error:EIO", 12, "aneld: cannot write a record of the journal: Input/output error")
 
-    def test_the_file_system_became_read_only(self):
+    def test_a_node_whose_file_system_became_read_only_exits_and_the_others_go_on(self):
         self.failing("record.write=error:EROFS", 12,
                      "aneld: cannot write a record of the journal: Read-only file system")
 
-    def test_no_space_can_be_reserved(self):
+    def test_a_node_that_cannot_reserve_space_exits_and_the_others_go_on(self):
         self.failing("record.reserve=error:EIO", 12,
                      "aneld: cannot reserve space for the journal: Input/output error")
 
-    def test_no_output_can_be_written(self):
+    def test_a_node_that_cannot_write_the_output_exits_and_the_others_go_on(self):
         self.failing("output.write=error:EIO", 12, "aneld: cannot write output.txt: Input/output error")
 
-    def test_half_of_the_output_can_be_written(self):
+    def test_a_node_that_can_write_only_half_of_the_output_exits_and_the_others_go_on(self):
         self.failing("output.middle=error:EIO", 12, "aneld: cannot write output.txt: Input/output error")
 
-    def test_the_journal_cannot_be_made_durable(self):
+    def test_a_node_that_cannot_sync_the_journal_exits_and_the_others_go_on(self):
         self.failing("segment.sync=error:EIO", 10, "aneld: cannot make .anel/journal/")
 
-    def test_the_output_cannot_be_made_durable(self):
+    def test_a_node_that_cannot_sync_the_output_exits_and_the_others_go_on(self):
         self.failing("output.sync=error:EIO", 10, "aneld: cannot make output.txt durable: Input/output error",
                      settings=SHORT_SEGMENTS)
 
-    def test_no_checkpoint_can_be_written(self):
+    def test_a_node_that_cannot_write_a_checkpoint_exits_and_the_others_go_on(self):
         self.failing("checkpoint.write=error:EIO", 12, "aneld: cannot write a checkpoint: Input/output error",
                      settings=SHORT_SEGMENTS)
 
-    def test_the_folder_of_checkpoints_cannot_be_made_durable(self):
+    def test_a_node_that_cannot_sync_the_folder_of_checkpoints_exits_and_the_others_go_on(self):
         self.failing("sync a checkpoint=error:EIO", 10, "aneld: cannot make a checkpoint durable: Input/output error",
                      settings=SHORT_SEGMENTS)
 
-    def test_the_folder_of_the_journal_cannot_be_made_durable(self):
+    def test_a_node_that_cannot_sync_the_folder_of_the_journal_exits_and_the_others_go_on(self):
         self.failing("sync .anel/journal=error:EIO", 10, "aneld: cannot make .anel/journal durable: Input/output error",
                      candidate=True)
 
-    def test_no_segment_can_be_written(self):
+    def test_a_node_that_cannot_write_a_segment_exits_and_the_others_go_on(self):
         self.failing("segment.write=error:EIO", 12, "aneld: cannot write a segment: Input/output error",
                      candidate=True)
 
-    def test_the_data_folder_cannot_be_made_durable(self):
+    def test_a_node_that_cannot_sync_the_data_folder_exits_and_can_start_again(self):
         with Ring(BINARIES, nodes=1) as ring:
             wait_until(lambda: ring.status(0), "the node answers")
             ring.nodes[0].kill()
@@ -214,7 +214,7 @@ class Disk(unittest.TestCase):
         self.written_without_its_client("segment.sync=error:EIO@2", 10)
 
     # --- short --------------------------------------------------------------------------------------
-    def test_every_write_comes_in_pieces(self):
+    def test_no_message_is_lost_when_every_write_comes_in_pieces(self):
         places = ["record.write", "output.first_half", "output.middle", "segment.write", "segment.write_again",
                   "checkpoint.write", "blocks.write"]
         points = ",".join(f"{place}=short" for place in places)

@@ -41,7 +41,7 @@ class Doctor(unittest.TestCase):
             self.assertNotIn("secret", told)
             self.assertIn(f"nats://***@{server}/orders", told)
 
-    def test_before_the_first_start(self):
+    def test_doctor_finds_all_well_before_the_first_start_and_leaves_no_file(self):
         code, found, told = self.ask()
         for what in ("space", "file system", "ledger", "client port", "cluster port"):
             self.assert_finding(found[what], "ok")
@@ -50,7 +50,7 @@ class Doctor(unittest.TestCase):
         self.assertEqual((code, told["worst"]), (0, "ok"))
         self.assertEqual(os.listdir(self.folder.name), [], "it left something behind")
 
-    def test_beside_a_ring_that_runs(self):
+    def test_doctor_reports_the_state_of_each_node_of_a_running_ring(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             environment = {key: value for key, value in ring.nodes[1].environment.items()
@@ -75,22 +75,22 @@ class Doctor(unittest.TestCase):
             self.assert_finding(found["node 0"], "fail", "does not answer", "paused")
             self.assertEqual(code, 3)
 
-    def test_a_port_that_somebody_else_has(self):
+    def test_doctor_fails_on_a_port_that_another_program_uses(self):
         with socket.create_server(("127.0.0.1", self.ports[0])):
             code, found, _ = self.ask("--timeout-ms", "300")
         self.assert_finding(found["client port"], "fail", "Address already in use", "ss -ltnp")
         self.assertEqual(code, 3)
 
-    def test_a_named_node_that_does_not_live_on_this_folder(self):
+    def test_doctor_warns_of_a_named_node_that_does_not_run_on_this_folder(self):
         code, found, _ = self.ask(ANEL_PEERS=f"0=127.0.0.1:{self.ports[1]},1=127.0.0.1:{self.ports[2]}")
         self.assert_finding(found["node 1"], "warn", "no such node is running", "another data folder")
         self.assertEqual(code, 1)
 
-    def test_a_name_that_leads_nowhere(self):
+    def test_doctor_fails_on_a_peer_name_that_does_not_resolve(self):
         _, found, _ = self.ask("--timeout-ms", "300", ANEL_PEERS=f"0=127.0.0.1:{self.ports[1]},1=no-such.invalid:6001")
         self.assert_finding(found["node 1"], "fail", "no-such.invalid", "ANEL_PEERS")
 
-    def test_a_folder_that_is_missing_or_not_the_rings(self):
+    def test_doctor_fails_on_a_folder_that_is_missing_or_does_not_belong_to_the_ring(self):
         code, found, _ = self.ask(os.path.join(self.folder.name, "gone"))
         self.assert_finding(found["volume"], "fail", "is missing", "gone")
         self.assertEqual(code, 3)
@@ -103,7 +103,7 @@ class Doctor(unittest.TestCase):
         _, found, _ = self.ask()
         self.assert_finding(found["ledger"], "ok")
 
-    def test_a_ledger_that_was_touched(self):
+    def test_doctor_fails_on_a_ledger_whose_output_was_moved_away(self):
         with Ring(BINARIES, nodes=1, folder=self.folder.name) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.anel("send", "x").returncode, 0)
@@ -115,7 +115,7 @@ class Doctor(unittest.TestCase):
             _, found, _ = self.ask(ring.data)
             self.assert_finding(found["ledger"], "fail", "output.txt is missing")
 
-    def test_a_clock_that_was_set_back(self):
+    def test_doctor_warns_of_a_clock_that_was_set_back(self):
         path = os.path.join(self.folder.name, "output.txt")
         with open(path, "wb"):
             pass
@@ -124,7 +124,7 @@ class Doctor(unittest.TestCase):
         _, found, _ = self.ask()
         self.assert_finding(found["clock"], "warn", "behind the last change", "timedatectl")
 
-    def test_lines_for_people_and_what_is_refused(self):
+    def test_doctor_prints_one_line_for_each_finding_and_refuses_wrong_options(self):
         done = subprocess.run([ANEL, "doctor", "--port", str(self.ports[0]), "--cluster-port", str(self.ports[1]),
                                self.folder.name], capture_output=True, text=True, timeout=120, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

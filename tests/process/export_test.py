@@ -62,7 +62,7 @@ class Export(unittest.TestCase):
         os.remove(self.path("output.000001.csv"))
         self.assertEqual(json.loads(self.export("--format", "csv", "--json")), {"file": "output.000001.csv", "rows": 4})
 
-    def test_it_follows_and_ends_as_told(self):
+    def test_export_follows_new_pieces_refuses_a_second_export_and_ends_on_sigterm(self):
         process = self.start("--follow")
         self.piece(1, ["one"])
         wait_until(lambda: os.path.exists(self.path("output.000001.jsonl")), "the first piece is exported")
@@ -74,7 +74,7 @@ class Export(unittest.TestCase):
         process.send_signal(signal.SIGTERM)
         self.assertEqual(process.wait(20), 0)
 
-    def test_whoever_sees_a_name_reads_all_of_it_however_often_it_is_killed(self):
+    def test_an_exported_file_is_complete_once_it_has_its_name_however_often_export_is_killed(self):
         count = 40_000
         self.piece(1, [f"message {number} " + "x" * 80 for number in range(count)])
         for _ in range(5):

@@ -145,7 +145,7 @@ class Feeds(unittest.TestCase):
                     lines.append(line)
                 self.assertEqual(lines, wanted)
 
-    def test_where_a_reader_may_begin_and_end(self):
+    def test_a_reader_begins_and_ends_at_the_round_or_offset_that_it_names(self):
         with FeedRing(1) as ring:
             ring.wait_healthy()
             for number in range(5):
@@ -335,7 +335,7 @@ class Watch(unittest.TestCase):
             shown = self.watch(self.path, "--from", str(count), "--until-end")
             self.assertTrue(shown == (0, "".join(rounds[-count:]), ""), count)
 
-    def test_it_stops_after_a_round_of_jsonl_that_no_other_follows(self):
+    def test_watch_stops_after_a_round_of_jsonl_that_no_other_follows(self):
         with FeedRing(1, settings={"ANEL_FORMAT": "jsonl"}) as ring:
             ring.wait_healthy()
             for number in range(3):

@@ -94,56 +94,56 @@ class Fencing(unittest.TestCase):
                    "newer checkpoints")
 
     # --- a round ------------------------------------------------------------------------------------
-    def test_before_the_record_is_written(self):
+    def test_a_node_frozen_before_it_writes_the_record_does_no_harm(self):
         self.stop_at("record.write", 0)
 
-    def test_between_record_and_decide(self):
+    def test_a_node_frozen_after_it_wrote_the_record_does_no_harm(self):
         self.stop_at("record.written", 1)
 
-    def test_at_the_decide(self):
+    def test_a_node_frozen_just_before_it_decides_does_no_harm(self):
         self.stop_at("decide.before", 2)
 
-    def test_decided_and_not_written(self):
+    def test_a_node_frozen_just_after_it_decided_does_no_harm(self):
         self.stop_at("decide.after", 3)
 
-    def test_before_the_output_is_written(self):
+    def test_a_node_frozen_before_it_writes_the_output_does_no_harm(self):
         self.stop_at("output.write", 4)
 
-    def test_in_the_middle_of_the_output(self):
+    def test_a_node_frozen_in_the_middle_of_the_output_does_no_harm(self):
         self.stop_at("output.middle", 0, at_stop=self.output_is_cut)
 
-    def test_behind_the_output(self):
+    def test_a_node_frozen_after_it_wrote_the_output_does_no_harm(self):
         self.stop_at("output.written", 1)
 
-    def test_before_the_token_goes_on(self):
+    def test_a_node_frozen_before_it_forwards_the_token_does_no_harm(self):
         self.stop_at("sync.requested", 2)
 
-    def test_before_the_sync(self):
+    def test_a_node_frozen_before_the_sync_does_no_harm(self):
         self.stop_at("segment.sync", 3)
 
-    def test_between_the_sync_and_its_word(self):
+    def test_a_node_frozen_after_the_sync_and_before_it_reports_it_does_no_harm(self):
         self.stop_at("segment.synced", 4)
 
     # --- a grant ------------------------------------------------------------------------------------
-    def test_a_candidate_before_it_seals(self):
+    def test_a_candidate_frozen_before_it_seals_does_no_harm(self):
         self.stop_at("grant.before_seal", 0, provoke=self.lose_a_member)
 
-    def test_a_candidate_that_sealed(self):
+    def test_a_candidate_frozen_after_it_sealed_does_no_harm(self):
         self.stop_at("grant.sealed", 0, provoke=self.lose_a_member)
 
-    def test_a_candidate_that_made_the_last_segment_durable(self):
+    def test_a_candidate_frozen_after_it_made_the_last_segment_durable_does_no_harm(self):
         self.stop_at("grant.durable", 0, provoke=self.lose_a_member)
 
-    def test_a_candidate_that_writes_the_last_round_again(self):
+    def test_a_candidate_frozen_while_it_writes_the_last_round_again_does_no_harm(self):
         self.stop_at("output.middle", 0, provoke=self.lose_a_member, quiet=True)
 
-    def test_a_candidate_before_its_segment_has_a_name(self):
+    def test_a_candidate_frozen_before_its_segment_has_a_name_does_no_harm(self):
         self.stop_at("grant.before_link", 0, provoke=self.lose_a_member)
 
-    def test_a_candidate_whose_segment_has_a_name(self):
+    def test_a_candidate_frozen_after_its_segment_got_a_name_does_no_harm(self):
         self.stop_at("grant.linked", 0, provoke=self.lose_a_member)
 
-    def test_a_candidate_whose_number_was_used_and_trimmed_meanwhile(self):
+    def test_a_frozen_candidate_whose_number_was_used_and_trimmed_meanwhile_does_no_harm(self):
         def until_trimmed(ring, load):
             number = max(numbers_in(ring, "journal"))
             ring.nodes[4].kill()
@@ -153,27 +153,27 @@ class Fencing(unittest.TestCase):
             wait_until(lambda: load.look() or number not in numbers_in(ring, "journal"), "the number is free again")
         self.stop_at("grant.before_link", 0, settings=SHORT_SEGMENTS, provoke=self.lose_a_member, meanwhile=until_trimmed)
 
-    def test_a_rotation_that_sealed(self):
+    def test_a_node_frozen_after_it_sealed_a_segment_for_a_rotation_does_no_harm(self):
         self.stop_at("rotate.sealed", 1, settings=SHORT_SEGMENTS, filler=2000)
 
     # --- a checkpoint -------------------------------------------------------------------------------
-    def test_a_checkpoint_before_the_output_is_durable(self):
+    def test_a_node_frozen_before_it_syncs_the_output_for_a_checkpoint_does_no_harm(self):
         self.stop_at("output.sync", 0, settings=SHORT_SEGMENTS, meanwhile=self.wait_newer_checkpoint)
 
-    def test_a_checkpoint_before_its_block_sums(self):
+    def test_a_node_frozen_before_it_writes_the_block_sums_of_a_checkpoint_does_no_harm(self):
         self.stop_at("blocks.write", 1, settings=SHORT_SEGMENTS, meanwhile=self.wait_newer_checkpoint, filler=20_000)
 
-    def test_a_checkpoint_before_it_is_written(self):
+    def test_a_node_frozen_before_it_writes_a_checkpoint_does_no_harm(self):
         self.stop_at("checkpoint.write", 2, settings=SHORT_SEGMENTS, meanwhile=self.wait_newer_checkpoint)
 
-    def test_a_checkpoint_before_it_has_a_name(self):
+    def test_a_node_frozen_before_its_checkpoint_has_a_name_does_no_harm(self):
         self.stop_at("checkpoint.before_link", 3, settings=SHORT_SEGMENTS, meanwhile=self.wait_newer_checkpoint)
 
-    def test_a_checkpoint_before_it_deletes_what_is_below(self):
+    def test_a_node_frozen_before_it_deletes_the_files_that_a_checkpoint_replaces_does_no_harm(self):
         self.stop_at("trim.unlink", 4, settings=SHORT_SEGMENTS, meanwhile=self.wait_newer_checkpoint)
 
     # --- twice --------------------------------------------------------------------------------------
-    def test_a_node_that_is_stopped_in_turn_at_every_place_of_a_round(self):
+    def test_a_node_frozen_in_turn_at_every_place_of_a_round_does_no_harm(self):
         """It wakes up at one place and is stopped at the next, whole epochs later."""
         points = ["record.write", "record.written", "decide.before", "decide.after", "output.write",
                   "output.middle", "output.written", "sync.requested", "segment.sync", "segment.synced"]

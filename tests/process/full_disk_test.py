@@ -81,7 +81,7 @@ class SmallDisk:
 
 
 class FullDisk(unittest.TestCase):
-    def test_a_disk_that_is_full_for_a_while(self):
+    def test_the_ring_goes_on_after_its_disk_was_full_for_a_while(self):
         with SmallDisk(48) as disk, Ring(BINARIES, folder=disk.folder) as ring, Load(ring, on_demand=True) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2, 3, 4], filler=2000)
@@ -94,7 +94,7 @@ class FullDisk(unittest.TestCase):
             ring.wait_healthy()
             check(self, ring, load)
 
-    def test_each_kind_of_file_system_that_is_full_for_a_while(self):
+    def test_the_ring_goes_on_after_a_full_disk_on_each_kind_of_file_system(self):
         for kind in ("ext4", "xfs", "btrfs"):
             with self.subTest(kind), SmallDisk(48, kind) as disk:
                 data = os.path.join(disk.folder, "data")
@@ -156,7 +156,7 @@ class FullDisk(unittest.TestCase):
             load.finish()
             check(self, ring, load)
 
-    def test_a_disk_that_is_full_whenever_a_segment_or_a_checkpoint_is_due(self):
+    def test_clients_are_told_disk_full_when_a_new_segment_or_checkpoint_finds_no_room(self):
         """Segments are so short that it is mostly a new one that finds no room: clients are told just the same."""
         with SmallDisk(48) as disk, Ring(BINARIES, nodes=3, folder=disk.folder, settings=SHORT_SEGMENTS) as ring, \
                 Load(ring, on_demand=True) as load:

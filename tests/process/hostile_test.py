@@ -71,7 +71,7 @@ class Hostile(unittest.TestCase):
         if epoch is not None:
             self.assertEqual(self.ring.status(0)["epoch"], epoch, "a stranger caused a view change")
 
-    def test_random_bytes_on_every_port(self):
+    def test_random_bytes_on_every_port_do_not_disturb_the_ring(self):
         push_text(self.ring, 0, "first")
         epoch = self.ring.status(0)["epoch"]
         greeting = bytes.fromhex("ff00000000000000017f03") + b"\0NULL".ljust(53, b"\0")
@@ -84,7 +84,7 @@ class Hostile(unittest.TestCase):
                     self.throw(port, greeting[1:] + data if self.random.random() < 0.3 else data)
         self.assert_goes_on(epoch)
 
-    def test_strangers_that_speak_zeromq_to_the_control_port(self):
+    def test_strangers_that_speak_zeromq_to_the_control_port_do_not_disturb_the_ring(self):
         epoch = self.ring.status(0)["epoch"]
         context = self.ring.context
         for node in self.ring.nodes:
@@ -181,7 +181,7 @@ class Hostile(unittest.TestCase):
             report_figure("seconds of the slowest push beside a client that never reads", slowest, 3)
         self.assert_goes_on()
 
-    def test_clients_that_come_and_go(self):
+    def test_clients_that_leave_before_their_answer_do_not_disturb_the_ring(self):
         for number in range(200):
             with self.ring.context.socket(zmq.DEALER) as client:
                 client.linger = 50

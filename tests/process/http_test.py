@@ -25,7 +25,7 @@ FEED_FIGURES = ("connections", "waiting", "round", "answers_total", "bytes_total
 
 
 class Http(unittest.TestCase):
-    def test_health_status_and_what_is_not_there(self):
+    def test_a_node_serves_health_status_and_its_page_and_answers_404_to_an_unknown_path(self):
         with HttpRing(1) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "counted")
@@ -84,7 +84,7 @@ class Http(unittest.TestCase):
                     refused = elsewhere.connect_ex(("127.0.0.2", ring.http[0]))
                 self.assertEqual(refused == 0, reached)
 
-    def test_who_is_on_another_machine_needs_the_token(self):
+    def test_a_viewer_on_another_machine_needs_the_token(self):
         with HttpRing(1) as ring:
             ring.wait_healthy()
             link = ring.anel("status", "--page", "--data", ring.data).stdout.strip()
@@ -198,7 +198,7 @@ class Http(unittest.TestCase):
             self.assertIn("joins", seen["views"][-1]["why"])
             viewer.close()
 
-    def test_viewers_see_the_round_that_is_open_who_voted_and_who_bid(self):
+    def test_viewers_see_the_open_round_with_its_votes_and_bids(self):
         """With a linger the round is opened for the message, which then waits in it; the last node of the lap is frozen."""
         with HttpRing(3, ANEL_LINGER_MS="100") as ring:
             ring.wait_healthy()

@@ -26,7 +26,7 @@ from anel.key import read_key  # noqa: E402
 
 
 class Keys(unittest.TestCase):
-    def test_the_first_key_shuts_out_who_has_none(self):
+    def test_the_first_key_shuts_out_clients_that_have_none(self):
         with RingWithKeys(nodes=2) as ring:
             ring.wait_healthy()
             self.assertTrue(ring.text(0).startswith("OK"))

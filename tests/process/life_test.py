@@ -70,7 +70,7 @@ class Life(unittest.TestCase):
                     break
             self.assertLess(time.monotonic(), deadline, "no ack")
 
-    def test_all_are_killed_and_start_again(self):
+    def test_the_ring_keeps_its_output_and_goes_on_after_all_nodes_are_killed_and_restarted(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "before")
@@ -113,7 +113,7 @@ class Life(unittest.TestCase):
                 ring.wait_healthy()
             self.check_output(ring, wanted)
 
-    def test_all_but_one_are_paused(self):
+    def test_one_node_goes_on_while_all_others_are_paused(self):
         with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring:
             ring.wait_healthy()
             for node in (1, 2):

@@ -14,7 +14,7 @@ NETWORK = ("ip link set lo up && echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv
 
 class WithoutIpv6(unittest.TestCase):
     assert_reached = addresses_test.Addresses.assert_reached
-    test_over_ipv4 = addresses_test.Addresses.test_over_ipv4
+    test_a_node_is_reached_over_ipv4 = addresses_test.Addresses.test_a_node_is_reached_over_ipv4
 
     def test_nodes_that_listen_at_the_second_address_find_each_other(self):
         class Second(Ring):

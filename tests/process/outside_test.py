@@ -113,26 +113,26 @@ class Outside(unittest.TestCase):
                 node.kill()
             yield ring
 
-    def test_output_is_cut(self):
+    def test_a_shortened_output_stops_a_node_and_repair_rewrites_it(self):
         for ring in self.hands_while_it_runs("output.txt", cut(100), "output.txt was shortened to 100 bytes",
                                              "anel repair /"):
             self.assertIn("rewritten from the journal: output.txt from byte 100 to ", self.repair(ring))
             self.goes_on(ring, 20)
 
-    def test_output_is_removed(self):
+    def test_a_removed_output_stops_a_node_and_the_ring_goes_on_after_repair_with_adopt(self):
         for ring in self.hands_while_it_runs("output.txt", os.remove, "output.txt was removed or replaced",
                                              "anel repair --adopt /"):
             self.assertIn("CANNOT be restored", self.repair(ring, code=1))
             self.assertIn("adopted: a new ledger continues after round", self.repair(ring, "--adopt"))
             self.goes_on(ring, 20)
 
-    def test_output_is_saved_by_an_editor(self):
+    def test_an_output_saved_by_an_editor_stops_a_node_and_the_ring_goes_on_after_repair_with_adopt(self):
         for ring in self.hands_while_it_runs("output.txt", replace, "output.txt was removed or replaced",
                                              "anel repair --adopt /"):
             self.assertIn("adopted: a new ledger continues after round", self.repair(ring, "--adopt"))
             self.goes_on(ring, 20)
 
-    def test_output_is_appended_to(self):
+    def test_text_appended_to_the_output_stops_a_node_and_repair_says_where_to_truncate(self):
         for ring in self.hands_while_it_runs("output.txt", append, "somebody else wrote after them", "truncate -s "):
             output = path_in(ring, "output.txt")
             said = self.repair(ring, code=1)
@@ -141,7 +141,7 @@ class Outside(unittest.TestCase):
             os.truncate(output, own)
             self.goes_on(ring, 20)
 
-    def test_output_is_edited(self):
+    def test_an_edited_output_stops_a_node_and_repair_rewrites_it(self):
         """The next checkpoint would vouch for it, so who makes that looks."""
         with Ring(BINARIES, nodes=3, settings={"ANEL_SEGMENT_BYTES": "256KiB"}) as ring:  # 39 rounds
             ring.wait_healthy()
@@ -169,29 +169,29 @@ class Outside(unittest.TestCase):
             self.assertEqual(ring.output().messages[:20], [b"%d" % number for number in range(1, 21)])
             verify(self, ring)
 
-    def test_the_newest_segment_is_removed(self):
+    def test_a_node_exits_and_says_why_when_the_newest_segment_is_removed(self):
         for _ in self.hands_while_it_runs(newest_segment, os.remove, "was removed while the ring ran", "put it back"):
             pass
 
-    def test_the_newest_segment_is_cut(self):
+    def test_a_node_exits_and_says_why_when_the_newest_segment_is_shortened(self):
         for _ in self.hands_while_it_runs(newest_segment, cut(8300), "was shortened to 8300 bytes", "put it back"):
             pass
 
-    def test_the_ledger_is_removed(self):
+    def test_a_node_exits_and_says_why_when_the_ledger_is_removed(self):
         for _ in self.hands_while_it_runs(".anel/ledger", os.remove, ".anel/ledger was removed", "put it back"):
             pass
 
-    def test_all_of_it_is_moved_away_and_back(self):
+    def test_the_ring_can_start_again_after_the_anel_folder_is_moved_away_and_back(self):
         for ring in self.hands_while_it_runs(".anel", lambda path: os.rename(path, path + ".old"),
                                              "while the ring ran", "put it back"):
             os.rename(path_in(ring, ".anel.old"), path_in(ring, ".anel"))
             self.goes_on(ring, 20)
 
-    def test_all_of_it_is_removed(self):
+    def test_a_node_exits_and_says_why_when_the_anel_folder_is_removed(self):
         for _ in self.hands_while_it_runs(".anel", remove_folder, "while the ring ran", "put it back"):
             pass
 
-    def test_the_register_of_nodes_is_removed(self):
+    def test_the_ring_goes_on_after_the_register_of_nodes_is_removed(self):
         """Nothing in it is needed after the end of a node, so the nodes make it again."""
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
@@ -223,18 +223,18 @@ class Outside(unittest.TestCase):
             put_back(kept, place)
             self.goes_on(ring, 20)
 
-    def test_the_newest_segment_is_emptied(self):
+    def test_an_emptied_newest_segment_stops_a_node_and_the_ring_goes_on_once_it_is_put_back(self):
         def write(ring):
             with Dealer(ring, 0, "other", 1) as client:
                 client.send("hello", "other", 1, 0)
                 wait_until(lambda: not all(node.running for node in ring.nodes), "the holder comes upon it")
         self.emptied(newest_segment, write)
 
-    def test_the_ledger_is_emptied(self):
+    def test_an_emptied_ledger_stops_a_node_and_the_ring_goes_on_once_it_is_put_back(self):
         """Nothing reads it but who calls for an epoch, and who is called."""
         self.emptied(lambda ring: ".anel/ledger", lambda ring: ring.nodes[2].kill())
 
-    def test_the_checkpoints_are_removed(self):
+    def test_a_node_exits_and_trims_nothing_when_the_checkpoints_are_removed(self):
         """The trap: the folder of checkpoints is removed while the ring runs, and the journal is trimmed all the same."""
         for views, deed in ((1, shutil.rmtree), (3, shutil.rmtree), (3, lambda path: os.rename(path, path + ".old"))):
             with self.subTest(views=views):
@@ -288,7 +288,7 @@ class Outside(unittest.TestCase):
             self.assertGreaterEqual(known, acked)
             self.goes_on(ring, known)
 
-    def test_a_paused_node_lives(self):
+    def test_repair_refuses_to_run_while_a_node_is_only_paused(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             self.push(ring, 3)
@@ -303,7 +303,7 @@ class Outside(unittest.TestCase):
             self.goes_on(ring, 3)
 
     # --- between runs -------------------------------------------------------------------------------
-    def test_between_runs_each_part_is_missed(self):
+    def test_a_node_refuses_to_start_and_names_the_part_that_was_removed_or_changed_between_runs(self):
         deeds = [
             ("output.txt", os.remove, 12, "output.txt is missing", "--adopt"),
             ("output.txt", cut(3), 12, "output.txt has 3 bytes", "anel repair /"),

@@ -49,7 +49,7 @@ class RealInput(unittest.TestCase):
             self.assertEqual(places, sorted(places), f"the order of part {number}")
         verify(self, ring)
 
-    def test_the_package_list_of_this_machine(self):
+    def test_the_package_list_of_this_machine_arrives_complete_from_five_senders(self):
         parts = self.parts(5)
         with Ring(BINARIES) as ring:
             ring.wait_healthy()
@@ -77,7 +77,7 @@ class RealInput(unittest.TestCase):
             self.assertLessEqual(containers, {0, 1, 2, 3, 4})
             self.assertGreater(len(containers), 1)
 
-    def test_nine_nodes_become_one_then_nine_then_two_while_lines_are_sent(self):
+    def test_no_line_is_lost_while_nine_nodes_become_one_then_nine_then_two(self):
         parts = self.parts(3)
         with Ring(BINARIES, nodes=9) as ring:
             ring.wait_healthy()

@@ -11,7 +11,7 @@ class Restart(unittest.TestCase):
         for node in ring.nodes:
             node.kill()
 
-    def test_all_are_killed_under_load_again_and_again(self):
+    def test_no_message_is_lost_when_all_nodes_are_killed_under_load_again_and_again(self):
         with Ring(BINARIES, settings={"ANEL_SEGMENT_BYTES": "128KiB"}) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2, 3, 4])
@@ -29,7 +29,7 @@ class Restart(unittest.TestCase):
             self.assertTrue(read_output(ring).startswith(copy), "bytes changed")
             check(self, ring, load)
 
-    def test_all_crash_at_different_places(self):
+    def test_no_message_is_lost_when_all_nodes_crash_at_different_places(self):
         places = ["record.written", "decide.after", "output.middle", "segment.sync", "checkpoint.before_link"]
         with Ring(BINARIES, settings={"ANEL_SEGMENT_BYTES": "64KiB"}) as ring, Load(ring) as load:
             ring.wait_healthy()
@@ -62,7 +62,7 @@ class Restart(unittest.TestCase):
                 ack = client.receive_ack(first + len(messages) - 1)
             return ack
 
-    def test_everything_is_sent_again_from_the_first(self):
+    def test_messages_that_are_all_sent_again_get_the_same_ack_and_are_written_once(self):
         messages = [[number, b"message %d" % number] for number in range(1, 51)]
         batches = [(first, messages[first - 1:first + 9]) for first in range(1, 51, 10)]
         whole = [(1, messages)]
@@ -87,7 +87,7 @@ class Restart(unittest.TestCase):
             again(0)
             verify(self, ring)
 
-    def test_everything_is_sent_to_all_nodes_at_once(self):
+    def test_messages_that_are_sent_to_all_nodes_at_once_are_written_once(self):
         with Ring(BINARIES) as ring:
             ring.wait_healthy()
             sent = 0

@@ -140,12 +140,12 @@ class Rotation(unittest.TestCase):
                 self.assertLessEqual(os.path.getsize(file), 20000)
                 self.assertGreater(os.path.getsize(file), 10000)
 
-    def test_a_node_that_is_frozen_at_any_place_of_a_rotation(self):
+    def test_a_node_frozen_at_any_place_of_a_rotation_does_no_harm(self):
         for place in PLACES:
             with self.subTest(place=place):
                 self.one_place(place, "stop")
 
-    def test_a_node_that_dies_at_any_place_of_a_rotation(self):
+    def test_a_node_that_dies_at_any_place_of_a_rotation_does_no_harm(self):
         for place in PLACES:
             with self.subTest(place=place):
                 self.one_place(place, "exit")

@@ -46,7 +46,7 @@ class Watching(unittest.TestCase):
         self.addCleanup(process.kill)
         return process
 
-    def test_json_is_a_line_each_time_until_ctrl_c(self):
+    def test_json_output_prints_one_line_for_each_refresh_until_ctrl_c(self):
         watching = self.watch("--json", stdout=subprocess.PIPE, text=True)
         looks = [json.loads(watching.stdout.readline()) for _ in range(3)]
         watching.send_signal(signal.SIGINT)
@@ -124,7 +124,7 @@ class Watching(unittest.TestCase):
 
 
 class Scripts(unittest.TestCase):
-    def test_whatever_prints_data_prints_json_too(self):
+    def test_every_command_that_prints_data_prints_json_too(self):
         without = {name for name in commands() if "--json" not in help_of(name)}
         self.assertEqual(without, PRINT_NO_DATA)
 
