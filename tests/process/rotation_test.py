@@ -8,7 +8,7 @@ import os
 import signal
 import unittest
 
-from common import IMPATIENT, Output, is_stopped, main, push_text, wait_until
+from common import IMPATIENT, Output, is_stopped, main, open_bytes, push_text, wait_until
 from parts.load import Load, arm, check, read_output, verify
 from parts.readers import ANEL, Program, RingWithFeeds
 
@@ -62,8 +62,8 @@ class Readers:
 
 def messages_of(path):
     """Of JSON lines, those that are whole."""
-    with open(path, encoding="utf-8") as file:
-        return [json.loads(line)["message"] for line in file if line.endswith("\n")]
+    # In one read: line by line, the rest of a line that was half written would come as a line of its own.
+    return [json.loads(line)["message"] for line in open_bytes(path).split(b"\n")[:-1]]
 
 
 class Makers:
