@@ -22,7 +22,7 @@ class Pusher(threading.Thread):
     """One client with an outbox. `nodes`: where it may go, in this order, beginning with the first. `may_push`: a
     condition that it waits for before each new batch. `limit`: no new batch begins after so many messages."""
 
-    NEXT_NODE_AFTER = 0.4  # s without an answer
+    NEXT_NODE_AFTER = 0.4  # s without an answer; twice as long after each silence, or a slow ring could never serve it
 
     def __init__(self, ring, client_id, nodes, batch=3, filler=0, may_push=None, limit=math.inf):
         super().__init__(name=client_id, daemon=True)
@@ -34,6 +34,7 @@ class Pusher(threading.Thread):
         self.may_push = may_push
         self.limit = limit
         self.filler = b" " + b"x" * filler if filler else b""
+        self.waits = self.NEXT_NODE_AFTER
         self.sent = 0
         self.acked = 0
         self.rejects = {}
@@ -60,9 +61,12 @@ class Pusher(threading.Thread):
 
     def answer(self, node):
         """Notes what the next answer says. @return its kind, or a reject's code; None: silence."""
-        if not node.socket.poll(int(self.NEXT_NODE_AFTER * 1000)):
+        if not node.socket.poll(int(self.waits * 1000)):
+            self.waits = min(2 * self.waits, 8 * self.NEXT_NODE_AFTER)
             return None
         kind, *fields = node.receive()
+        if kind == "ack":
+            self.waits = self.NEXT_NODE_AFTER
         if kind in ("ack", "welcome"):
             assert fields[1] <= self.sent, f"{self.client_id}: {kind} of {fields[1]}, {self.sent} were sent"
             self.acked = max(self.acked, fields[1])
