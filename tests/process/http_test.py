@@ -219,8 +219,9 @@ class Http(unittest.TestCase):
                 ring.nodes[last].resume()
                 self.assertTrue(client.poll(20_000), "the round is closed")
                 self.assertEqual(client.recv(), b"OK 1")
-            viewer.until(lambda one: "Mensagem: on its way" in one["output"]["lines"] and not one["token"]["open"],
-                         "the round is written and none is open")
+            # A wake that was sent again may have opened one more round, which stays empty.
+            viewer.until(lambda one: "Mensagem: on its way" in one["output"]["lines"]
+                         and not (one["token"]["open"] or {}).get("bids"), "the round is written, and its bid is gone")
             viewer.close()
 
     def test_too_many_viewers_are_told_and_cannot_keep_a_health_check_waiting(self):
