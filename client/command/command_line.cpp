@@ -9,6 +9,13 @@
 namespace anel::command {
 namespace {
 
+// Where an option takes many values, CLI11 reads the argument "[1,2]" as the two values 1 and 2. But it may be a message
+// in JSON. So it is hidden from CLI11 by a NUL in front, which no real argument has.
+std::string hide_brackets(const std::string& argument) {
+    return argument.starts_with('[') && argument.ends_with(']') ? '\0' + argument : argument;
+}
+std::string show_brackets(const std::string& value) { return value.starts_with('\0') ? value.substr(1) : value; }
+
 void add_option(CLI::App& app, const Option& option) {
     const Overloaded add{[&](bool* flag) { return app.add_flag(option.name, *flag, option.help); },
                          [&](auto* value) { return app.add_option(option.name, *value, option.help); },
@@ -16,7 +23,7 @@ void add_option(CLI::App& app, const Option& option) {
                              return app.add_option_function<std::string>(option.name, take, option.help);
                          }};
     CLI::Option* added = std::visit(add, option.destination);
-    added->required(option.required)->envname(option.variable);
+    added->required(option.required)->envname(option.variable)->transform(show_brackets);
     if (!option.value_name.empty()) added->type_name(option.value_name);
     if (option.show_default) added->capture_default_str();
     if (!option.one_of.empty()) added->check(CLI::IsMember(option.one_of));
@@ -39,8 +46,10 @@ int run_command_line(const std::vector<Command>& commands, int argc, char** argv
         auto* subcommand = app.add_subcommand(command.name, command.summary)->footer(command.footer);
         for (const auto& option : command.options) add_option(*subcommand, option);
     }
+    std::vector<std::string> arguments;  // the last one first, as CLI11 wants them
+    for (int index = argc - 1; index > 0; --index) arguments.push_back(hide_brackets(argv[index]));
     try {
-        app.parse(argc, argv);
+        app.parse(arguments);
     } catch (const CLI::Success& done) {  // --help, --version
         return app.exit(done);
     } catch (const CLI::ParseError& error) {

@@ -76,6 +76,11 @@ class Command(unittest.TestCase):
         sender.communicate(b"late\n", timeout=60)
         self.assertGreaterEqual(time.monotonic() - begun, 1)
 
+    def test_an_argument_in_brackets_is_one_message(self):
+        texts = ["[1,2]", "[]", "[a]", ""]
+        self.assertEqual(self.ring.anel("send", "--id", "[id]", *texts).returncode, 0)
+        self.assertEqual(self.ring.output().messages, [text.encode() for text in texts])
+
     def test_input_that_cannot_be_read_again_is_not_repeated(self):
         for arguments in ["--file", "/dev/stdin"], ["-"]:
             done = self.ring.anel("send", "--count", "3", *arguments, input="one\n")
