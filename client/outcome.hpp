@@ -1,6 +1,7 @@
 // What became of a message.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <variant>
 
@@ -8,14 +9,12 @@
 
 namespace anel::client {
 
-/// The message is in the ledger and survives a power cut. Acks are cumulative: one ack covers many messages, and names
-/// the ledger sequence and the round of the last one only.
-///
-/// For example, messages 1 to 100 are pushed at once. All of them may get `acked_sequence` 5100, which is the ledger
-/// sequence of message 100.
+/// The message is in the ledger and survives a power cut.
 struct Durable {
-    Sequence acked_sequence;  ///< ledger sequence of the last message that the ack covers, not of each
-    Round acked_round;        ///< the round of that message; this message's own round may be an earlier one
+    /// The ledger sequence of this very message. It may be unknown if the message had to be sent again, or if an ack was
+    /// lost: the ring remembers only the sequence of a client's last message. It is never a wrong number.
+    std::optional<Sequence> sequence;
+    Round acked_round;  ///< the round that the ack named; this message's own round may be an earlier one
     friend bool operator==(const Durable&, const Durable&) = default;
 };
 
@@ -52,10 +51,21 @@ struct Taken {
 };
 
 /// The outcome of the messages from `first` to `last`. Each message is in one such run.
+///
+/// If they are Durable, `outcome` has the sequence of the first one, and the others follow it without gaps. For
+/// example, {first 7, last 9, sequence 100} says that 7, 8 and 9 have the sequences 100, 101 and 102. If the sequence
+/// is unknown, it is so for all of them.
 struct Settled {
     Ordinal first;
     Ordinal last;
     Outcome outcome;
+
+    /// The outcome of one of its messages, with the sequence of that message.
+    [[nodiscard]] Outcome outcome_of(Ordinal message) const {
+        const auto* durable = std::get_if<Durable>(&outcome);
+        if (durable == nullptr || !durable->sequence) return outcome;
+        return Durable{Sequence{durable->sequence->value + (message.value - first.value)}, durable->acked_round};
+    }
 };
 
 }  // namespace anel::client

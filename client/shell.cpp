@@ -469,21 +469,21 @@ void Client::Shell::settled(const Settled& run) {
 }
 
 void Client::Shell::deliver(const Settled& run) {
-    std::vector<Callback> due;
+    std::vector<Waiting> due;
     {
         const std::lock_guard lock{mutex_};
         if (std::holds_alternative<Unknown>(run.outcome)) any_unknown_ = true;
         const auto first = std::lower_bound(callbacks_.begin(), callbacks_.end(), run.first,
                                             [](const Waiting& one, Ordinal ordinal) { return one.ordinal < ordinal; });
         for (auto one = first; one != callbacks_.end() && one->ordinal <= run.last; ++one) {
-            due.push_back(std::exchange(one->callback, {}));
+            due.push_back({one->ordinal, std::exchange(one->callback, {})});
         }
         while (!callbacks_.empty() && !callbacks_.front().callback) callbacks_.pop_front();
     }
     const auto begun = now();
     if (options_.on_settled) options_.on_settled(run);
-    for (const auto& callback : due) {
-        if (callback) callback(run.outcome);
+    for (const auto& one : due) {
+        if (one.callback) one.callback(run.outcome_of(one.ordinal));
     }
     in_callbacks_ += now() - begun;
 }

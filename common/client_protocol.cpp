@@ -179,6 +179,23 @@ public:
         }
         return finish(std::move(reply));
     }
+    Result<std::optional<ClientReply>> ack() {
+        Ack reply;
+        take(reply.client_id);
+        take(reply.last);
+        take(reply.sequence);
+        take(reply.round);
+        const auto numbers = reader_.array().value_or(0);
+        while (reply.runs.size() < numbers / 2 && reader_.ok()) {
+            auto& run = reply.runs.emplace_back();
+            take(run.first);
+            take(run.count);
+        }
+        if (numbers % 2 != 0 || !runs_fit(reply.runs, reply.last)) {
+            return failure(ErrorCode::malformed, "the node sent an 'ack' whose runs cannot be read");
+        }
+        return finish(std::move(reply));
+    }
     Result<std::optional<ClientReply>> reject() {
         Reject reply;
         std::string code;
@@ -281,6 +298,15 @@ Bytes encode_push(std::string_view client_id, Instance instance, ClientSequence 
     return std::move(sink.bytes);
 }
 
+/// The runs of an ack, as one flat array: first, count, first, count, ...
+static void put(Packer& packer, const SequenceRuns& runs) {
+    packer.pack_array(static_cast<std::uint32_t>(2 * runs.size()));
+    for (const auto& run : runs) {
+        put(packer, run.first);
+        put(packer, run.count);
+    }
+}
+
 std::string_view name_of(RejectCode code) { return entry_of(code).name; }
 bool is_final(RejectCode code) { return entry_of(code).final; }
 
@@ -303,7 +329,9 @@ Bytes encode(const ClientReply& reply) {
                                          {"birth", birth.value}};
                 return message(protocol, "welcome", client_id, last, node, terms);
             },
-            [](const Ack& ack) { return message(protocol, "ack", ack.client_id, ack.last, ack.sequence, ack.round); },
+            [](const Ack& ack) {
+                return message(protocol, "ack", ack.client_id, ack.last, ack.sequence, ack.round, ack.runs);
+            },
             [](const Busy& busy) { return message(protocol, "busy", busy.client_id, busy.first, busy.retry_after_ms); },
             [](const Reject& reject) {
                 return message(protocol, "reject", reject.client_id, reject.sequence, name_of(reject.code),
@@ -329,7 +357,7 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     }
     ReplyReader fields{reader};
     const auto is = [&](std::string_view name, std::uint32_t count) { return *kind == name && *elements == count + 2; };
-    if (is("ack", 4)) return fields.read(&Ack::client_id, &Ack::last, &Ack::sequence, &Ack::round);
+    if (is("ack", 5)) return fields.ack();
     if (is("welcome", 4)) return fields.welcome();
     if (is("busy", 3)) return fields.read(&Busy::client_id, &Busy::first, &Busy::retry_after_ms);
     if (is("reject", 4)) return fields.reject();

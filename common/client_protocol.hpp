@@ -14,6 +14,7 @@
 #include "common/limits.hpp"
 #include "common/msgpack/field_reader.hpp"
 #include "common/result.hpp"
+#include "common/sequence_runs.hpp"
 
 namespace anel {
 
@@ -156,6 +157,7 @@ struct Ack {
     ClientSequence last;
     Sequence sequence;  ///< ledger sequence of `last`
     Round round;
+    SequenceRuns runs{};  ///< of the last messages up to `last`; none if the node knows only the sequence of `last`
     friend bool operator==(const Ack&, const Ack&) = default;
 };
 struct Busy {

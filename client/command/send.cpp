@@ -12,8 +12,10 @@
 #include "client/client.hpp"
 #include "client/command/commands.hpp"
 #include "client/command/print_json.hpp"
+#include "client/command/sequence_lines.hpp"
 #include "client/command/tally.hpp"
 #include "common/descriptor.hpp"
+#include "common/escape.hpp"
 #include "common/lines.hpp"
 #include "common/try.hpp"
 #include "ring/daemon/clock.hpp"
@@ -42,14 +44,21 @@ struct SendOptions {
     std::size_t first_node = 0;
     std::string outbox;
     double retry_for_s = 30;
+    bool split_at_nul = false;
+    bool sequences = false;
     bool json = false;
     bool quiet = false;
 };
 
 class Sender {
 public:
-    Sender(const SendOptions& options, Client& client, Tally& tally)
-        : options_{options}, client_{client}, tally_{tally}, terminal_{isatty(STDERR_FILENO) == 1 && !options.json} {}
+    /// @param lines  null without --sequences
+    Sender(const SendOptions& options, Client& client, Tally& tally, SequenceLines* lines)
+        : options_{options},
+          client_{client},
+          tally_{tally},
+          lines_{lines},
+          terminal_{isatty(STDERR_FILENO) == 1 && !options.json && !options.sequences} {}
 
     /// @return false: it gave up.
     bool push(std::span<const std::string_view> messages) {
@@ -60,15 +69,16 @@ public:
             tally_.take_back(messages.size() - count);
             messages = messages.subspan(count);
             if (taken) {
+                if (lines_) lines_->taken(*taken);
                 last_push_ = steady_clock::now();
                 continue;
             }
             if (taken.error().code == "would_block") {
                 if (wait_for_room()) continue;
-                for (const auto message : messages) tally_.not_taken(message, {"closed", "not sent"});
+                for (const auto message : messages) not_taken(message, {"closed", "not sent"});
                 return false;
             }
-            tally_.not_taken(messages.front(), taken.error());
+            not_taken(messages.front(), taken.error());
             if (taken.error().code != "too_large") return false;
             messages = messages.subspan(1);
         }
@@ -89,6 +99,16 @@ public:
 
     [[nodiscard]] bool has_ended() const { return signalled() || client_.ended(); }
 
+    /// Prints the lines of --sequences that are due.
+    void print_sequences() {
+        const auto text = lines_ ? lines_->take() : std::string{};
+        if (text.empty()) return;
+        std::fputs(text.c_str(), stdout);
+        std::fflush(stdout);
+    }
+    /// How long to wait for input. Not for long while a sequence is to come: the next input may depend on it.
+    [[nodiscard]] int poll_ms() const { return lines_ && lines_->waits() ? 5 : 250; }
+
     void finish() {
         // Time without progress counts from the last push at the earliest.
         while (!client_.flush(100ms) && !given_up()) show_progress();
@@ -96,6 +116,10 @@ public:
     }
 
 private:
+    void not_taken(std::string_view message, const Refused& refused) {
+        tally_.not_taken(message, refused);
+        if (lines_) lines_->not_taken();
+    }
     bool given_up() {
         if (signalled()) return true;
         const auto since =
@@ -103,6 +127,7 @@ private:
         return since.count() >= options_.retry_for_s;
     }
     void show_progress() {
+        print_sequences();
         const auto now = steady_clock::now();
         if (!terminal_ || now - begun_ < 500ms || now - last_shown_ < 100ms) return;
         last_shown_ = now;
@@ -115,6 +140,7 @@ private:
     const SendOptions& options_;
     Client& client_;
     Tally& tally_;
+    SequenceLines* lines_;
     bool terminal_;
     steady_clock::time_point begun_ = steady_clock::now();
     steady_clock::time_point last_push_ = begun_;
@@ -122,16 +148,18 @@ private:
 };
 
 /// Pushes lines as they come: all that one read brings, so that no line waits for the next.
+/// @param separator  ends a line. Every other byte is part of the message
 /// @return false: nothing more can be pushed. An error: the file could not be read to its end.
-Result<bool> push_lines(int file, std::string_view name, Sender& sender) {
+Result<bool> push_lines(int file, std::string_view name, char separator, Sender& sender) {
     constexpr std::size_t chunk_bytes = 64 * 1024;
-    constexpr int poll_ms = 250;
     std::vector<char> chunk(chunk_bytes);
     std::string text;  // read, and not pushed yet
     std::vector<std::string_view> lines;
     while (sender.wait_for_room() && !sender.has_ended()) {
         pollfd readable{file, POLLIN, 0};
-        if (::poll(&readable, 1, poll_ms) <= 0) continue;
+        const int ready = ::poll(&readable, 1, sender.poll_ms());
+        sender.print_sequences();
+        if (ready <= 0) continue;
         const auto got = ::read(file, chunk.data(), chunk.size());
         if (got < 0 && (errno == EINTR || errno == EAGAIN)) continue;
         if (got < 0) {
@@ -140,12 +168,14 @@ Result<bool> push_lines(int file, std::string_view name, Sender& sender) {
         }
         if (got == 0 && text.empty()) return !sender.has_ended();
         // The end of the file also ends its last line.
-        const auto fresh = got == 0 ? "\n" : std::string_view{chunk.data(), static_cast<std::size_t>(got)};
+        const auto fresh =
+            got == 0 ? std::string_view{&separator, 1} : std::string_view{chunk.data(), static_cast<std::size_t>(got)};
         text += fresh;
-        if (fresh.find('\n') == fresh.npos) continue;
-        const auto whole_bytes = text.rfind('\n') + 1;
+        if (fresh.find(separator) == fresh.npos) continue;
+        const auto whole_bytes = text.rfind(separator) + 1;
         lines.clear();
-        for (std::string_view rest{text.data(), whole_bytes}; !rest.empty();) lines.push_back(take_until('\n', rest));
+        for (std::string_view rest{text.data(), whole_bytes}; !rest.empty();)
+            lines.push_back(take_until(separator, rest));
         if (!sender.push(lines)) return false;
         text.erase(0, whole_bytes);
     }
@@ -154,23 +184,27 @@ Result<bool> push_lines(int file, std::string_view name, Sender& sender) {
 
 Result<void> push_all(const SendOptions& options, const Descriptor& file, Sender& sender) {
     const auto stopped = failure(ErrorCode::io_failed, "stopped before the end of the input; the rest was not sent");
+    const char separator = options.split_at_nul ? '\0' : '\n';
     for (std::uint64_t turn = 0; turn < options.count; ++turn) {
         for (const std::string_view message : options.messages) {
             if (signalled()) return stopped;
-            const auto going =
-                message == "-" ? push_lines(STDIN_FILENO, "standard input", sender) : sender.push({&message, 1});
+            const auto going = message == "-" ? push_lines(STDIN_FILENO, "standard input", separator, sender)
+                                              : sender.push({&message, 1});
             if (!ANEL_TRY(going)) return stopped;
         }
         if (file.valid()) {
             ::lseek(file.get(), 0, SEEK_SET);
-            if (!ANEL_TRY(push_lines(file.get(), "--file " + options.file, sender))) return stopped;
+            if (!ANEL_TRY(push_lines(file.get(), "--file " + options.file, separator, sender))) return stopped;
         }
     }
     return {};
 }
 
-std::string shown(const std::string& text) {
-    return text.size() <= shown_bytes ? text : fmt::format("{:.{}}...", text, shown_bytes);
+/// The beginning of a message, in one printable line whatever its bytes are.
+std::string shown(std::string_view text) {
+    std::string line;
+    append_escaped(line, text.substr(0, shown_bytes));
+    return text.size() <= shown_bytes ? line : line + "...";
 }
 
 nlohmann::json failed_as_json(const std::vector<Failed>& list) {
@@ -229,22 +263,24 @@ void print_advice(const SendOptions& options, const Client& client, const Tally:
 }
 
 int report(const SendOptions& options, const Client& client, const Tally::Result& result, double seconds) {
+    const auto& [sequence, round] = result.last;
     if (options.json) {
         const nlohmann::json summary{{"client_id", client.client_id()},
                                      {"instance", client.instance().value},
                                      {"durable", result.durable},
                                      {"restored", result.restored},
-                                     {"last_sequence", result.last.acked_sequence.value},
-                                     {"last_round", result.last.acked_round.value},
+                                     {"last_sequence", sequence ? nlohmann::json(sequence->value) : nlohmann::json()},
+                                     {"last_round", round.value},
                                      {"refused", failed_as_json(result.refused)},
                                      {"unknown", failed_as_json(result.unknown)},
                                      {"kept", failed_as_json(result.kept)},
                                      {"seconds", seconds}};
         print_json_line(summary);
     } else {
-        if (!options.quiet && result.durable > 0) {
-            fmt::print("{} durable, the last with sequence {} in round {}, after {:.3f} s\n", result.durable,
-                       result.last.acked_sequence.value, result.last.acked_round.value, seconds);
+        if (!options.quiet && !options.sequences && result.durable > 0) {
+            const auto last = sequence ? fmt::format("sequence {} in round {}", sequence->value, round.value)
+                                       : std::string{"an unknown sequence"};
+            fmt::print("{} durable, the last with {}, after {:.3f} s\n", result.durable, last, seconds);
         }
         print_list("refused", result.refused);
         print_list("outcome unknown", result.unknown);
@@ -277,11 +313,13 @@ int run(const SendOptions& options) {
     wanted.when_full = client::WhenFull::refuse;
     if (!options.outbox.empty()) wanted.outbox_file = options.outbox;
     std::unique_ptr<Tally> tally;
+    std::unique_ptr<SequenceLines> lines;
     std::mutex starting;  // outcomes wait until the tally has been made
     std::unique_lock lock{starting};
     wanted.on_settled = [&](const Settled& settled) {
         const std::lock_guard wait{starting};
         tally->settled(settled);
+        if (lines) lines->settled(settled);
     };
     catch_signals();
     const auto begun = steady_clock::now();
@@ -289,9 +327,10 @@ int run(const SendOptions& options) {
     if (!started) return fail("send", started.error().text, exit_usage);
     auto& client = **started;
     tally = std::make_unique<Tally>(client.restored());
+    if (options.sequences) lines = std::make_unique<SequenceLines>(client.restored());
     lock.unlock();
 
-    Sender sender{options, client, *tally};
+    Sender sender{options, client, *tally, lines.get()};
     const auto pushed = push_all(options, file, sender);
     sender.finish();
     const std::chrono::duration<double> took = steady_clock::now() - begun;
@@ -299,6 +338,7 @@ int run(const SendOptions& options) {
     // comes too late.
     const bool leave = options.id.empty() && options.outbox.empty() && client.unsettled() == 0 && !signalled();
     (void)client.close(leave ? 2s : 0s, leave ? client::Farewell::bye : client::Farewell::keep);
+    sender.print_sequences();
     const int exit_code = report(options, client, tally->result(), took.count());
     return pushed ? exit_code : fail("send", pushed.error().text, std::max(exit_code, exit_refused));
 }
@@ -310,6 +350,8 @@ Command send_command() {
     Command command{"send", "Push messages and wait until they are durable", [options] { return run(*options); }};
     command.add("messages", &options->messages, "Messages; - means the lines of standard input", "TEXT");
     command.add("--file", &options->file, "Push each line of this file", "FILE");
+    command.add("-z", &options->split_at_nul,
+                "Standard input and --file are split at NUL, not at line feeds, so a message may have several lines");
     command.add("--count", &options->count, "Push everything this many times; not with - or a pipe", "N");
     command.add("--id", &options->id, "Client id, 1 to 64 bytes (default: a random one)", "ID");
     command.add("--timestamp", &options->timestamp, "Timestamp of each message (default: now, in microseconds)", "T");
@@ -324,10 +366,17 @@ Command send_command() {
         .show_default = true;
     command.add("--json", &options->json, "Print the summary as one JSON object");
     command.add("--quiet", &options->quiet, "Print failures only");
+    command
+        .add("--sequences", &options->sequences,
+             "Print one line for each message instead of the summary, in the order of the input: its sequence, "
+             "refused, or unknown. With exit code 0, unknown means: durable, but sent again, and the number is lost")
+        .excludes = {"--json", "--quiet"};
     command.footer =
         "Exit code: 0 all durable, 1 some were refused, or the input was not read to its end (as after Ctrl-C),\n"
         "2 usage, 3 some have an unknown outcome or are kept in the outbox (they are listed).\n\n"
         "Examples:\n  anel send \"hello, ring\"\n"
+        "  n=$(anel send --sequences hello)\n"
+        "  find . -print0 | anel send -z -\n"
         "  journalctl -f | anel send --id journal -";
     return command;
 }

@@ -65,7 +65,7 @@ public:
                 (unknown->kept ? result_.kept : result_.unknown).push_back({ordinal, std::move(text), unknown->why});
             } else {
                 ++result_.durable;
-                result_.last = std::get<Durable>(run.outcome);
+                result_.last = std::get<Durable>(run.outcome_of({ordinal}));
             }
             text.clear();
         }

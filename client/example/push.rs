@@ -1,6 +1,6 @@
 //! Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
 //! Usage: cargo run -- 127.0.0.1:5000,127.0.0.1:5001 CLIENT_ID <lines
-use serde::{Deserialize, Serialize};
+use serde::{de::IgnoredAny, Deserialize, Serialize};
 use std::io::{stdin, Read};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use std::{env, error::Error, fs::File, process::exit, thread::sleep};
@@ -14,6 +14,7 @@ enum Field {
     Number(u64),
     Text(String),
     Facts { birth: u64 },
+    Other(IgnoredAny),
 }
 use Field::*;
 

@@ -8,6 +8,20 @@
 #include "common/assert.hpp"
 
 namespace anel::client {
+namespace {
+
+/// Reports the outcome of `count` messages. If they continue the run that was reported last, that one grows.
+void report(Ordinal first, std::uint64_t count, Outcome outcome, Actions& actions) {
+    const Ordinal last{first.value + count - 1};
+    auto* run = actions.empty() ? nullptr : std::get_if<Settled>(&actions.back());
+    if (run && run->last.next() == first && run->outcome_of(first) == outcome) {
+        run->last = last;
+    } else {
+        actions.emplace_back(Settled{first, last, std::move(outcome)});
+    }
+}
+
+}  // namespace
 
 Session::Session(Options options, std::function<Instance()> fresh_instance, const KeptOutbox& kept)
     : options_{std::move(options)},
@@ -81,28 +95,41 @@ void Session::seal_open() {
     open_ = Batch{options_.client_id, expected};
 }
 
-/// Reports the outcome of a batch. Consecutive batches with the same outcome are reported as one run.
-void Session::settle(const Entry& entry, Outcome outcome, Actions& actions) {
-    const auto count = entry.batch.count();
-    ANEL_ASSERT(unsettled_messages_ >= count);
+void Session::count_as_settled(const Entry& entry) {
+    ANEL_ASSERT(unsettled_messages_ >= entry.batch.count());
     ANEL_ASSERT(unsettled_bytes_ >= entry.batch.messages_bytes());
-    unsettled_messages_ -= count;
+    unsettled_messages_ -= entry.batch.count();
     unsettled_bytes_ -= entry.batch.messages_bytes();
-    const Ordinal last{entry.ordinal.value + count - 1};
-    auto* run = actions.empty() ? nullptr : std::get_if<Settled>(&actions.back());
-    if (run && run->last.next() == entry.ordinal && run->outcome == outcome) {
-        run->last = last;
-    } else {
-        actions.emplace_back(Settled{entry.ordinal, last, std::move(outcome)});
+}
+
+/// Reports the outcome of a batch that is not durable.
+void Session::settle(const Entry& entry, Outcome outcome, Actions& actions) {
+    count_as_settled(entry);
+    report(entry.ordinal, entry.batch.count(), std::move(outcome), actions);
+}
+
+/// Reports a batch as durable, in as many runs as its ledger sequences have.
+void Session::settle_durable(const Entry& entry, RunReader& sequences, Round round, Actions& actions) {
+    count_as_settled(entry);
+    for (std::uint64_t done = 0; done < entry.batch.count();) {
+        const auto run = sequences.from({entry.first.value + done});
+        const auto count = std::min(run.count, entry.batch.count() - done);
+        Durable durable{std::nullopt, round};
+        if (run.first.value != 0) durable.sequence = run.first;
+        report({entry.ordinal.value + done}, count, durable, actions);
+        done += count;
     }
 }
 
-void Session::settle_acked(ClientSequence last, Sequence sequence, Round round, Actions& actions) {
+/// @param last  below `ack.last` if the outbox is an old copy, whose session has written more since
+void Session::settle_acked(ClientSequence last, const Ack& ack, Actions& actions) {
     if (last <= acked_) return;
+    const SequenceRun only_last{ack.sequence, 1};
+    RunReader sequences{ack.runs.empty() ? std::span{&only_last, 1} : std::span{ack.runs}, ack.last};
     cut_before(last.next());
     while (has_numbered() && outbox_.front().last() <= last) {
         const auto& entry = outbox_.front();
-        settle(entry, Durable{sequence, round}, actions);
+        settle_durable(entry, sequences, ack.round, actions);
         if (skipped_ > 0) --skipped_;
         else if (next_ > 0) in_flight_bytes_ -= entry.batch.frame_bytes();
         if (next_ > 0) --next_;

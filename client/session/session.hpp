@@ -185,8 +185,10 @@ private:
     }
     void seal_open();
     [[nodiscard]] bool has_numbered() const { return !outbox_.empty() && outbox_.front().numbered(); }
+    void count_as_settled(const Entry& entry);
     void settle(const Entry& entry, Outcome outcome, Actions& actions);
-    void settle_acked(ClientSequence last, Sequence sequence, Round round, Actions& actions);
+    void settle_durable(const Entry& entry, RunReader& sequences, Round round, Actions& actions);
+    void settle_acked(ClientSequence last, const Ack& ack, Actions& actions);
     void settle_unknown(const std::string& why, Actions& actions);
     void split(std::size_t index, std::uint32_t count);
     void cut_before(ClientSequence sequence);

@@ -120,7 +120,7 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
 void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     const auto last = numbering_ == Numbering::inherited ? std::min(ack.last, assigned_) : ack.last;
     if (last > assigned_ || last <= acked_) return;
-    settle_acked(last, ack.sequence, ack.round, actions);
+    settle_acked(last, ack, actions);
     last_refusal_.reset();
     failures_in_row_ = 0;
     hellos_in_row_ = 0;

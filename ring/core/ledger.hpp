@@ -10,6 +10,7 @@
 
 #include "common/ids.hpp"
 #include "common/result.hpp"
+#include "common/sequence_runs.hpp"
 
 namespace anel {
 
@@ -44,7 +45,7 @@ struct Session {
 struct SessionChange {
     std::string client_id;
     std::optional<Session> session;  ///< none: it has ended
-    std::vector<Sequence> each;  ///< for a node's own client: the ledger sequence of each of its messages in the round
+    SequenceRuns runs;  ///< the ledger sequences of its messages in the round, which end with `session->last`
     friend bool operator==(const SessionChange&, const SessionChange&) = default;
 };
 

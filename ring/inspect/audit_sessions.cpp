@@ -11,8 +11,8 @@ std::optional<std::string> fault_of(const SessionChange& change, const Session& 
     if (now.birth > round || now.sequence > last || now.round > round) {
         return fmt::format("client {} is recorded as being ahead of the round", client);
     }
-    if (!change.each.empty() && change.each.back() > last) {
-        return fmt::format("client {} has a message after the end of the round", client);
+    if (!change.runs.empty() && change.runs.back().end() != now.sequence.next()) {
+        return fmt::format("the sequences of client {} do not end with that of its last message", client);
     }
     if (!before) return std::nullopt;
     if (now.birth < before->birth || (now.birth == before->birth && now.instance != before->instance)) {
@@ -42,9 +42,9 @@ std::optional<std::string> SessionAudit::take(Round round, Sequence first, std::
             const std::uint64_t from = before ? before->last.value : 0;
             all_known = all_known && (before || known != table_.end() || complete_);
             written += change.session->last.value - from;
-            if (before && !change.each.empty() && change.each.size() != change.session->last.value - from) {
+            if (before && !change.runs.empty() && messages_in(change.runs) != change.session->last.value - from) {
                 return fmt::format("client {} has {} messages and {} sequences", change.client_id,
-                                   change.session->last.value - from, change.each.size());
+                                   change.session->last.value - from, messages_in(change.runs));
             }
         } else {
             all_known = false;  // it may have written in the round that retired it

@@ -10,7 +10,7 @@
 namespace anel {
 
 /// The version of the layout. A log has entries of one version only.
-inline constexpr std::uint8_t entry_format = 2;
+inline constexpr std::uint8_t entry_format = 3;
 
 struct LogEntry {
     enum class Kind : std::uint8_t {

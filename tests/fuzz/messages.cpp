@@ -57,7 +57,7 @@ void read_reply(BytesView input) {
 }
 std::vector<Bytes> replies() {
     return {encode(ClientReply{Welcome{"alice", {3}, {1}, {}, {2}}}),
-            encode(ClientReply{Ack{"alice", {3}, {9}, {4}}}),
+            encode(ClientReply{Ack{"alice", {3}, {9}, {4}, {{{5}, 2}, {{9}, 1}}}}),
             encode(ClientReply{Busy{"alice", {3}, 100}}),
             encode(ClientReply{Reject{"alice", {3}, RejectCode::gap, "why"}}),
             encode(ClientReply{Byed{"alice"}}),

@@ -20,7 +20,7 @@ PROGRAM = """
 import sys
 import anel, anel.aio, anel.feed
 with anel.Client(sys.argv[1]) as client:
-    print(anel.__file__, client.send("one message").acked_sequence)
+    print(anel.__file__, client.send("one message").sequence)
 """
 
 

@@ -21,10 +21,11 @@ class Interop(SharedRing):
             self.assertEqual(welcome[:4], ["welcome", "python-batch", 0, 0])
             self.assertEqual(set(welcome[4]), {"max_message_bytes", "max_batch_bytes", "window_bytes", "birth"})
             client.push(1, [[3, "str payload"], [2, b"bin payload"], [1, "third"]])
-            kind, client_id, last, sequence, round_number = client.receive_ack(3)
+            kind, client_id, last, sequence, round_number, runs = client.receive_ack(3)
             self.assertEqual((kind, client_id, last), ("ack", "python-batch", 3))
             self.assertGreaterEqual(sequence, 3)
             self.assertGreaterEqual(round_number, 1)
+            self.assertEqual(runs, [sequence - 2, 3])
         mine = [one for one in self.ring.output().messages if one in (b"str payload", b"bin payload", b"third")]
         self.assertEqual(mine, [b"str payload", b"bin payload", b"third"])  # its own order, whatever the timestamps
 
@@ -33,14 +34,14 @@ class Interop(SharedRing):
         with Dealer(self.ring, 1, "python-resend", 12) as client:
             client.hello()
             client.push(1, batch)
-            first = client.receive_ack(100)
+            repeated = [*client.receive_ack(100)[:-1], []]  # the ack of a repeat has no runs
             client.push(1, batch)
-            self.assertEqual(client.receive_ack(100), first)
+            self.assertEqual(client.receive_ack(100), repeated)
         with Dealer(self.ring, 3, "python-resend", 12) as client:
             welcome = client.hello(sent=100)
             self.assertEqual(welcome[:4], ["welcome", "python-resend", 100, 3])
             client.push(1, batch)
-            self.assertEqual(client.receive_ack(100), first)
+            self.assertEqual(client.receive_ack(100), repeated)
             client.push(101, [[1, b"resent and on"]])
             client.receive_ack(101)
         for _, payload in batch:

@@ -130,16 +130,15 @@ class Load:
 
 class UnderFaults(unittest.TestCase):
     def check(self, ring, load):
-        """Each message is acked, stands once, in the order of its client; and each ack names a true place."""
+        """Each message is acked, stands once, in the order of its client; and no sequence is wrong."""
         messages = [one.decode() for one in ring.output().messages]
         for pusher in load.pushers:
             pushed = [pusher.text(number + 1) for number in range(len(pusher.futures))]
             self.assertEqual([one for one in messages if one.startswith(f"{pusher.name} ")], pushed)
             place = {text: sequence for sequence, text in enumerate(messages, 1)}
             for text, future in zip(pushed, pusher.futures):
-                durable = future.result()
-                self.assertGreaterEqual(durable.acked_sequence, place[text])
-                self.assertTrue(messages[durable.acked_sequence - 1].startswith(f"{pusher.name} "))
+                self.assertIn(future.result().sequence, (place[text], None))
+            self.assertIsNotNone(pusher.futures[-1].result().sequence)
 
     def test_no_message_is_lost_while_nodes_die_and_freeze(self):
         with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring, Load(ring) as load:
@@ -202,7 +201,7 @@ class OnOneRing(unittest.TestCase):
     def test_a_message_is_durable_and_the_session_is_gone_after_the_with_block(self):
         with anel.Client(self.ring.addresses(), "sync") as client:
             durable = client.send("sync one", timeout=20)
-            self.assertEqual(self.ring.output().messages[durable.acked_sequence - 1], b"sync one")
+            self.assertEqual(self.ring.output().messages[durable.sequence - 1], b"sync one")
             futures = [client.push(b"sync %d" % number, number) for number in range(1000)]
             client.flush(20)
             self.assertEqual({future.done() for future in futures}, {True})
@@ -215,7 +214,7 @@ class OnOneRing(unittest.TestCase):
         async def body():
             async with anel.aio.Client(self.ring.addresses(), "aio") as client:
                 durable = await client.send("aio one")
-                self.assertEqual(self.ring.output().messages[durable.acked_sequence - 1], b"aio one")
+                self.assertEqual(self.ring.output().messages[durable.sequence - 1], b"aio one")
                 given_up = await client.push("aio cancelled")
                 given_up.cancel()
                 await asyncio.gather(*(client.send(f"aio {number}") for number in range(300)))
@@ -293,7 +292,7 @@ class OnOneRing(unittest.TestCase):
             done = subprocess.run([sys.executable, "-c", code], env=dict(os.environ, PYTHONPATH=str(PACKAGE)),
                                   timeout=60, capture_output=True, text=True, check=False)
             self.assertEqual((done.returncode, done.stderr), (0, ""))
-            self.assertIn("Durable(acked_sequence=", done.stdout)
+            self.assertIn("Durable(sequence=", done.stdout)
         self.assertEqual(self.times_in_output("message 999"), 2)
 
     def test_a_session_that_may_come_back_is_kept(self):

@@ -55,6 +55,20 @@ class Sending(unittest.TestCase):
         world.ack(8)
         self.assertTrue(world.are(Durable, "m7", "m8"))
 
+    def test_each_message_learns_its_own_sequence_however_runs_and_batches_are_cut(self):
+        world = World().begin()
+        world.push_many(8)
+        world.step(wire.Ack("tea", 2, 11, 9, [10, 2]))
+        world.step(wire.Ack("tea", 8, 41, 9, [10, 3, 20, 3, 40, 2]))  # it repeats the first two
+        self.assertEqual([one.sequence for one in world.outcomes.values()], [10, 11, 12, 20, 21, 22, 40, 41])
+
+    def test_a_message_that_the_runs_of_its_ack_do_not_reach_has_no_sequence(self):
+        world = World().begin()
+        world.push_many(8)
+        world.step(wire.Ack("tea", 3, 17, 9, []))
+        world.step(wire.Ack("tea", 8, 41, 9, [40, 2]))
+        self.assertEqual([one.sequence for one in world.outcomes.values()], [None, None, 17, None, None, None, 40, 41])
+
     def test_acks_of_what_was_never_sent_and_of_others_change_nothing(self):
         world = World().begin()
         world.push("a")

@@ -40,9 +40,9 @@ class World:
                 case Send(frame):
                     self.sent(*msgpack.unpackb(frame))
                 case Settled():
-                    for token in action.tokens:
+                    for token, outcome in zip(action.tokens, action.outcomes, strict=True):
                         assert token not in self.outcomes, f"settled twice: {token}"
-                        self.outcomes[token] = action.outcome
+                        self.outcomes[token] = outcome
                 case Ended():
                     self.ended += 1
 

@@ -54,13 +54,14 @@ class Restart(unittest.TestCase):
             check(self, ring, load)
 
     def push_all(self, ring, node, batches, sent):
-        """All of them on a new connection, one after the other, each until it is acked. @return the last ack."""
+        """All of them on a new connection, one after the other, each until it is acked. @return the last ack, without
+        its runs, which the ack of a repeat does not have."""
         with Dealer(ring, node, "again", 4711) as client:
             self.assertEqual(client.hello(sent)[:3], ["welcome", "again", sent])
             for first, messages in batches:
                 client.push(first, messages)
                 ack = client.receive_ack(first + len(messages) - 1)
-            return ack
+            return ack[:-1]
 
     def test_messages_that_are_all_sent_again_get_the_same_ack_and_are_written_once(self):
         messages = [[number, b"message %d" % number] for number in range(1, 51)]

@@ -1,7 +1,10 @@
 """Client::send of the C++ library, whose caller reads the ack itself. The program is senders.cpp. And `anel send`."""
 
+import codecs
+import json
 import os
 import subprocess
+import tempfile
 import time
 import unittest
 
@@ -53,9 +56,10 @@ class Command(unittest.TestCase):
         self.ring = self.enterContext(Ring(BINARIES, nodes=1))
         self.ring.wait_healthy()
 
-    def start(self, *arguments):
+    def start(self, *arguments, **options):
         command = [os.path.join(BINARIES, "anel"), "send", "--nodes", self.ring.addresses(), *arguments]
-        sender = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0))
+        sender = self.enterContext(
+            subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0, **options))
         self.addCleanup(sender.kill)
         return sender
 
@@ -80,6 +84,33 @@ class Command(unittest.TestCase):
         texts = ["[1,2]", "[]", "[a]", ""]
         self.assertEqual(self.ring.anel("send", "--id", "[id]", *texts).returncode, 0)
         self.assertEqual(self.ring.output().messages, [text.encode() for text in texts])
+
+    def test_with_z_every_byte_but_nul_is_part_of_a_message(self):
+        ring = self.ring
+        texts = [b"two\nlines\r\n", b"", bytes(range(1, 256)) * 300, b"no end"]
+        path = os.path.join(ring.folder, "input")
+        with open(path, "wb") as file:
+            file.write(b"\0".join(texts))
+        with open(path, "rb") as file:
+            self.assertEqual(ring.anel("send", "-z", "--file", path, "-", stdin=file).returncode, 0)
+        self.assertEqual([codecs.escape_decode(one)[0] for one in ring.output().messages], texts * 2)
+
+    def test_a_refused_message_of_any_bytes_is_reported_in_one_line_and_keeps_its_place(self):
+        text = b"first\0" + b"\xff\n\xe2\x82" * 300_000 + b"\0last"
+        with tempfile.NamedTemporaryFile() as file:
+            file.write(text)
+            file.flush()
+            done = self.ring.anel("send", "-z", "--sequences", "--file", file.name)
+            self.assertEqual((done.returncode, done.stdout), (1, "1\nrefused\n2\n"))
+            self.assertRegex(done.stderr, r"^refused: not sent: '\\xff\\n.*too_large.*\n$")
+            summary = json.loads(self.ring.anel("send", "-z", "--json", "--file", file.name).stdout)
+            self.assertEqual((summary["last_sequence"], len(summary["refused"])), (4, 1))
+
+    def test_a_sequence_is_printed_before_the_input_ends(self):
+        sender = self.start("--sequences", "-", stdout=subprocess.PIPE)
+        for sequence in b"1\n", b"2\n":
+            sender.stdin.write(b"line\n")
+            self.assertEqual(sender.stdout.readline(), sequence)
 
     def test_input_that_cannot_be_read_again_is_not_repeated(self):
         for arguments in ["--file", "/dev/stdin"], ["-"]:

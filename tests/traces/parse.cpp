@@ -20,7 +20,7 @@ SessionChange change_of(const Term& term) {
         session.wall_us = term.integer("wall");
         change.session = session;
     }
-    for (const auto& each : term.items("each")) change.each.push_back({each.as_number()});
+    for (const auto& run : term.items("runs")) change.runs.push_back({{run.number("first")}, run.number("count")});
     return change;
 }
 

@@ -12,6 +12,15 @@ Term list_of(const Values& values, Make make) {
     return Term::list(std::move(items));
 }
 
+void add_runs(Term& term, const SequenceRuns& runs) {
+    if (runs.empty()) return;
+    term("runs", list_of(runs, [](const SequenceRun& run) {
+             Term each;
+             each("first", run.first)("count", run.count);
+             return each;
+         }));
+}
+
 Term term_of_change(const SessionChange& change) {
     Term term;
     term("client", change.client_id);
@@ -24,9 +33,7 @@ Term term_of_change(const SessionChange& change) {
     } else {
         term.flag("retired", true);
     }
-    if (!change.each.empty()) {
-        term("each", list_of(change.each, [](Sequence sequence) { return Term{std::to_string(sequence.value)}; }));
-    }
+    add_runs(term, change.runs);
     return term;
 }
 
@@ -255,8 +262,10 @@ Term term_of(const ClientReply& reply) {
                     "birth", welcome.birth);
             },
             [](const Ack& ack) {
-                return Term{"ack"}("client", ack.client_id)("last", ack.last)("sequence", ack.sequence)("round",
-                                                                                                        ack.round);
+                Term term{"ack"};
+                term("client", ack.client_id)("last", ack.last)("sequence", ack.sequence)("round", ack.round);
+                add_runs(term, ack.runs);
+                return term;
             },
             [](const Busy& busy) {
                 return Term{"busy"}("client", busy.client_id)("first", busy.first)("retry_ms", busy.retry_after_ms);

@@ -191,8 +191,8 @@ class Client(Shell):
         except RuntimeError:
             return  # a look-up ended after the loop was closed
 
-    def _settle(self, futures: list[tuple[int, asyncio.Future[Durable]]], outcome: Durable | Error) -> None:
-        for _, future in futures:
+    def _settle(self, futures: list[tuple[int, asyncio.Future[Durable]]], outcomes: list[Durable | Error]) -> None:
+        for (_, future), outcome in zip(futures, outcomes):
             if future.done():
                 continue  # cancelled
             if isinstance(outcome, Error):

@@ -229,7 +229,7 @@ class Client(Shell):
             try:
                 self._session.push(timestamp, payload, future)
             except Refused as error:  # the current node allows less than the last one
-                self._perform(Settled([future], error))
+                self._perform(Settled([future], [error]))
             fresh.popleft()
         self._changed_now()
 
@@ -238,7 +238,7 @@ class Client(Shell):
         try:
             while self._fresh:
                 self._note(self._session.refusal)  # before a flush can find that no message is left
-                self._settle([self._fresh.popleft()[2]], self._session.refusal)
+                self._settle([self._fresh.popleft()[2]], [self._session.refusal])
         except IndexError:
             return
 
@@ -250,12 +250,11 @@ class Client(Shell):
             if key.fd == self._woken_by.fileno():
                 self._woken_by.recv(4096)
 
-    def _settle(self, futures: list[Future[Durable]], outcome: Durable | Error) -> None:
-        if isinstance(outcome, Error):
-            for future in futures:
+    def _settle(self, futures: list[Future[Durable]], outcomes: list[Durable | Error]) -> None:
+        for future, outcome in zip(futures, outcomes):
+            if isinstance(outcome, Error):
                 future.set_exception(outcome.again())
-        else:
-            for future in futures:
+            else:
                 future.set_result(outcome)
 
     def _changed_now(self) -> None:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from typing import Any
+from itertools import islice, repeat
+from typing import Any, Iterator
 
 from . import wire
 from .outcome import Durable, Outcome
@@ -47,13 +48,13 @@ class Batch:
 
 
 class Settled:
-    """The outcome of the messages with these tokens. It is reported once for each message."""
+    """The outcome of each message with one of these tokens, reported once. All are Durable, or all the same error."""
 
-    __slots__ = ("tokens", "outcome")
+    __slots__ = ("tokens", "outcomes")
 
-    def __init__(self, tokens: list[Any], outcome: Outcome) -> None:
+    def __init__(self, tokens: list[Any], outcomes: list[Outcome]) -> None:
         self.tokens = tokens
-        self.outcome = outcome
+        self.outcomes = outcomes
 
 
 class Outbox:
@@ -170,10 +171,11 @@ class Outbox:
         self.in_flight_bytes = sum(batch.frame_bytes for batch in self.batches[self.skipped : self.next])
 
     # --- outcomes -------------------------------------------------------------------------------------
-    def settle_acked(self, last: int, outcome: Durable) -> list[Settled]:
+    def settle_acked(self, last: int, outcomes: Iterator[Durable]) -> list[Settled]:
+        """outcomes: one for each message after `acked`, up to `last`."""
         self.cut_before(last + 1)
         count = bisect_left(self.batches, last + 1, 0, self.numbered, key=lambda batch: batch.first)
-        done = self._remove(0, count, outcome)
+        done = self._remove(0, count, outcomes)
         self.acked = last
         return done
 
@@ -185,7 +187,7 @@ class Outbox:
         assert not self.batches[place].sent_before and len(self.batches[place].messages) == 1
         if place < self.numbered:
             self.take_back(self.batches[place].first)
-        return self._remove(place, 1, outcome)
+        return self._remove(place, 1, repeat(outcome))
 
     def refuse_one(self, sequence: int, outcome: Outcome) -> list[Settled]:
         """Like refuse(), for the message with this client sequence, which must be here."""
@@ -198,10 +200,10 @@ class Outbox:
     def settle_all(self, sent: Outcome, unsent: Outcome) -> list[Settled]:
         if self.open.messages:
             self.seal()
-        settled = self._remove(0, self.numbered, sent)
-        return settled + self._remove(0, len(self.batches), unsent)
+        settled = self._remove(0, self.numbered, repeat(sent))
+        return settled + self._remove(0, len(self.batches), repeat(unsent))
 
-    def _remove(self, place: int, count: int, outcome: Outcome) -> list[Settled]:
+    def _remove(self, place: int, count: int, outcomes: Iterator[Outcome]) -> list[Settled]:
         gone = self.batches[place : place + count]
         del self.batches[place : place + count]
         self.numbered -= sum(1 for batch in gone if batch.first)
@@ -210,4 +212,4 @@ class Outbox:
         self._recount_in_flight()
         self.messages -= sum(len(batch.messages) for batch in gone)
         self.bytes -= sum(batch.size for batch in gone)
-        return [Settled(batch.tokens, outcome) for batch in gone]
+        return [Settled(batch.tokens, list(islice(outcomes, len(batch.tokens)))) for batch in gone]

@@ -8,11 +8,12 @@ from typing import NamedTuple, Union
 class Durable(NamedTuple):
     """The message is in the ledger and survives a power cut.
 
-    Acks are cumulative: one ack covers many messages, and names the ledger sequence of the last one only.
+    `sequence` may be None if the message had to be sent again, or if an ack was lost: the ring remembers only the
+    sequence of a client's last message. It is never a wrong number.
     """
 
-    acked_sequence: int  # ledger sequence of the last message that the ack covers, not of each
-    acked_round: int  # the round of that message; this message's own round may be an earlier one
+    sequence: int | None  # the ledger sequence of this very message
+    acked_round: int  # the round that the ack named; this message's own round may be an earlier one
 
 
 class Told(Exception):

@@ -413,7 +413,8 @@ class Session:
     def _on_ack(self, ack: wire.Ack, now: float) -> None:
         if not self.outbox.acked < ack.last <= self.outbox.assigned:
             return
-        self._actions += self.outbox.settle_acked(ack.last, Durable(ack.sequence, ack.round))
+        outcomes = (Durable(sequence, ack.round) for sequence in ack.sequences_after(self.outbox.acked))
+        self._actions += self.outbox.settle_acked(ack.last, outcomes)
         self._failures_in_row = 0
         self._hellos_in_row = 0
         self._final_refusals = 0

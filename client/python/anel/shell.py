@@ -113,7 +113,7 @@ class Shell:
         """Makes sure that `_pump` is called soon. Called on any thread."""
         raise NotImplementedError
 
-    def _settle(self, futures: list[Any], outcome: Durable | Error) -> None:
+    def _settle(self, futures: list[Any], outcomes: list[Durable | Error]) -> None:
         raise NotImplementedError
 
     def _changed_now(self) -> None:
@@ -173,8 +173,8 @@ class Shell:
             case Send(frame):
                 self._link.send(frame)
             case Settled():
-                self._settle(action.tokens, action.outcome)
-                self._note(action.outcome)
+                self._settle(action.tokens, action.outcomes)
+                self._note(action.outcomes[0])
                 self._pending -= len(action.tokens)
                 self._changed_now()
             case OpenLink(node):

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import struct
-from typing import Any, NamedTuple, Union
+from itertools import chain, islice, repeat
+from typing import Any, Iterator, NamedTuple, Sequence, Union
 
 import msgpack
 
@@ -42,6 +43,14 @@ class Ack(NamedTuple):
     last: int
     sequence: int
     round: int
+    runs: Sequence[int] = ()  # first sequence, count, first sequence, count, ... of the last messages up to `last`
+
+    def sequences_after(self, acked: int) -> Iterator[int | None]:
+        """The ledger sequence of each message after `acked`, up to `last`; None where this ack does not tell it."""
+        runs = self.runs or (self.sequence, 1)
+        known = chain.from_iterable(range(first, first + count) for first, count in zip(runs[::2], runs[1::2]))
+        unknown = self.last - acked - sum(runs[1::2])  # below 0: the runs begin with messages that were acked before
+        return chain(repeat(None, max(unknown, 0)), islice(known, max(-unknown, 0), None))
 
 
 class Busy(NamedTuple):
@@ -120,8 +129,8 @@ def decode(frame: bytes) -> Reply:
 
 def _reply(kind: str, fields: list[Any]) -> Reply:
     match kind, fields:
-        case "ack", [str() as client_id, last, sequence, number] if _are_integers(last, sequence, number):
-            return Ack(client_id, last, sequence, number)
+        case "ack", [str() as client_id, last, sequence, number, list() as runs] if _are_integers(last, sequence, number):
+            return Ack(client_id, last, sequence, number, _runs(runs, last))
         case "welcome", [str() as client_id, last, node, dict() as told] if _are_integers(last, node):
             return Welcome(client_id, last, node, _limits(told), _birth(told))
         case "busy", [str() as client_id, first, retry_after_ms] if _are_integers(first, retry_after_ms):
@@ -135,6 +144,12 @@ def _reply(kind: str, fields: list[Any]) -> Reply:
         case ("ack" | "welcome" | "busy" | "reject" | "bye" | "nodes"), _:
             raise Unreadable(f"the node sent a '{kind}' that cannot be read")
     return Other(kind)
+
+
+def _runs(told: list[Any], last: int) -> list[int]:
+    if len(told) % 2 or not _are_integers(*told) or 0 in told or sum(told[1::2]) > last:
+        raise Unreadable("the node sent an 'ack' whose runs cannot be read")
+    return told
 
 
 def _limits(told: dict[Any, Any]) -> Limits:

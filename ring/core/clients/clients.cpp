@@ -37,6 +37,13 @@ private:
     Bytes packed_;
 };
 
+/// The ledger sequences of what a client id wrote in this round. If the round also ended its session, they are in the
+/// first of its two changes.
+SequenceRuns runs_of(const std::string& client_id, const RoundResult& result) {
+    const auto change = std::ranges::find(result.changes, client_id, &SessionChange::client_id);
+    return change == result.changes.end() ? SequenceRuns{} : change->runs;
+}
+
 }  // namespace
 
 std::optional<Bid> Clients::make_bid(std::size_t room, bool token_is_empty, bool is_opener) {
@@ -208,13 +215,13 @@ void Clients::apply_round(const RoundResult& result) {
     context_.advance(result);
     disk_queue_.round_applied(result.round, result.output_bytes);
     own_client_.note_sequences(result);
-    note_ended_sessions();
+    note_ended_sessions(result);
     for (const auto& change : result.changes) {
         if (!change.session) continue;
         auto* client = find(change.client_id, change.session->instance);
         // A client that says hello here, and has pushed nothing here before, expects a welcome and no ack.
         const bool expects_ack = client && (client->greeting == Greeting::welcomed || client->pending_bytes > 0);
-        if (expects_ack) owe_ack(*client, *change.session);
+        if (expects_ack) owe_ack(*client, *change.session, change.runs);
     }
     if (hellos_ > 0 || !to_judge_.empty()) {
         std::set<std::string_view> changed;
@@ -237,12 +244,12 @@ void Clients::apply_snapshot(const Snapshot& snapshot) {
 
 /// Remembers how far a session came that this round has ended. Its client is acked what the session wrote, even in the
 /// very round that ended it.
-void Clients::note_ended_sessions() {
+void Clients::note_ended_sessions(const RoundResult& result) {
     for (const auto& [client_id, session] : context_.sessions.ended()) {
         auto* client = find(client_id, session.instance);
         if (!client || client->birth != session.birth) continue;
         client->ended = session;
-        owe_ack(*client, session);
+        owe_ack(*client, session, session.round == result.round ? runs_of(client_id, result) : SequenceRuns{});
     }
 }
 
@@ -282,11 +289,11 @@ void Clients::durable_raised() {
     disk_queue_.durable_raised(context_.durable);
     find_hogs();
     while (!owed_.empty() && owed_.begin()->first <= context_.durable) {
-        const auto ready = std::move(owed_.begin()->second);
+        auto ready = std::move(owed_.begin()->second);
         owed_.erase(owed_.begin());
-        for (const auto& due : ready) {
+        for (auto& due : ready) {
             --due.client->references;
-            reply(due.client->connection, due.reply);
+            reply(due.client->connection, std::move(due.reply));
         }
     }
     if (!to_judge_.empty()) segment_state_due_ = true;
@@ -369,10 +376,11 @@ void Clients::owe(Client& client, Round round, ClientReply answer) {
 ///
 /// Messages that an earlier instance wrote are never acked to this one. For example, instance A wrote 1 to 5, and
 /// instance B took the session over. B is owed nothing before it has written 6.
-void Clients::owe_ack(Client& client, const Session& session) {
+/// @param runs  of the messages that the round wrote; none if this node did not see that round
+void Clients::owe_ack(Client& client, const Session& session, SequenceRuns runs) {
     if (session.last <= session.inherited || client.ack_owed_for >= session.round) return;
     client.ack_owed_for = session.round;
-    owe(client, session.round, Ack{client.client_id, session.last, session.sequence, session.round});
+    owe(client, session.round, Ack{client.client_id, session.last, session.sequence, session.round, std::move(runs)});
 }
 
 void Clients::reply(const Connection& connection, ClientReply answer) {

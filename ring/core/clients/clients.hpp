@@ -24,15 +24,15 @@ namespace anel {
 /// 1. arrived() checks the batch and puts it into the queue. (Daemon::take_clients() has read it from the socket.)
 /// 2. make_bid() puts it into the open round when the token comes (token_handler.hpp). It stays in the queue, too.
 /// 3. The holder decides round 9 with both messages. Its result comes to node 1 with the token, and apply_round()
-///    changes the session table: "tea" has written up to 5 now. Every ack is made from that table. So
-///    node 1 owes "tea" an ack for 5, which covers all before it.
+///    changes the session table: "tea" has written up to 5 now. So node 1 owes "tea" an ack for 5, which covers
+///    all before it. The result also says which ledger sequences 4 and 5 got, and the ack passes that on.
 /// 4. bid_round_closed() takes the batch out of the queue, because the table covers it.
 /// 5. The holder's sync returns, it sends node 1 a DurableNotice for round 9, and durable_raised() sends the ack.
 ///
 /// If the token rests when the push comes, steps 2 to 4 are different: add_copies() sends a copy with the wake, the
 /// holder puts the copy into its round and tells the result with the notice that the round is durable, and
 /// drop_written() takes the batch out of the queue. If "tea" sends 4 and 5 again later, they are covered by the table,
-/// and arrived() acks them once more.
+/// and arrived() acks them once more. The table has the ledger sequence of 5 only, so that ack has no runs.
 ///
 /// Every decision about a message depends on the session table alone. Once a round is applied, a batch either is
 /// covered by its session or was not taken. So it does not matter which node's copy of a batch was written, or in which
@@ -224,8 +224,8 @@ private:
     [[nodiscard]] bool has_request_in_bid(const Client& client) const;
     void start_over(Client& client);
     [[nodiscard]] const Session* session_of(const Client& client) const;
-    void note_ended_sessions();
-    void owe_ack(Client& client, const Session& session);
+    void note_ended_sessions(const RoundResult& result);
+    void owe_ack(Client& client, const Session& session, SequenceRuns runs = {});
     void owe(Client& client, Round round, ClientReply reply);
     void await_durable();
     [[nodiscard]] bool stalled_for(Duration time) const {

@@ -103,12 +103,11 @@ std::vector<Blob> OwnClient::replied(const ClientReply& reply) {
 void OwnClient::note_sequences(const RoundResult& result) {
     if (waiting_.empty()) return;
     for (const auto& change : result.changes) {
-        if (change.client_id != client_id_ || !change.session || change.each.empty()) continue;
-        // The messages that one round wrote have consecutive numbers, which end at the session's last.
-        const std::uint64_t first = change.session->last.value + 1 - change.each.size();
+        if (change.client_id != client_id_ || !change.session || change.runs.empty()) continue;
+        RunReader sequences{change.runs, change.session->last};
         for (auto& waiting : waiting_) {
-            if (waiting.sequence.value < first || waiting.sequence > change.session->last) continue;
-            waiting.written = change.each[waiting.sequence.value - first];
+            if (waiting.written.value != 0 || waiting.sequence > change.session->last) continue;
+            waiting.written = sequences.from(waiting.sequence).first;
         }
     }
 }

@@ -36,8 +36,7 @@ struct ClientShare {
     std::vector<Item> items;
     std::optional<Instance> hello;
     std::optional<Instance> bye;
-    std::vector<Sequence> written;  ///< ledger sequences, for a node's own client
-    Sequence last_written;
+    SequenceRuns written;
 };
 
 /// The messages of one client that are still to be written.
@@ -213,8 +212,7 @@ private:
         ++record_.count;
         append_message(record_.text, context_.config.format,
                        {item.container, run.client_id, item.sequence, sequence, record_.round, item.message});
-        run.share->last_written = sequence;
-        if (run.client_id.starts_with(anonymous_prefix)) run.share->written.push_back(sequence);
+        append_run(run.share->written, {sequence, 1});
     }
 
     void change_sessions() {
@@ -223,7 +221,7 @@ private:
             if (share.session) change.session = *share.session;
             if (!share.items.empty()) {
                 change.session->last = share.items.back().sequence;
-                change.session->sequence = share.last_written;
+                change.session->sequence = Sequence{change.runs.back().end().value - 1};
             }
             bool changed = !share.items.empty();
             if (share.hello && greet(share, change)) changed = true;

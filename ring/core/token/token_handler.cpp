@@ -9,10 +9,10 @@ namespace {
 
 /// After this many rounds in a row that held nothing but the copies of one other member, the token goes to rest there.
 constexpr unsigned hand_over_after = 3;
-/// A token that is kept goes round when its results have changed this many sessions. A member may be told all of them
-/// in one control message.
-constexpr std::size_t kept_changes_max = 256;
-static_assert(kept_changes_max * (limits::client_id_bytes_max + 128) < limits::control_bytes_max);
+/// A token that is kept goes round when its results have this weight (weight_of()). A member may be told all of them in
+/// one control message. The largest result of weight 1 has at most 180 bytes beside its client id.
+constexpr std::size_t kept_weight_max = 256;
+static_assert(kept_weight_max * (limits::client_id_bytes_max + 180) < limits::control_bytes_max);
 /// It also goes round after this many rounds, so that no member's status is far behind. One message waits for that lap.
 constexpr std::uint64_t kept_rounds_max = 1024;
 
@@ -353,14 +353,14 @@ bool TokenHandler::may_keep(const OpenRound& open) const {
     if (solo()) return held_->closed.back().result.has_value();
     if (context_.config.linger > Duration::zero()) return false;
     if (open.full || others_bid_ || reported_.wants_token() || !held_->closed.back().result) return false;
-    std::size_t changes = 0;
+    std::size_t weight = 0;
     std::uint64_t rounds = 0;
     for (const auto& closed : held_->closed) {
         if (!closed.result) continue;
         rounds += closed.result->rounds;
-        for (const auto& change : closed.result->changes) changes += 1 + change.each.size();
+        weight += weight_of(*closed.result);
     }
-    return changes < kept_changes_max && rounds < kept_rounds_max;
+    return weight < kept_weight_max && rounds < kept_rounds_max;
 }
 
 /// Keeps the token here after a round, and leaves the round open: the others' votes count for the next one, too.
@@ -487,13 +487,18 @@ void TokenHandler::became_durable(Round round) {
     }
 }
 
-/// The results on the token that have a round which the member has not been told.
+/// The results on the token that have a round which the member has not been told. While a remote ledger decides, the
+/// token is here with results of any size. Those that do not fit into a control message come with the token.
 std::vector<RoundResult> TokenHandler::results_for(NodeId member) {
     std::vector<RoundResult> results;
     if (!held_) return results;
     auto& told = told_[member];
+    std::size_t weight = 0;
     for (const auto& closed : held_->closed) {
-        if (closed.result && closed.result->round > told) results.push_back(*closed.result);
+        if (!closed.result || closed.result->round <= told) continue;
+        weight += weight_of(*closed.result);
+        if (weight > kept_weight_max) break;
+        results.push_back(*closed.result);
     }
     if (!results.empty()) told = results.back().round;
     return results;

@@ -33,9 +33,10 @@ void encode_changes(const std::vector<SessionChange>& changes, Bytes& into) {
         writer.short_text(change.client_id);
         writer.number(static_cast<std::uint8_t>(change.session ? 1 : 0));
         if (change.session) writer.number(*change.session);
-        writer.number(static_cast<std::uint32_t>(change.each.size()));
-        for (const auto sequence : change.each) {
-            writer.number(sequence.value);
+        writer.number(static_cast<std::uint32_t>(change.runs.size()));
+        for (const auto& run : change.runs) {
+            writer.number(run.first.value);
+            writer.number(run.count);
         }
     }
 }
@@ -52,11 +53,12 @@ std::optional<std::vector<SessionChange>> decode_changes(BytesView bytes) {
         const auto kept = reader.number<std::uint8_t>();
         if (kept > 1) return std::nullopt;
         if (kept == 1) change.session = reader.number<Session>();
-        const auto each = reader.number<std::uint32_t>();
-        if (each > reader.left() / sizeof(std::uint64_t)) return std::nullopt;
-        change.each.reserve(each);
-        for (std::uint32_t number = 0; number < each; ++number) {
-            change.each.push_back({reader.number<std::uint64_t>()});
+        const auto runs = reader.number<std::uint32_t>();
+        if (runs > reader.left() / (2 * sizeof(std::uint64_t))) return std::nullopt;
+        change.runs.resize(runs);
+        for (auto& run : change.runs) {
+            run.first.value = reader.number<std::uint64_t>();
+            run.count = reader.number<std::uint64_t>();
         }
         changes.push_back(std::move(change));
     }

@@ -18,7 +18,7 @@ namespace anel {
 namespace {
 
 constexpr std::array<char, 8> segment_magic{'A', 'N', 'E', 'L', 'S', 'E', 'G', '\n'};
-constexpr std::uint32_t segment_version = 2;
+constexpr std::uint32_t segment_version = 3;
 
 /// A read error must not be taken for the end of the records.
 Result<std::size_t> read_record(int fd, std::span<std::byte> into, std::uint64_t offset) {

@@ -66,6 +66,25 @@ const PrintedMessage* Judge::at(Sequence sequence, Round& round) const {
     return &found->messages[index];
 }
 
+/// No ack names a wrong sequence: counted back from its last message, each one is where the runs say.
+void Judge::check_runs(NodeId node, const Ack& ack) const {
+    auto client_sequence = ack.last;
+    for (auto run = ack.runs.rbegin(); run != ack.runs.rend(); ++run) {
+        for (auto left = run->count; left > 0; --left, --client_sequence.value) {
+            const Sequence sequence{run->first.value + left - 1};
+            if (sequence <= forgotten_sequence_) return;
+            Round round;
+            const auto* message = at(sequence, round);
+            const auto* pushed = message ? &known(message->payload) : nullptr;
+            if (!pushed || pushed->client_id != ack.client_id || pushed->sequence != client_sequence) {
+                throw Violation{fmt::format("node {} tells {} the wrong ledger sequence {} for its message {}",
+                                            node.value, ack.client_id, sequence.value, client_sequence.value)};
+            }
+            world_.count("sequences told");
+        }
+    }
+}
+
 void Judge::replied(NodeId node, const ClientReply& reply) const {
     const auto check = [&](std::string_view client, Sequence sequence, const Round* said) {
         Round round;
@@ -93,6 +112,7 @@ void Judge::replied(NodeId node, const ClientReply& reply) const {
                                         ack->last.value, ack->client_id, ack->sequence.value, pushed.sequence.value,
                                         pushed.client_id)};
         }
+        check_runs(node, *ack);
         world_.count("acks");
     } else if (const auto* ok = std::get_if<TextOk>(&reply)) {
         check("", ok->sequence, nullptr);

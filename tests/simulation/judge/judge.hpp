@@ -74,7 +74,8 @@ private:
     void check_order(const DecidedRound& round) const;
     void check_changes(const DecidedRound& round, Sessions& sessions) const;
     void check_end_of_session(const DecidedRound& round, const std::string& client_id, const Session& session) const;
-    void check_anonymous(const DecidedRound& round) const;
+    void check_runs(const DecidedRound& round) const;
+    void check_runs(NodeId node, const Ack& ack) const;
     void check_acked_written() const;
     static void apply(const RoundRecord& record, Sessions& sessions);
     [[nodiscard]] const PushedMessage& known(const std::string& payload) const;

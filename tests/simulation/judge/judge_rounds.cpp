@@ -14,7 +14,7 @@ void Judge::add(const SimSegment& segment, const SimRecord& record) {
                        read_classic(record.record.text)};
     check_messages(round);
     check_order(round);
-    check_anonymous(round);
+    check_runs(round);
     for (const auto& change : record.record.changes) {
         const auto before = sessions_.find(change.client_id);
         const bool was = before != sessions_.end();
@@ -116,23 +116,27 @@ void Judge::check_end_of_session(const DecidedRound& round, const std::string& c
                                 round.record.round.value, client_id, with_new, round.record.wall_us - session.wall_us)};
 }
 
-void Judge::check_anonymous(const DecidedRound& round) const {
-    std::set<Sequence> told;
-    for (const auto& change : round.record.changes) {
-        for (const auto sequence : change.each) {
-            if (!change.client_id.starts_with(anonymous_prefix) || !told.insert(sequence).second) {
-                throw Violation{
-                    fmt::format("round {}: odd sequences of {}", round.record.round.value, change.client_id)};
+/// Each message of the round is in one run, of the client that pushed it.
+void Judge::check_runs(const DecidedRound& round) const {
+    const auto& record = round.record;
+    std::set<std::uint64_t> told;
+    for (const auto& change : record.changes) {
+        // The judge does not know through which node's own client a plain text came.
+        const auto client_id = change.client_id.starts_with(anonymous_prefix) ? "" : change.client_id;
+        for (const auto& run : change.runs) {
+            for (auto sequence = run.first.value; sequence < run.first.value + run.count; ++sequence) {
+                const auto index = sequence - record.first.value;
+                if (index < record.count && known(round.messages[index].payload).client_id == client_id &&
+                    told.insert(sequence).second) {
+                    continue;
+                }
+                throw Violation{fmt::format("round {}: odd sequences of {}", record.round.value, change.client_id)};
             }
         }
     }
-    std::set<Sequence> there;
-    for (std::size_t index = 0; index < round.messages.size(); ++index) {
-        if (known(round.messages[index].payload).client_id.empty()) there.insert({round.record.first.value + index});
-    }
-    if (told != there) {
-        throw Violation{fmt::format("round {} has {} anonymous messages and tells of {}", round.record.round.value,
-                                    there.size(), told.size())};
+    if (told.size() != record.count) {
+        throw Violation{
+            fmt::format("round {} has {} messages and tells of {}", record.round.value, record.count, told.size())};
     }
 }
 

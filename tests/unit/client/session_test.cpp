@@ -59,12 +59,51 @@ BOOST_AUTO_TEST_CASE(an_ack_covers_all_before_it_and_may_end_inside_a_batch) {
     world.push_many(8);
     world.ack(6);
     BOOST_TEST(world.outcomes.size() == 6U);
-    BOOST_TEST((std::get<Durable>(world.outcomes.at(1)) == Durable{{106}, {9}}));
+    BOOST_TEST((std::get<Durable>(world.outcomes.at(1)) == Durable{Sequence{101}, {9}}));
     world.ack(3);  // an older one, late
     BOOST_TEST(world.outcomes.size() == 6U);
     world.ack(8);
     BOOST_TEST(world.outcomes.size() == 8U);
     BOOST_TEST(world.session.unsettled_messages() == 0U);
+}
+
+namespace {
+
+/// Of all messages that have an outcome, in their order; 0: unknown.
+std::vector<std::uint64_t> sequences_in(const World& world) {
+    std::vector<std::uint64_t> all;
+    for (const auto& one : world.outcomes)
+        all.push_back(std::get<Durable>(one.second).sequence.value_or(Sequence{}).value);
+    return all;
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(each_message_learns_its_own_sequence_however_runs_and_batches_are_cut) {
+    World world;
+    world.begin();
+    world.push_many(8);
+    world.reply(Ack{"tea", {2}, {11}, {9}, {{{10}, 2}}});
+    world.reply(Ack{"tea", {8}, {41}, {9}, {{{10}, 3}, {{20}, 3}, {{40}, 2}}});  // it repeats the first two
+    BOOST_TEST((sequences_in(world) == std::vector<std::uint64_t>{10, 11, 12, 20, 21, 22, 40, 41}));
+    BOOST_TEST(world.runs == 4U);
+}
+
+BOOST_AUTO_TEST_CASE(a_message_that_the_runs_of_its_ack_do_not_reach_has_no_sequence) {
+    World world;
+    world.begin();
+    world.push_many(8);
+    world.reply(Ack{"tea", {3}, {17}, {9}});
+    world.reply(Ack{"tea", {8}, {41}, {9}, {{{40}, 2}}});
+    BOOST_TEST((sequences_in(world) == std::vector<std::uint64_t>{0, 0, 17, 0, 0, 0, 40, 41}));
+}
+
+BOOST_AUTO_TEST_CASE(an_old_copy_of_an_outbox_does_not_take_the_sequence_of_a_later_message) {
+    World world{3, {.messages = {{1, "a"}, {1, "b"}}, .sent = 2, .instance = {5}, .birth = {3}}};
+    world.birth = {3};
+    world.begin(6);
+    world.reply(Ack{"tea", {6}, {50}, {9}});
+    BOOST_TEST((sequences_in(world) == std::vector<std::uint64_t>{0, 0}));
 }
 
 BOOST_AUTO_TEST_CASE(what_one_ack_covers_is_told_as_one_run) {

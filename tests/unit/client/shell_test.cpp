@@ -75,6 +75,16 @@ bool is_kept(const Outcome& outcome) { return std::get<Unknown>(outcome).kept; }
 
 BOOST_FIXTURE_TEST_SUITE(shell, ShellWorld)
 
+BOOST_AUTO_TEST_CASE(each_future_of_a_run_gets_the_sequence_of_its_own_message) {
+    Client client{wanted};
+    auto first = client.push("first", 1);
+    auto second = client.push("second", 1);
+    node.welcome();
+    node.say(Ack{"tea", {2}, {51}, {9}, {{{50}, 2}}});
+    BOOST_TEST((testing::awaited(first) == Outcome{Durable{Sequence{50}, {9}}}));
+    BOOST_TEST((testing::awaited(second) == Outcome{Durable{Sequence{51}, {9}}}));
+}
+
 BOOST_AUTO_TEST_CASE(a_large_outbox_has_what_was_told_as_kept_when_the_session_ended) {
     std::uint64_t kept = 0;
     {

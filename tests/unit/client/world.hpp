@@ -74,7 +74,8 @@ public:
         tick();
     }
     void reply(ClientReply one) { step(Replied{std::move(one)}); }
-    void ack(std::uint64_t last) { reply(Ack{"tea", {last}, {100 + last}, {9}}); }
+    /// Message N has the ledger sequence 100 + N.
+    void ack(std::uint64_t last) { reply(Ack{"tea", {last}, {100 + last}, {9}, {{{101}, last}}}); }
     void reject(std::uint64_t sequence, RejectCode code) { reply(Reject{"tea", {sequence}, code, "why"}); }
     void busy(std::uint64_t first, std::uint64_t ms) { reply(Busy{"tea", {first}, ms}); }
     void welcome(std::uint64_t last, limits::ClientLimits limits = {}) {
@@ -140,28 +141,28 @@ private:
     void take(const Actions& actions) {
         for (const auto& action : actions) {
             std::visit(
-                Overloaded{[&](const OpenLink& one) { opened.push_back(std::stoul(one.node)); },
-                           [](const CloseLink&) {}, [&](const SendFrame& one) { sent(one.frame); },
-                           [&](const KeepUnsent&) { session_ = {}; },
-                           [&](const KeepSession& one) {
-                               sessions.push_back(one);
-                               session_ = one;
-                               marked_ = one.acked;
-                           },
-                           [&](const KeepSent& one) {
-                               BOOST_TEST(marked_.value < one.last.value);
-                               marked.push_back(one.last);
-                               marked_ = one.last;
-                           },
-                           [&](const ForgetKept& one) { forgotten.push_back(one.last); },
-                           [&](const ReplaceKept&) { ++replaced; }, [&](const SetAside& one) { aside.push_back(one); },
-                           [&](const Settled& one) {
-                               ++runs;
-                               for (auto at = one.first.value; at <= one.last.value; ++at) {
-                                   BOOST_TEST(outcomes.emplace(at, one.outcome).second, "settled twice: " << at);
-                               }
-                           },
-                           [&](const Ended& one) { ended.push_back(one.why); }},
+                Overloaded{
+                    [&](const OpenLink& one) { opened.push_back(std::stoul(one.node)); }, [](const CloseLink&) {},
+                    [&](const SendFrame& one) { sent(one.frame); }, [&](const KeepUnsent&) { session_ = {}; },
+                    [&](const KeepSession& one) {
+                        sessions.push_back(one);
+                        session_ = one;
+                        marked_ = one.acked;
+                    },
+                    [&](const KeepSent& one) {
+                        BOOST_TEST(marked_.value < one.last.value);
+                        marked.push_back(one.last);
+                        marked_ = one.last;
+                    },
+                    [&](const ForgetKept& one) { forgotten.push_back(one.last); },
+                    [&](const ReplaceKept&) { ++replaced; }, [&](const SetAside& one) { aside.push_back(one); },
+                    [&](const Settled& one) {
+                        ++runs;
+                        for (auto at = one.first.value; at <= one.last.value; ++at) {
+                            BOOST_TEST(outcomes.emplace(at, one.outcome_of({at})).second, "settled twice: " << at);
+                        }
+                    },
+                    [&](const Ended& one) { ended.push_back(one.why); }},
                 action);
         }
     }

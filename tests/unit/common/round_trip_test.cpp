@@ -89,6 +89,13 @@ BOOST_AUTO_TEST_CASE(the_largest_batch_is_read_and_one_message_more_is_too_large
     BOOST_TEST(refused.error().sequence.value == 9U);
 }
 
+BOOST_AUTO_TEST_CASE(an_ack_whose_runs_cannot_be_true_is_not_read) {
+    for (const SequenceRuns& runs : {SequenceRuns{{{5}, 0}}, SequenceRuns{{{0}, 1}}, SequenceRuns{{{5}, 2}, {{9}, 2}},
+                                     SequenceRuns{{{5}, UINT64_MAX}, {{9}, 2}}}) {
+        BOOST_TEST(!decode_reply(encode(ClientReply{Ack{"id", {3}, {10}, {1}, runs}})).has_value());
+    }
+}
+
 BOOST_AUTO_TEST_CASE(every_reply_comes_back_as_it_was) {
     ANEL_TELL_SEED();
     Dice dice{seed()};
@@ -98,6 +105,7 @@ BOOST_AUTO_TEST_CASE(every_reply_comes_back_as_it_was) {
         check_reply(Welcome{id, {dice.number()}, {dice.number()}, {dice.number(), dice.number(), dice.number()}});
         check_reply(Welcome{id, {dice.number()}, {dice.number()}, {}, {dice.number()}});
         check_reply(Ack{id, {dice.number()}, {dice.number()}, {dice.number()}});
+        check_reply(Ack{id, {UINT64_MAX}, {9}, {9}, {{{dice.number() | 1U}, 1 + dice.roll(70'000)}, {{9}, 1}}});
         check_reply(Busy{id, {dice.number()}, dice.number()});
         check_reply(Reject{id, {dice.number()}, all_codes[dice.roll(std::size(all_codes))], text});
         check_reply(Byed{id});

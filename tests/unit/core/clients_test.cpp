@@ -65,10 +65,23 @@ BOOST_AUTO_TEST_CASE(an_ack_waits_until_its_round_is_durable) {
     desk.round();
     BOOST_TEST(desk.silent());
     desk.durable();
-    BOOST_TEST((desk.only<Ack>() == Ack{"id", {2}, {2}, {2}}));
+    BOOST_TEST((desk.only<Ack>() == Ack{"id", {2}, {2}, {2}, {{{1}, 2}}}));
     BOOST_TEST(desk.output ==
                "Container 0 \nMensagem: one\nContainer 0 \nMensagem: two\n" + std::string(56, '#') + "\n");
     BOOST_TEST(desk.clients.idle());
+}
+
+BOOST_AUTO_TEST_CASE(an_ack_tells_the_sequence_of_each_message_but_that_of_a_repeat_only_the_last) {
+    Desk desk;
+    desk.greet("c", "id", 7);
+    desk.decide({bid_of(1, {{0, hello("other", 8)}})});
+    const auto mine = Blob::of(encode_push("id", {7}, {1}, {{1, "a"}, {2, "b"}, {200, "c"}}));
+    desk.arrive("c", mine);
+    desk.round({bid_of(1, {{desk.birth("other"), push("other", 8, 1, {"x", "y"})}})});
+    desk.durable();
+    BOOST_TEST((desk.only<Ack>() == Ack{"id", {3}, {5}, {3}, {{{1}, 2}, {{5}, 1}}}));
+    desk.arrive("c", mine);
+    BOOST_TEST((desk.only<Ack>() == Ack{"id", {3}, {5}, {3}, {}}));
 }
 
 BOOST_AUTO_TEST_CASE(a_repeat_is_acked_again_only_when_durable_and_never_written_again) {
@@ -162,7 +175,7 @@ BOOST_AUTO_TEST_CASE(what_was_written_in_the_round_of_a_takeover_is_acked_before
     desk.durable();
     const auto said = desk.said();
     BOOST_REQUIRE(said.size() >= 2U);
-    BOOST_TEST((std::get<Ack>(said.front().reply) == Ack{"id", {2}, {2}, desk.context.tip.round}));
+    BOOST_TEST((std::get<Ack>(said.front().reply) == Ack{"id", {2}, {2}, desk.context.tip.round, {{{1}, 2}}}));
     const auto& reject = std::get<Reject>(said.back().reply);
     BOOST_TEST((reject.code == RejectCode::conflict));
     BOOST_TEST(reject.sequence.value == 3U);

@@ -184,7 +184,7 @@ BOOST_AUTO_TEST_CASE(messages_stand_by_timestamp_then_container_then_client) {
     BOOST_TEST(change_of(*record, "a")->session->round.value == 11U);
     BOOST_TEST(change_of(*record, "a")->session->birth.value == 1U);
     BOOST_TEST(change_of(*record, "b")->session->sequence.value == 103U);
-    BOOST_TEST(change_of(*record, "a")->each.empty());
+    BOOST_TEST(messages_in(change_of(*record, "a")->runs) == 2U);
 }
 
 BOOST_AUTO_TEST_CASE(messages_of_one_client_never_swap_whatever_their_timestamps) {
@@ -413,7 +413,7 @@ BOOST_AUTO_TEST_CASE(anonymous_sessions_tell_each_sequence_and_those_of_replaced
                                      bid_of(0, {{1, push_at("a", 1, 1, {{5, "a"}})}})});
     BOOST_REQUIRE(record);
     BOOST_TEST(record->text == lines({{1, "x"}, {0, "a"}, {1, "y"}}));
-    BOOST_TEST((change_of(*record, mine)->each == std::vector<Sequence>{{101}, {103}}));
+    BOOST_TEST((change_of(*record, mine)->runs == SequenceRuns{{{101}, 1}, {{103}, 1}}));
     BOOST_REQUIRE(change_of(*record, replaced));
     BOOST_TEST(!change_of(*record, replaced)->session.has_value());
     BOOST_TEST(!change_of(*record, absent));  // who is not in the view may come back with its bids

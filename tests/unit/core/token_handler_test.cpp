@@ -387,12 +387,14 @@ BOOST_AUTO_TEST_CASE(a_merged_result_does_what_its_rounds_do_however_many_of_the
     BOOST_TEST((without_applied_changes(merged, {4}).changes == rounds[4].changes));
 }
 
-BOOST_AUTO_TEST_CASE(a_round_that_does_more_than_advance_sessions_is_not_merged) {
+BOOST_AUTO_TEST_CASE(a_round_that_does_more_than_advance_sessions_or_has_many_runs_is_not_merged) {
     using Edit = void (*)(RoundResult&);
     for (const Edit edit : std::initializer_list<Edit>{
              [](RoundResult& result) { result.changes[0].session.reset(); },
              [](RoundResult& result) { result.changes[0].session->birth = result.round; },
-             [](RoundResult& result) { result.changes[0].each = {result.first}; },
+             [](RoundResult& result) {
+                 result.changes[0].runs.assign(16, {result.first, 1});
+             },
              [](RoundResult& result) { result.segment = {2}; },
          }) {
         for (const std::size_t edited : {0U, 1U}) {
@@ -403,6 +405,32 @@ BOOST_AUTO_TEST_CASE(a_round_that_does_more_than_advance_sessions_is_not_merged)
             BOOST_TEST((rounds == before));
         }
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_merged_result_has_the_sequences_of_all_its_rounds_in_as_few_runs_as_possible) {
+    std::vector rounds{round_of("a", 2), round_of("a", 3), round_of("b", 4), round_of("a", 5)};
+    for (auto& round : rounds) round.changes[0].runs = {{round.first, 1}};
+    for (const std::size_t next : {1U, 2U, 3U}) BOOST_REQUIRE(merge(rounds[0], rounds[next]));
+    BOOST_REQUIRE_EQUAL(rounds[0].changes.size(), 2U);
+    BOOST_TEST((rounds[0].changes[0].runs == SequenceRuns{{{4}, 1}}));
+    BOOST_TEST((rounds[0].changes[1].runs == SequenceRuns{{{2}, 2}, {{5}, 1}}));
+}
+
+BOOST_AUTO_TEST_CASE(a_result_with_too_many_runs_for_a_control_message_goes_round_with_the_token) {
+    Stand stand;
+    stand.greet("c", "odd", 7);
+    stand.greet("c", "even", 7);
+    stand.take(stand.open_by_self(5));
+    stand.forget();
+    for (const std::string client_id : {"odd", "even"}) {
+        std::vector<Message> messages;
+        for (Timestamp time = 0; time < 200; ++time) messages.push_back({time, "x"});
+        stand.arrive("c", Blob::of(encode_push(client_id, {7}, {1}, messages)));
+    }
+    stand.token_handler.act_on_work();
+    stand.token_handler.round_written();
+    BOOST_REQUIRE_EQUAL(stand.sent().size(), 1U);
+    BOOST_TEST(weight_of(*stand.sent()[0].closed.at(0).result) == 400U);
 }
 
 BOOST_AUTO_TEST_CASE(a_member_that_is_told_results_is_served_unless_it_missed_one) {

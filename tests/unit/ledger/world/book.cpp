@@ -35,7 +35,7 @@ RoundRecord Book::hello(const std::string& client) const {
                                           .round = record.round,
                                           .wall_us = record.wall_us,
                                           .inherited = {}},
-                       .each = {}}};
+                       .runs = {}}};
     return record;
 }
 
@@ -48,13 +48,13 @@ RoundRecord Book::message(const std::string& client, std::string_view who, std::
     session.wall_us = record.wall_us;
     record.count = 1;
     record.text = text_of(record.round.value, who, filler);
-    record.changes = {{.client_id = client, .session = session, .each = {}}};
+    record.changes = {{.client_id = client, .session = session, .runs = {}}};
     return record;
 }
 
 RoundRecord Book::bye(const std::string& client) const {
     auto record = next();
-    record.changes = {{.client_id = client, .session = std::nullopt, .each = {}}};
+    record.changes = {{.client_id = client, .session = std::nullopt, .runs = {}}};
     return record;
 }
 

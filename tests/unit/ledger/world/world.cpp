@@ -89,7 +89,7 @@ RoundRecord make_round(std::uint64_t round, std::string_view who, std::size_t fi
                                             .round = {round},
                                             .wall_us = static_cast<WallTime>(1000 + round),
                                             .inherited = {round / 2}},
-                         .each = {}}}};
+                         .runs = {}}}};
 }
 Snapshot make_snapshot(std::uint64_t round) {
     return {.round = {round},
