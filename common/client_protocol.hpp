@@ -118,6 +118,9 @@ struct BadRequest {
 }
 /// Client ids with this prefix belong to the nodes themselves: each has a client for the plain text that it is given.
 inline constexpr std::string_view anonymous_prefix = "anon:";
+/// The round that begins a session of a client id with this prefix finishes the present file of the output. This is how
+/// `anel rotate` asks for that.
+inline constexpr std::string_view rotate_prefix = "rotate/";
 
 // --- from a node ---------------------------------------------------------------------------------
 

@@ -153,7 +153,7 @@ LedgerOptions ledger_options_of(const Settings& settings, SharedHistogram& sync_
     LedgerOptions options;
     options.folder = settings.data;
     options.format = settings.node.format;
-    options.rotation = settings.rotation;
+    options.rotation = settings.node.rotation;
     options.sync_took = [&](std::chrono::microseconds took) {
         sync_us.observe(static_cast<std::uint64_t>(took.count()));
     };

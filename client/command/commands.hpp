@@ -27,6 +27,7 @@ Command export_command();
 Command verify_command();
 Command repair_command();
 Command backup_command();
+Command rotate_command();
 Command migrate_command();
 Command doctor_command();
 Command key_command();

@@ -8,6 +8,7 @@
 #include "common/ids.hpp"
 #include "common/instant.hpp"
 #include "common/limits.hpp"
+#include "ring/core/output_rotation.hpp"
 
 namespace anel {
 
@@ -81,6 +82,7 @@ struct NodeConfig {
     Timing timing = Timing::from(std::chrono::milliseconds{300});
     Duration linger{0};  ///< how long a round waits for bids of other members
     OutputFormat format = OutputFormat::classic;
+    OutputRotation rotation{.seconds_min = 10};
     limits::ClientLimits client_limits;
     std::size_t bid_bytes = 512 * 1024;  ///< limit of one bid. The first batch may be larger
     /// Limit of all bids on the token together. The opener's own bid is not on the token. One holder formats and writes

@@ -40,6 +40,24 @@ struct Context {
     void found_no_room() { look_for_room_at = now.steady + config.timing.look_for_room; }
     std::optional<Instant> look_for_room_at{};  ///< when to check next; none: the last round found space
 
+    /// The period of the output in which the tip lies has text, so its file has to be finished when the period is over.
+    /// If in doubt this is true. That costs one round with nothing in it, and no file.
+    bool period_has_text = false;
+    /// That period is over, and no round has finished its file yet. This is work for the holder of the token, except
+    /// while the disk is full.
+    [[nodiscard]] bool file_is_due() const {
+        return period_has_text && !look_for_room_at &&
+               !config.rotation.same_period(tip.wall_us, time_of_round(now.wall_us, tip.wall_us));
+    }
+    /// When to ask file_is_due() again; none: time alone does not change the answer. It is at most a minute ahead,
+    /// because somebody may set the wall clock.
+    [[nodiscard]] std::optional<Instant> check_file_at() const {
+        if (config.rotation.seconds == 0 || !period_has_text || look_for_room_at) return std::nullopt;
+        if (file_is_due()) return now.steady;
+        const std::chrono::microseconds left{config.rotation.end_of_period(tip.wall_us) - now.wall_us};
+        return now.steady + std::min<Duration>(left, std::chrono::minutes{1});
+    }
+
     LedgerWait ledger_wait{};
     /// This node has waited for a remote ledger for longer than an engine needs to elect a leader. So it may be cut off
     /// from the ledger alone, or the disk of its folder hangs, and the others should continue without it.
@@ -71,6 +89,7 @@ struct Context {
         tip.round = snapshot.round;
         tip.sequence = snapshot.sequence;
         tip.wall_us = snapshot.wall_us;
+        period_has_text = snapshot.sequence.value != 0;
     }
     /// Moves `tip` over the next result, and changes the sessions as it says. For Clients::apply_round(), which
     /// also answers the clients.
@@ -79,6 +98,8 @@ struct Context {
         look_for_room_at.reset();
         sessions.forget_ended();
         for (const auto& change : result.changes) sessions.change(change);
+        if (!config.rotation.same_period(tip.wall_us, result.wall_us)) period_has_text = false;
+        if (result.count > 0) period_has_text = true;
         tip.segment = result.segment;
         tip.round = result.round;
         tip.sequence = Sequence{result.first.value + result.count - 1};

@@ -53,7 +53,7 @@ struct SessionChange {
 struct RoundRecord {
     Round round;
     Sequence first;           ///< ledger sequence of the first message. If there is none, of the next one to come
-    std::uint64_t count = 0;  ///< number of messages; 0: only sessions changed, and nothing is added to the output
+    std::uint64_t count = 0;  ///< number of messages; 0: only sessions changed or a period ended, and it has no text
     WallTime wall_us = 0;
     std::string text;  ///< the bytes for output.txt
     std::vector<SessionChange> changes;

@@ -1,6 +1,9 @@
-// When the output continues in a new file. The holder asks this before each round that has text.
+// When the output continues in a new file. The holder asks this before each round.
 #pragma once
 
+#include <algorithm>
+
+#include "common/client_protocol.hpp"
 #include "ring/core/ledger.hpp"
 
 namespace anel {
@@ -8,8 +11,8 @@ namespace anel {
 /// What the newest file of the output holds by now.
 struct OutputFill {
     std::uint64_t bytes = 0;
-    WallTime begun_us = 0;  ///< time of its first round; 0: unknown, as for the very first file
-    WallTime last_us = 0;   ///< time of its last round
+    WallTime begun_us = 0;  ///< time of the round that began it; 0: unknown, as for the very first file
+    WallTime last_us = 0;   ///< time of the last round, with or without text
 };
 
 /// Limits on one file of the output; 0: none.
@@ -21,23 +24,39 @@ struct OutputRotation {
     /// files of 10 MiB.
     std::uint64_t seconds_min = 0;
 
-    /// Whether the round's text begins a new file. An empty file is never finished, so there are no empty files.
-    [[nodiscard]] constexpr bool begins_file(const OutputFill& fill, const RoundRecord& next) const {
-        if (fill.bytes == 0 || next.text.empty()) return false;
-        const auto begun_us = fill.begun_us != 0 ? fill.begun_us : fill.last_us;
-        if (seconds != 0 && begun_us / period_us() != next.wall_us / period_us()) return true;
-        const bool full = bytes != 0 && fill.bytes + next.text.size() > bytes;
+    /// Whether the round begins a new file. One without text may, too; then output.txt is empty for a while. An empty
+    /// file is never finished, so a period without messages makes no file.
+    [[nodiscard]] bool begins_file(const OutputFill& fill, const RoundRecord& next) const {
+        if (fill.bytes == 0) return false;
+        if (!same_period(fill.last_us, next.wall_us) || is_asked_for(next)) return true;
+        const bool full = bytes != 0 && !next.text.empty() && fill.bytes + next.text.size() > bytes;
         return full && !is_too_soon(fill, next.wall_us);
     }
 
+    /// Always true if no period is set.
+    [[nodiscard]] constexpr bool same_period(WallTime one, WallTime other) const {
+        return seconds == 0 || one / period_us() == other / period_us();
+    }
+    /// When the period after that of `time` begins. Only if a period is set.
+    [[nodiscard]] constexpr WallTime end_of_period(WallTime time) const {
+        return (time / period_us() + 1) * period_us();
+    }
+
 private:
+    /// Whether the round has the hello of an `anel rotate`.
+    [[nodiscard]] static bool is_asked_for(const RoundRecord& round) {
+        return std::ranges::any_of(round.changes, [&](const SessionChange& change) {
+            return change.session && change.session->birth == round.round &&
+                   change.client_id.starts_with(rotate_prefix);
+        });
+    }
     [[nodiscard]] constexpr WallTime period_us() const { return static_cast<WallTime>(seconds) * 1'000'000; }
     /// Whether the file is too young to end, or its successor would be when the next period ends it.
     [[nodiscard]] constexpr bool is_too_soon(const OutputFill& fill, WallTime now) const {
         const auto least = static_cast<WallTime>(seconds_min) * 1'000'000;
         // If the clock was set back since the file began, its age is unknown, and it may end.
         if (fill.begun_us != 0 && fill.begun_us <= now && now - fill.begun_us < least) return true;
-        return seconds != 0 && period_us() - now % period_us() < least;
+        return seconds != 0 && end_of_period(now) - now < least;
     }
 };
 

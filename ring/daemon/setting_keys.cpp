@@ -214,7 +214,7 @@ std::span<const RemovedKey> removed_keys() { return removed; }
 const std::vector<Key>& setting_keys() {
     using S = Settings;
     constexpr auto node = &S::node;
-    constexpr auto rotation = &S::rotation;
+    constexpr auto rotation = &NodeConfig::rotation;
     static const std::vector<Key> keys{
         counted(
             {"id", "ID"}, {0, limits::nodes_max - 1}, "an integer",
@@ -263,12 +263,12 @@ const std::vector<Key>& setting_keys() {
                "most sessions in the ledger; above it the idlest one is retired"),
         bytes({"segment_bytes", "ANEL_SEGMENT_BYTES"}, {64 * kib, 16 * gib}, at(node, &NodeConfig::segment_bytes),
               "size at which the journal continues in a new segment"),
-        bytes({"output_bytes", "ANEL_OUTPUT_BYTES"}, {0, 1024 * gib}, at(rotation, &OutputRotation::bytes),
+        bytes({"output_bytes", "ANEL_OUTPUT_BYTES"}, {0, 1024 * gib}, at(node, rotation, &OutputRotation::bytes),
               "size at which output.txt continues in a new file; 0: no limit"),
-        number(
-            {"output_seconds", "ANEL_OUTPUT_SECONDS"}, {0, 31'536'000}, at(rotation, &OutputRotation::seconds),
-            "length of a period in seconds; each period gets a new output.txt (86400: one for each UTC day); 0: off"),
-        number({"output_seconds_min", "ANEL_OUTPUT_SECONDS_MIN"}, {0, 3600}, at(rotation, &OutputRotation::seconds_min),
+        number({"output_seconds", "ANEL_OUTPUT_SECONDS"}, {0, 31'536'000}, at(node, rotation, &OutputRotation::seconds),
+               "length of a period in seconds; output.txt is finished when it ends (86400: each UTC day); 0: off"),
+        number({"output_seconds_min", "ANEL_OUTPUT_SECONDS_MIN"}, {0, 3600},
+               at(node, rotation, &OutputRotation::seconds_min),
                "minimum age of a full output.txt before a new one begins, so that readers see each file"),
     };
     return keys;

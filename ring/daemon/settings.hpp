@@ -12,7 +12,6 @@
 
 #include "common/result.hpp"
 #include "ring/core/config.hpp"
-#include "ring/core/output_rotation.hpp"
 #include "ring/transport/address.hpp"
 #include "ring/transport/links.hpp"
 
@@ -33,7 +32,6 @@ struct Settings {
     PortRange link_ports;
     std::string log_level = "info";
     std::uint64_t memory_bytes = std::uint64_t{384} * 1024 * 1024;  ///< for what clients sent and is not yet written
-    OutputRotation rotation{.seconds_min = 10};
 
     // These cannot be set: resolve_settings() computes them from `memory_bytes`.
     std::size_t connections = 0;     ///< of clients, at the same time

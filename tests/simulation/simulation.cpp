@@ -27,7 +27,8 @@ Simulation::Simulation(std::uint64_t seed, const Plan& plan, std::function<void(
         }
     };
     for (std::size_t index = 0; index < plan.clients; ++index) {
-        const auto id = fmt::format("c{}", index);
+        const bool rotates = plan.client_rotates && index + 1 == plan.clients;
+        const auto id = fmt::format("{}c{}", rotates ? rotate_prefix : "", index);
         clients_.push_back(std::make_unique<Client>(world_, mail_, judge_, id, id));
     }
     for (std::size_t index = 0; index < plan.text_clients; ++index) {
@@ -55,6 +56,7 @@ void Simulation::run() {
     idle_phase();
     check_agreement();
     judge_.check_end();
+    judge_.check_last_period();
 }
 
 void Simulation::run_until(SimTime end) {

@@ -529,6 +529,7 @@ std::optional<Instant> TokenHandler::next_wakeup() const {
     std::optional<Instant> soonest;
     if (hold_ == Hold::lingering) sooner(soonest, linger_until_);
     if (hold_ == Hold::kept) sooner(soonest, keep_until_);
+    if (hold_ == Hold::parked) sooner(soonest, context_.check_file_at());
     if (sent_) sooner(soonest, std::min(resend_at_, sent_at_ + context_.overdue_after()));
     if (!held_) sooner(soonest, wait_.next_wakeup());
     return soonest;

@@ -82,7 +82,8 @@ void draw_config(NodeConfig& config, Random& random) {
 /// Files of the output that are full within seconds.
 void draw_rotation(OutputRotation& rotation, Random& random) {
     if (random.chance(0.3)) rotation.bytes = random.between(300, 10'000);
-    if (random.chance(0.1)) rotation.seconds = 1;
+    if (random.chance(0.25)) rotation.seconds = 1;
+    rotation.seconds_min = 0;
 }
 
 /// Sessions retire within seconds. The clocks of writers say how idle one is, so none of them may be wrong by hours.
@@ -136,9 +137,10 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     if (range.level == FaultLevel::all) draw_disk_faults(plan, random);
     if (random.chance(0.15)) retire_soon(plan, random);
     if (range.level == FaultLevel::crash || range.level == FaultLevel::all) draw_slept_hellos(plan, random);
-    draw_rotation(plan.rotation, random);
+    draw_rotation(plan.config.rotation, random);
     plan.config.remote_ledger = random.chance(0.25);
     if (random.chance(0.5)) plan.config.disk_allowance = random.between(0, 500);
+    plan.client_rotates = plan.clients > 1 && random.chance(0.2);
     return plan;
 }
 

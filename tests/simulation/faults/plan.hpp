@@ -9,7 +9,6 @@
 #include <string_view>
 
 #include "ring/core/config.hpp"
-#include "ring/core/output_rotation.hpp"
 
 namespace anel::simulation {
 
@@ -70,7 +69,7 @@ struct Plan {
     Duration wall_jump_mean{0};  ///< while the node runs
 
     // Volume.
-    OutputRotation rotation;
+    bool client_rotates = false;  ///< the last client has an id of `anel rotate`, so each of its sessions ends a file
     Duration sync_max = std::chrono::milliseconds{4};
     Duration power_cut_mean{0};
     Duration disk_full_mean{0};

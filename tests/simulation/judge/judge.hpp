@@ -54,6 +54,8 @@ public:
     void forget_below(Round round);
     /// All is quiet: the file is what was decided, and everything acked is in it.
     void check_end() const;
+    /// All has been quiet for longer than a period: no text is left in a file that is not finished.
+    void check_last_period() const;
 
 private:
     using Sessions = std::map<std::string, Session>;
@@ -66,6 +68,7 @@ private:
         std::uint64_t offset = 0;
         bool may_leave_gap = false;  ///< blanks may stand before it, from a reboot
         std::vector<PrintedMessage> messages;
+        std::uint64_t file = 0;  ///< of the output
     };
 
     void add(const SimSegment& segment, const SimRecord& record);
@@ -76,7 +79,11 @@ private:
     void check_end_of_session(const DecidedRound& round, const std::string& client_id, const Session& session) const;
     void check_runs(const DecidedRound& round) const;
     void check_runs(NodeId node, const Ack& ack) const;
+    void check_file(const DecidedRound& round) const;
     void check_acked_written() const;
+    [[nodiscard]] std::int64_t period_of(WallTime time) const;
+    /// Null: no round that is remembered has text.
+    [[nodiscard]] const DecidedRound* last_with_text() const;
     static void apply(const RoundRecord& record, Sessions& sessions);
     [[nodiscard]] const PushedMessage& known(const std::string& payload) const;
     [[nodiscard]] std::uint64_t newest_round() const { return forgotten_ + rounds_.size(); }

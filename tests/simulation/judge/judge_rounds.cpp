@@ -11,10 +11,11 @@ namespace anel::simulation {
 void Judge::add(const SimSegment& segment, const SimRecord& record) {
     check_numbers(segment, record);
     DecidedRound round{record.record, record.offset, record.record.round == segment.base.round.next(),
-                       read_classic(record.record.text)};
+                       read_classic(record.record.text), segment.output.file};
     check_messages(round);
     check_order(round);
     check_runs(round);
+    check_file(round);
     for (const auto& change : record.record.changes) {
         const auto before = sessions_.find(change.client_id);
         const bool was = before != sessions_.end();
@@ -51,7 +52,43 @@ void Judge::check_numbers(const SimSegment& segment, const SimRecord& record) co
     if (made.wall_us < wall_us && wall_us - made.wall_us <= clock_wrong_from_us) broken("its wall time goes back");
     if (record.offset < end) broken("its bytes overlap the round before");
     if (record.offset > end && made.round != segment.base.round.next()) broken("a gap before its bytes");
-    if (made.count == 0 && made.changes.empty()) broken("a round of nothing took a slot");
+    const bool ends_period = period_of(made.wall_us) != period_of(wall_us);
+    if (made.count == 0 && made.changes.empty() && !ends_period) broken("a round of nothing took a slot");
+}
+
+std::int64_t Judge::period_of(WallTime time) const {
+    const auto seconds = static_cast<std::int64_t>(world_.plan.config.rotation.seconds);
+    return seconds == 0 ? 0 : time / 1'000'000 / seconds;
+}
+
+const Judge::DecidedRound* Judge::last_with_text() const {
+    const auto found = std::find_if(rounds_.rbegin(), rounds_.rend(), [](auto& one) { return one.record.count > 0; });
+    return found == rounds_.rend() ? nullptr : &*found;
+}
+
+/// Text is in a finished file from the first round of another period on, and from a round that was asked to end it.
+void Judge::check_file(const DecidedRound& round) const {
+    const auto* text = last_with_text();
+    if (!text) return;
+    const auto& record = round.record;
+    const bool asked = std::any_of(record.changes.begin(), record.changes.end(), [&](const SessionChange& change) {
+        return change.client_id.starts_with(rotate_prefix) && change.session && change.session->birth == record.round;
+    });
+    if (!asked && period_of(record.wall_us) == period_of(text->record.wall_us)) return;
+    if (round.file == text->file) {
+        throw Violation{fmt::format("round {} does not finish file {}", record.round.value, round.file)};
+    }
+    if (text == &rounds_.back()) world_.count(asked ? "files ended on request" : "files ended with their period");
+}
+
+void Judge::check_last_period() const {
+    const auto& plan = world_.plan;
+    // By a clock that is a few minutes behind that of the last writer, the period is not over yet.
+    if (plan.config.rotation.seconds == 0 || plan.wall_jump > 0 || plan.wall_jump_mean > Duration{0}) return;
+    const auto* text = last_with_text();
+    if (text && text->file == rounds_.back().file) {
+        throw Violation{fmt::format("liveness: file {} does not end with its period", text->file)};
+    }
 }
 
 void Judge::check_messages(const DecidedRound& round) const {

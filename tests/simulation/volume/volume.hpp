@@ -126,7 +126,7 @@ public:
     void power_cut();
 
     // --- the files of the output -----------------------------------------------------------------
-    [[nodiscard]] const OutputRotation& rotation() const { return world_.plan.rotation; }
+    [[nodiscard]] const OutputRotation& rotation() const { return world_.plan.config.rotation; }
     /// A new file, durable, under a name that it waits under. @return its tag.
     [[nodiscard]] std::uint64_t prepare_output();
     /// The file that output.txt is now.

@@ -27,6 +27,90 @@ BOOST_AUTO_TEST_CASE(the_journal_goes_on_in_new_segments_within_an_epoch) {
     }
 }
 
+namespace {
+
+/// The clock of a SmallRing begins at 100 s, so the first period ends at 1000 s.
+NodeConfig with_periods() {
+    NodeConfig config;
+    config.rotation.seconds = 1000;
+    return config;
+}
+void write_in_the_first_period(SmallRing& ring) {
+    ring.boot_all();
+    ring.run(2s);
+    check_service(ring, "before");
+}
+void run_until(SmallRing& ring, Duration time) {
+    ring.run(time - std::chrono::duration_cast<Duration>(ring.now.time_since_epoch()));
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(a_quiet_ring_finishes_its_file_when_the_period_ends_and_then_sleeps) {
+    auto lingering = with_periods();
+    lingering.linger = 5ms;
+    auto remote = with_periods();
+    remote.remote_ledger = true;
+    for (const auto& config : {with_periods(), lingering, remote}) {
+        for (const std::size_t count : {1U, 3U}) {
+            SmallRing ring{count, config};
+            if (config.remote_ledger) ring.ledger_delay = 1ms;
+            write_in_the_first_period(ring);
+            const auto rounds = ring.ledger.rounds.size();
+            run_until(ring, 1000s - 1us);
+            BOOST_TEST(ring.ledger.files.size() == 1U);
+            ring.run(100ms);
+            BOOST_TEST(ring.ledger.files.size() == 2U);
+            ring.run(10s);
+            BOOST_TEST(!ring.next_wakeup());
+            run_until(ring, 5500s);
+            BOOST_TEST(ring.ledger.rounds.size() == rounds + 1);
+            check_service(ring, "after");  // the empty file takes this text, although it was begun four periods ago
+            BOOST_TEST(ring.ledger.files.size() == 2U);
+            run_until(ring, 6001s);
+            BOOST_TEST(ring.ledger.files.size() == 3U);
+            BOOST_TEST(ring.ledger.segments.back().epoch.value == 1U);
+            check_one_ring(ring, count);
+        }
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_holder_looks_at_its_clock_each_minute_but_only_while_a_period_has_text) {
+    SmallRing ring{3, with_periods()};
+    ring.boot_all();
+    ring.run(2s);
+    ring.say(0, "silent", hello("silent", 7));
+    ring.run(10s);
+    BOOST_TEST(!ring.next_wakeup());
+    check_service(ring, "text");
+    ring.run(10s);
+    BOOST_TEST((ring.next_wakeup().value() <= ring.now + 60s));
+}
+
+BOOST_AUTO_TEST_CASE(a_ring_that_was_down_at_the_end_of_a_period_finishes_the_file_when_it_starts) {
+    SmallRing ring{3, with_periods()};
+    write_in_the_first_period(ring);
+    for (const std::uint64_t id : {0U, 1U, 2U}) ring.kill(id);
+    run_until(ring, 3500s);
+    ring.boot_all();
+    ring.run(2s);
+    BOOST_TEST(ring.ledger.files.size() == 2U);
+}
+
+BOOST_AUTO_TEST_CASE(on_a_full_disk_the_end_of_a_period_waits_for_room) {
+    for (const std::size_t count : {1U, 3U}) {
+        SmallRing ring{count, with_periods()};
+        write_in_the_first_period(ring);
+        ring.ledger.disk_full = true;
+        const auto asked = ring.asked_to_decide;
+        run_until(ring, 1030s);
+        BOOST_TEST(ring.asked_to_decide == asked + 1);
+        ring.ledger.disk_full = false;
+        ring.run(2s);
+        BOOST_TEST(ring.ledger.files.size() == 2U);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(the_output_goes_on_in_new_files_within_an_epoch) {
     for (const std::size_t count : {1U, 3U}) {
         SmallRing ring{count};

@@ -120,7 +120,27 @@ BOOST_AUTO_TEST_CASE(rotation_begins_a_file_by_bytes_or_time_and_never_after_an_
     BOOST_TEST(!(OutputRotation{.bytes = 1}.begins_file({}, round(1))));
     auto silent = round(9 * day);
     silent.text.clear();
-    BOOST_TEST(!(OutputRotation{.bytes = 1, .seconds = 1}.begins_file(fill, silent)));
+    BOOST_TEST(!(OutputRotation{.bytes = 1}.begins_file(fill, silent)));
+    BOOST_TEST((OutputRotation{.seconds = 1}.begins_file(fill, silent)));
+    BOOST_TEST(!(OutputRotation{.seconds = 1}.begins_file({}, silent)));
+    // The file was empty for eight days, and has text of today.
+    const OutputFill late{.bytes = 1000, .begun_us = day, .last_us = 9 * day};
+    BOOST_TEST(!(OutputRotation{.seconds = 86'400}.begins_file(late, round(9 * day + 1))));
+}
+
+BOOST_AUTO_TEST_CASE(only_the_round_that_begins_a_session_of_anel_rotate_finishes_the_file) {
+    const auto begins = [](std::uint64_t bytes, const char* client_id, std::optional<Session> session) {
+        auto record = make_round(5);
+        record.changes.push_back({client_id, session, {}});
+        return OutputRotation{.seconds_min = 10}.begins_file({.bytes = bytes, .begun_us = record.wall_us}, record);
+    };
+    Session born;
+    born.birth = {5};
+    BOOST_TEST(begins(1, "rotate/1", born));
+    BOOST_TEST(!begins(0, "rotate/1", born));
+    BOOST_TEST(!begins(1, "rotate", born));
+    BOOST_TEST(!begins(1, "rotate/1", Session{}));
+    BOOST_TEST(!begins(1, "rotate/1", std::nullopt));
 }
 
 BOOST_AUTO_TEST_CASE(a_full_file_keeps_growing_while_it_is_too_young_or_the_next_period_is_near) {
@@ -146,7 +166,7 @@ BOOST_AUTO_TEST_CASE(a_full_file_keeps_growing_while_it_is_too_young_or_the_next
     BOOST_TEST(!begins(daily, full, 2 * day - 10 * second + 1));
     BOOST_TEST(begins(daily, full, 2 * day));
     // Whoever asks for a new file each second gets it.
-    BOOST_TEST(begins({.seconds = 1, .seconds_min = 10}, full, day + second));
+    BOOST_TEST(begins({.seconds = 1, .seconds_min = 10}, full, day + 2 * second));
 }
 
 BOOST_AUTO_TEST_CASE(rotation_leaves_finished_files_under_numbers_and_output_txt_as_the_newest) {

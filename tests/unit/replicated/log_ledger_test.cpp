@@ -85,6 +85,29 @@ BOOST_AUTO_TEST_CASE(new_files_of_the_output_begin_at_the_same_byte) {
     BOOST_TEST(two.output() == texts(12));
 }
 
+BOOST_AUTO_TEST_CASE(a_round_without_text_finishes_the_file_on_every_machine) {
+    for (const bool asked : {false, true}) {
+        MemoryEngine engine{1};
+        Machine one{engine, {.seconds = asked ? 0U : 1U}};
+        Machine two{engine};
+        one.must_start();
+        two.must_start();
+        one.lead();
+        one.must_write();
+        RoundRecord silent{.round = {2}, .first = {2}, .count = 0, .wall_us = 5'000'000, .text = {}, .changes = {}};
+        if (asked) silent.changes.push_back({"rotate/1", Session{{7}, {2}, {}, {}, {2}, silent.wall_us, {}}, {}});
+        BOOST_REQUIRE(one.ledger->commit(one.segment, std::move(silent)).has_value());
+        for (auto* machine : {&one, &two}) {
+            BOOST_TEST(machine->output() == texts(1));
+            machine->stop();
+            machine->must_start();
+            BOOST_TEST(machine->tip().round.value == 2U);
+            BOOST_TEST(test::content_of(machine->folder.path() / "output.000001.txt") == texts(1));
+            BOOST_TEST(std::filesystem::file_size(machine->folder.path() / "output.txt") == 0U);
+        }
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_log_that_gets_shorter_ends_a_running_node_whatever_it_does_next) {
     for (const bool writes : {false, true}) {
         TwoMachines ring;

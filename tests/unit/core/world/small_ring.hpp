@@ -30,6 +30,12 @@ struct MemoryLedger {
     std::uint64_t rounds_in_file = 0;     ///< more begin a new file of the output; 0: there is one
     std::vector<std::uint64_t> files{0};  ///< rounds before each file of the output
 
+    /// What the newest file of the output holds.
+    OutputFill fill() const {
+        OutputFill fill{.last_us = tip().wall_us};
+        for (auto round = files.back(); round < rounds.size(); ++round) fill.bytes += rounds[round].output_bytes;
+        return fill;
+    }
     Tip tip() const {
         Tip tip;
         tip.segment = {segments.size()};
@@ -96,6 +102,7 @@ struct SmallRing {
     bool tokens_lost = false;
     std::size_t hops = 0;
     std::size_t checkpoints = 0;
+    std::size_t asked_to_decide = 0;
     std::size_t looks = 0;  ///< at the state of a segment
 
     explicit SmallRing(std::size_t count, const NodeConfig& base = {}) {
@@ -260,12 +267,16 @@ struct SmallRing {
         return Granted{{ask.highest_named.next(), {ledger.segments.size()}}, ledger.read(ask.applied)};
     }
     std::optional<Input> act(NodeId, Host&, const CatchUp& ask) { return CaughtUp{ledger.read(ask.applied)}; }
-    std::optional<Input> act(NodeId id, Host&, const DecideRound& ask) {
+    std::optional<Input> act(NodeId id, Host& host, const DecideRound& ask) {
         const auto& record = ask.record;
+        ++asked_to_decide;
         if (!ledger.writable(ask.segment) || record.round != ledger.tip().round.next())
             return RoundRefused{DecideRefusal::fenced};
         if (ledger.disk_full) return RoundRefused{DecideRefusal::disk_full};
         if (ledger.rounds_in_file != 0 && ledger.rounds.size() - ledger.files.back() >= ledger.rounds_in_file) {
+            return OutputFull{record};
+        }
+        if (host.config.rotation.seconds != 0 && host.config.rotation.begins_file(ledger.fill(), record)) {
             return OutputFull{record};
         }
         BOOST_REQUIRE_EQUAL(record.first.value, ledger.tip().sequence.value + 1);

@@ -1,0 +1,73 @@
+"""A file of the output ends with its period, also on a quiet ring, and when `anel rotate` asks for it."""
+
+import glob
+import os
+import unittest
+
+from common import BINARIES, Output, Ring, main, open_bytes, wait_until
+from parts.keys import RingWithKeys
+
+
+def files(ring):
+    """The messages of each finished file, and last those of output.txt."""
+    names = [*sorted(glob.glob(os.path.join(ring.data, "output.0*.txt"))), os.path.join(ring.data, "output.txt")]
+    return [Output(open_bytes(name)).messages for name in names]
+
+
+class Files(unittest.TestCase):
+    def must(self, ring, *arguments):
+        done = ring.anel(*arguments)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_a_quiet_ring_finishes_each_file_by_itself_the_first_one_too(self):
+        for nodes in 1, 3:
+            with self.subTest(nodes=nodes), Ring(BINARIES, nodes=nodes, settings={"ANEL_OUTPUT_SECONDS": "1"}) as ring:
+                ring.wait_healthy()
+                self.must(ring, "send", "one")
+                wait_until(lambda: files(ring) == [[b"one"], []], "the first file is finished")
+                self.must(ring, "send", "two")
+                wait_until(lambda: files(ring) == [[b"one"], [b"two"], []], "the second file is finished")
+                self.must(ring, "verify", ring.data)
+
+    def test_rotate_finishes_a_file_that_has_text_and_the_ring_starts_again_with_the_empty_one(self):
+        with Ring(BINARIES, nodes=3) as ring:
+            ring.wait_healthy()
+            self.must(ring, "rotate")
+            self.assertEqual(files(ring), [[]])
+            self.must(ring, "send", "one")
+            for _ in range(2):
+                self.must(ring, "rotate")
+                self.assertEqual(files(ring), [[b"one"], []])
+            wait_until(lambda: os.listdir(os.path.join(ring.data, ".anel", "checkpoint")), "there is a checkpoint")
+            for node in ring.nodes:
+                node.kill()
+            self.must(ring, "verify", ring.data)
+            ring.start()
+            ring.wait_healthy()
+            self.must(ring, "send", "two")
+            self.must(ring, "rotate")
+            self.assertEqual(files(ring), [[b"one"], [b"two"], []])
+            self.must(ring, "verify", ring.data)
+
+    def test_rotate_fails_if_no_node_answers(self):
+        with Ring(BINARIES, nodes=1) as ring:
+            ring.nodes[0].kill()
+            done = ring.anel("rotate", "--retry-for", "0.2")
+            self.assertEqual(done.returncode, 1)
+            self.assertRegex(done.stderr, r"^anel rotate: .*may not be finished\n$")
+
+    def test_where_clients_have_keys_rotate_needs_its_own_and_says_so(self):
+        with RingWithKeys(nodes=1) as ring:
+            ring.wait_healthy()
+            for name in "rotate", "alice":
+                ring.anel_key("new", name)
+            ring.wait_served("alice")
+            for key in ["--retry-for", "1"], ["--key", ring.key("alice")]:
+                wait_until(lambda: "anel key new rotate" in ring.anel("rotate", *key).stderr, "it is refused")
+            self.assertEqual(len(files(ring)), 1)
+            self.must(ring, "rotate", "--key", ring.key("rotate"))
+            self.assertEqual(len(files(ring)), 2)
+
+
+if __name__ == "__main__":
+    main()
