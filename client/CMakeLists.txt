@@ -1,6 +1,6 @@
 # The client library; it depends only on common.
 add_library(anel_client STATIC
-  client.cpp dealer.cpp key.cpp link.cpp options.cpp resolver.cpp shell.cpp
+  client.cpp dealer.cpp feed_source.cpp key.cpp link.cpp options.cpp reader.cpp resolver.cpp shell.cpp
   outbox/outbox_file.cpp outbox/outbox_records.cpp
   session/batch.cpp session/session.cpp session/session_link.cpp session/session_replies.cpp)
 add_library(anel::client ALIAS anel_client)
@@ -10,10 +10,9 @@ include(install.cmake)
 # The parts of the commands that need no socket, for the unit tests.
 add_library(anel_command STATIC
   command/listening.cpp
-  command/export/pieces.cpp command/export/rows.cpp
-  command/status/status_view.cpp
-  command/watch/feed_cursor.cpp command/watch/follower.cpp
-  command/watch/last_rounds.cpp command/watch/output_reader.cpp)
+  command/export/export_folder.cpp
+  command/read/client_filter.cpp command/read/cursor_file.cpp command/read/rows.cpp command/read/time_text.cpp
+  command/status/status_view.cpp)
 target_link_libraries(anel_command PUBLIC anel_flags common ring_inspect fmt::fmt nlohmann_json::nlohmann_json)
 
 # Asking nodes for their status: `anel status` and `anel doctor` do it.
@@ -37,6 +36,6 @@ add_executable(anel
   command/export/export.cpp
   command/status/status.cpp
   command/up/demo.cpp command/up/up.cpp
-  command/watch/watch.cpp command/watch/watch_feed.cpp command/watch/watch_printer.cpp)
+  command/read/options.cpp command/read/read.cpp)
 target_link_libraries(anel PRIVATE
   anel_client anel_local_ring anel_ask anel_doctor ring_inspect CLI11::CLI11 PkgConfig::zmq nlohmann_json::nlohmann_json)

@@ -33,6 +33,7 @@ Result<Endpoint> parse_address(const std::string& text) {
 Result<std::vector<std::string>> parse_nodes(const std::string& text) {
     std::vector<std::string> nodes;
     for (std::string_view rest = text; !rest.empty();) {
+        if (constexpr std::string_view scheme = "tcp://"; rest.starts_with(scheme)) rest.remove_prefix(scheme.size());
         const std::string one{take_until(',', rest)};
         if (one.empty()) continue;
         const auto dots = one.find("..");

@@ -52,7 +52,7 @@ struct Options {
 [[nodiscard]] Result<void> check(const Options& options);
 
 /// Reads a list of nodes as people write it: "host:port" or "[v6]:port", separated by commas. "host:5000..5004" stands
-/// for five ports of one host. The error says what is wrong and what is allowed.
+/// for five ports of one host, and "tcp://" may stand before a host. The error says what is wrong and what is allowed.
 [[nodiscard]] Result<std::vector<std::string>> parse_nodes(const std::string& text);
 
 }  // namespace anel::client

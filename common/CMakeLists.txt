@@ -1,4 +1,6 @@
-# What nodes and clients share: typed numbers, bytes, errors, the client protocol, the feed.
+# What nodes and clients share: typed numbers, bytes, errors, the client protocol, the feed, and the words of readers.
 add_library(common STATIC
-  certificate.cpp client_protocol.cpp endpoint.cpp escape.cpp feed_protocol.cpp msgpack/field_reader.cpp file_watch.cpp)
+  base64.cpp certificate.cpp client_protocol.cpp endpoint.cpp escape.cpp feed_protocol.cpp file_watch.cpp
+  msgpack/field_reader.cpp
+  reading/round_text.cpp reading/source.cpp reading/tailer.cpp)
 target_link_libraries(common PUBLIC anel_flags fmt::fmt PRIVATE msgpack::cxx)

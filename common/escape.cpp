@@ -1,9 +1,13 @@
 #include "common/escape.hpp"
 
 #include <array>
+#include <charconv>
 #include <cstdint>
 #include <cstring>
+#include <optional>
 #include <utility>
+
+#include "common/base64.hpp"
 
 namespace anel {
 namespace {
@@ -115,7 +119,8 @@ void append_json_plain(std::string& text, std::string_view plain) {
     text.append(plain);
 }
 
-/// Adds the first character of `raw`, which is not plain, as JSON writes it. @return its length in `raw`.
+/// Adds the first character of `raw`, which is not plain, as JSON writes it.
+/// @return its length in `raw`; 0: it is not UTF-8.
 std::size_t add_json_special(Pieces& pieces, std::string_view raw) {
     const auto at = [&](std::size_t index) { return static_cast<unsigned>(static_cast<unsigned char>(raw[index])); };
     if (const std::size_t length = printable_length(raw); length > 0) {
@@ -131,13 +136,8 @@ std::size_t add_json_special(Pieces& pieces, std::string_view raw) {
         case 1: pieces.add_code_point(at(0)); return length;
         case 2: pieces.add_code_point((at(0) & 0x1fU) << 6U | (at(1) & 0x3fU)); return length;
         case 3: pieces.add_code_point((at(0) & 0x0fU) << 12U | (at(1) & 0x3fU) << 6U | (at(2) & 0x3fU)); return length;
-        default: break;
+        default: return 0;
     }
-    // JSON cannot carry a byte that is not UTF-8. It is shown as in the classic format, with a second backslash for
-    // JSON.
-    pieces.add("\\");
-    pieces.add_hex(at(0));
-    return 1;
 }
 
 /// Like add_json_special(), for the classic format.
@@ -174,6 +174,45 @@ void append_mixed(std::string& text, std::string_view& payload) {
     }
 }
 
+/// Appends the inside of a JSON string. @return false: `raw` is not UTF-8, and only a part of it was appended.
+bool append_json_text(std::string& text, std::string_view raw) {
+    while (!raw.empty()) {
+        const std::size_t plain = plain_length(raw);
+        append_json_plain(text, raw.substr(0, plain));
+        raw.remove_prefix(plain);
+        // Stop at the first plain character, because it may be a quotation mark, which needs an escape here.
+        Pieces pieces{text};
+        while (!raw.empty() && !is_plain(raw.front())) {
+            const std::size_t length = add_json_special(pieces, raw);
+            if (length == 0) return false;
+            raw.remove_prefix(length);
+        }
+    }
+    return true;
+}
+
+/// Removes a number of that many hexadecimal digits from the start of `text`.
+std::optional<unsigned> take_hex(std::string_view& text, std::size_t digits) {
+    unsigned number = 0;
+    if (text.size() < digits) return std::nullopt;
+    if (std::from_chars(text.data(), text.data() + digits, number, 16).ptr != text.data() + digits) return std::nullopt;
+    text.remove_prefix(digits);
+    return number;
+}
+
+/// Appends a character below U+10000.
+void append_utf8(std::string& raw, unsigned point) {
+    const auto add = [&](unsigned byte) { raw += static_cast<char>(byte); };
+    if (point < 0x80) return add(point);
+    if (point < 0x800) {
+        add(0xc0U | point >> 6U);
+    } else {
+        add(0xe0U | point >> 12U);
+        add(0x80U | (point >> 6U & 0x3fU));
+    }
+    add(0x80U | (point & 0x3fU));
+}
+
 }  // namespace
 
 bool is_utf8(std::string_view text) {
@@ -196,17 +235,44 @@ void append_escaped(std::string& text, std::string_view payload) {
     }
 }
 
-void append_json_string(std::string& text, std::string_view raw) {
+void append_json_member(std::string& text, std::string_view key, std::string_view raw) {
     text += '"';
-    while (!raw.empty()) {
-        const std::size_t plain = plain_length(raw);
-        append_json_plain(text, raw.substr(0, plain));
-        raw.remove_prefix(plain);
-        // Stop at the first plain character, because it may be a quotation mark, which needs an escape here.
-        Pieces pieces{text};
-        while (!raw.empty() && !is_plain(raw.front())) raw.remove_prefix(add_json_special(pieces, raw));
+    text += key;
+    const auto after_key = text.size();
+    text += R"(":")";
+    if (!append_json_text(text, raw)) {
+        text.resize(after_key);
+        text += R"(_base64":")";
+        append_base64(text, raw);
     }
     text += '"';
+}
+
+bool append_unescaped(std::string& raw, std::string_view text) {
+    for (auto at = text.find('\\'); at != std::string_view::npos; at = text.find('\\')) {
+        raw.append(text.substr(0, at));
+        if (at + 1 == text.size()) return false;
+        const char kind = text[at + 1];
+        text.remove_prefix(at + 2);
+        switch (kind) {
+            case 'n': raw += '\n'; break;
+            case 'r': raw += '\r'; break;
+            case 't': raw += '\t'; break;
+            case '\\':
+            case '"': raw += kind; break;
+            case 'x':
+            case 'u': {
+                const auto number = take_hex(text, kind == 'x' ? 2 : 4);
+                if (!number) return false;
+                if (kind == 'x') raw += static_cast<char>(*number);
+                else append_utf8(raw, *number);
+                break;
+            }
+            default: return false;
+        }
+    }
+    raw.append(text);
+    return true;
 }
 
 }  // namespace anel

@@ -10,8 +10,13 @@ namespace anel {
 /// example, the three bytes 'a', line feed, 0xff become `a\n\xff`.
 void append_escaped(std::string& text, std::string_view payload);
 
-/// Appends `raw` as a JSON string, quotation marks included. A byte that is not UTF-8 becomes the characters `\xNN`.
-void append_json_string(std::string& text, std::string_view raw);
+/// Appends a member of a JSON object: `"key":"text"`. JSON cannot carry bytes that are not UTF-8, so those become
+/// `"key_base64":"..."`.
+void append_json_member(std::string& text, std::string_view key, std::string_view raw);
+
+/// Appends the bytes that append_escaped() was given, or those of a JSON string of append_json_member() without its
+/// quotation marks. @return false: the text has an escape that neither of them writes.
+[[nodiscard]] bool append_unescaped(std::string& raw, std::string_view text);
 
 /// Whether the text is well formed UTF-8, printable or not.
 [[nodiscard]] bool is_utf8(std::string_view text);

@@ -2,113 +2,164 @@
 
 #include <fmt/format.h>
 
-#include <array>
-
 #include "common/msgpack/field_reader.hpp"
 #include "common/msgpack/msgpack_writer.hpp"
 #include "common/try.hpp"
 
 namespace anel {
+
+/// Found by the writer of lists.
+static void put(Packer& packer, const RoundText& round) {
+    packer.pack_array(6);
+    put(packer, round.round);
+    put(packer, Signed{round.wall_us});
+    put(packer, hash_text(round.hash));
+    put(packer, round.first);
+    put(packer, round.count);
+    put(packer, Binary{round.text});
+}
+
 namespace {
 
-struct RefusalName {
-    FeedRefusal refusal;
-    std::string_view name;
-    bool final;
-};
-constexpr std::array refusal_names{
-    RefusalName{FeedRefusal::malformed, "malformed", true},
-    RefusalName{FeedRefusal::other_ledger, "other_ledger", true},
-    RefusalName{FeedRefusal::removed, "removed", true},
-    RefusalName{FeedRefusal::behind, "behind", false},
-    RefusalName{FeedRefusal::too_many_readers, "too_many_readers", false},
-    RefusalName{FeedRefusal::shutting_down, "shutting_down", false},
-    RefusalName{FeedRefusal::key_needed, "key_needed", false},
-    RefusalName{FeedRefusal::unreadable, "unreadable", false},
-};
-const RefusalName& entry_of(FeedRefusal refusal) {
-    for (const auto& entry : refusal_names) {
-        if (entry.refusal == refusal) return entry;
-    }
-    return refusal_names.front();
-}
+constexpr auto whole_number = "a whole number, 0 or more";
 
 tl::unexpected<Error> bad_frame(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
 
-Result<FeedAnswer> read_output(FieldReader& reader) {
-    const auto ledger = reader.text(0, limits::feed_ledger_bytes_max);
-    const auto offset = reader.number();
-    const auto end = reader.number();
-    const auto round = reader.number();
-    const auto bytes = reader.payload();
-    if (!ledger || !offset || !end || !round || !bytes || !reader.done()) {
-        return bad_frame("output has 5 fields: ledger, offset, end, round, bytes");
-    }
-    if (*offset > *end || bytes->size() > *end - *offset) return bad_frame("the output goes beyond its end");
-    return FeedOutput{std::string{*ledger}, *offset, *end, Round{*round}, *bytes};
+/// Reads numbers into all of these, or fails.
+bool read_numbers(FieldReader& reader, std::same_as<std::uint64_t> auto&... numbers) {
+    const auto one = [&](std::uint64_t& number) {
+        const auto read = reader.number();
+        number = read.value_or(0);
+        return read.has_value();
+    };
+    return (one(numbers) && ...);
 }
 
-Result<FeedAnswer> read_reject(FieldReader& reader) {
+Result<FeedRequest> read_find(FieldReader& reader) {
+    const auto since = reader.moment();
+    if (!since) return reader.wrong("since", "microseconds since 1970, or 0");
+    const auto until = reader.moment();
+    if (!until) return reader.wrong("until", "microseconds since 1970, or 0");
+    const auto offset = reader.number();
+    if (!offset) return reader.wrong("the offset", whole_number);
+    return Search{*since, *until, *offset};
+}
+
+Result<FeedRequest> read_read(FieldReader& reader) {
+    constexpr auto cursor_form = "a string of the form ledger:sequence:hash";
+    const auto text = reader.text();
+    if (!text) return reader.wrong("the cursor", cursor_form);
+    const auto cursor = parse_cursor(*text);
+    if (!cursor) return bad_frame(fmt::format("the cursor cannot be read; allowed: {}", cursor_form));
+    const auto bytes = reader.number();
+    if (!bytes) return reader.wrong("bytes", whole_number);
+    return FeedRead{*cursor, *bytes};
+}
+
+std::optional<FeedAnswer> read_extent(FieldReader& reader) {
+    Extent extent;
+    const auto ledger = reader.text();
+    const auto format = reader.text();
+    std::uint64_t is_copy = 0;
+    if (!read_numbers(reader, extent.oldest.value, extent.end.value, extent.first.value, extent.last.value,
+                      extent.unnumbered_bytes, is_copy)) {
+        return std::nullopt;
+    }
+    const auto id = parse_hash(*ledger);
+    if (!id || extent.oldest.value == 0 || extent.first.value == 0) return std::nullopt;
+    extent.ledger = {*id};
+    extent.format = format == name_of(OutputFormat::jsonl) ? OutputFormat::jsonl : OutputFormat::classic;
+    extent.is_copy = is_copy != 0;
+    return extent;
+}
+
+std::optional<RoundText> read_round(FieldReader& reader) {
+    RoundText round;
+    if (!reader.array(6, 6) || !read_numbers(reader, round.round.value)) return std::nullopt;
+    const auto time = reader.moment();
+    const auto hash = parse_hash(reader.text().value_or("none"));
+    if (!time || !hash || !read_numbers(reader, round.first.value, round.count)) return std::nullopt;
+    const auto text = reader.payload();
+    if (!text || round.count == 0 || round.count > text->size()) return std::nullopt;
+    round.wall_us = *time;
+    round.hash = *hash;
+    round.text = *text;
+    return round;
+}
+
+std::optional<FeedAnswer> read_portion(FieldReader& reader) {
+    Portion portion;
+    const auto next = parse_cursor(reader.text().value_or(""));
+    const auto count = next && read_numbers(reader, portion.end.value) ? reader.array() : std::nullopt;
+    if (!count) return std::nullopt;
+    portion.next = *next;
+    while (portion.rounds.size() < *count) {
+        const auto round = read_round(reader);
+        if (!round) return std::nullopt;
+        portion.rounds.push_back(*round);
+    }
+    return portion;
+}
+
+std::optional<FeedAnswer> read_reject(FieldReader& reader) {
     const auto code = reader.text();
     const auto text = reader.text();
-    if (!code || !text || !reader.done()) return bad_frame("reject has 2 fields: code, text");
+    const auto resume = reader.number();
+    if (!code || !text || !resume) return std::nullopt;
     // A newer node may send other codes. This reader treats them as `unreadable`, and passes their text on.
-    return FeedReject{feed_refusal_named(*code).value_or(FeedRefusal::unreadable), std::string{*text}};
+    return ReadError{read_fault_named(*code).value_or(ReadFault::unreadable), std::string{*text}, {*resume}};
 }
 
 }  // namespace
 
-std::string_view name_of(FeedRefusal refusal) { return entry_of(refusal).name; }
-bool is_final(FeedRefusal refusal) { return entry_of(refusal).final; }
-std::optional<FeedRefusal> feed_refusal_named(std::string_view name) {
-    for (const auto& entry : refusal_names) {
-        if (entry.name == name) return entry.refusal;
+Bytes encode(const FeedRequest& request) {
+    if (const auto* read = std::get_if<FeedRead>(&request)) {
+        return message(feed_protocol_version, "read", to_text(read->cursor), read->bytes);
     }
-    return std::nullopt;
-}
-
-Bytes encode(const FeedRead& request) {
-    return message(feed_protocol_version, "read", request.ledger, request.offset, request.bytes_max);
+    const auto& search = std::get<Search>(request);
+    return message(feed_protocol_version, "find", Signed{search.since}, Signed{search.until}, search.offset);
 }
 
 Bytes encode(const FeedAnswer& answer) {
-    if (const auto* reject = std::get_if<FeedReject>(&answer)) {
-        return message(feed_protocol_version, "reject", name_of(reject->code), reject->text);
+    if (const auto* error = std::get_if<ReadError>(&answer)) {
+        return message(feed_protocol_version, "reject", name_of(error->fault), error->text, error->resume);
     }
-    const auto& output = std::get<FeedOutput>(answer);
-    return message(feed_protocol_version, "output", output.ledger, output.offset, output.end, output.round,
-                   Binary{output.bytes});
+    if (const auto* portion = std::get_if<Portion>(&answer)) {
+        return message(feed_protocol_version, "portion", to_text(portion->next), portion->end, portion->rounds);
+    }
+    const auto& extent = std::get<Extent>(answer);
+    return message(feed_protocol_version, "extent", hash_text(extent.ledger.value), name_of(extent.format),
+                   extent.oldest, extent.end, extent.first, extent.last, extent.unnumbered_bytes,
+                   std::uint64_t{extent.is_copy ? 1U : 0U});
 }
 
-Result<FeedRead> decode_feed_request(BytesView frame) {
+Result<FeedRequest> decode_feed_request(BytesView frame) {
     if (frame.size() > limits::feed_request_bytes_max) {
         return bad_frame(
             fmt::format("the request has {} bytes; the limit is {}", frame.size(), limits::feed_request_bytes_max));
     }
     FieldReader reader{frame};
     const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
-    if (kind != "read") return bad_frame("unknown kind; the only request of the feed is read");
-    if (fields != 3)
-        return bad_frame(fmt::format("read has 3 fields: ledger, offset, bytes_max; this one has {}", fields));
-    const auto ledger = reader.text(0, limits::feed_ledger_bytes_max);
-    if (!ledger) {
-        return reader.wrong("the ledger",
-                            fmt::format("a string of at most {} bytes, empty for any", limits::feed_ledger_bytes_max));
+    if (kind != "find" && kind != "read") return bad_frame("unknown kind; the requests of the feed are find and read");
+    if (kind == "find" && fields != 3) {
+        return bad_frame(fmt::format("find has 3 fields: since, until, offset; this one has {}", fields));
     }
-    const auto offset = reader.number();
-    if (!offset) return reader.wrong("the offset", "a whole number, 0 or more");
-    const auto bytes_max = reader.number();
-    if (!bytes_max) return reader.wrong("bytes_max", "a whole number, 0 or more");
-    if (!reader.done()) return bad_frame("there are bytes after the request");
-    return FeedRead{std::string{*ledger}, *offset, *bytes_max};
+    if (kind == "read" && fields != 2) {
+        return bad_frame(fmt::format("read has 2 fields: cursor, bytes; this one has {}", fields));
+    }
+    auto request = kind == "find" ? read_find(reader) : read_read(reader);
+    return request && !reader.done() ? bad_frame("there are bytes after the request") : request;
 }
 
 Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     FieldReader reader{frame};
     const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
-    if (kind == "output" && fields == 5) return read_output(reader);
-    if (kind == "reject" && fields == 2) return read_reject(reader);
-    return bad_frame("the answer is neither output nor reject");
+    std::optional<FeedAnswer> answer;
+    if (kind == "extent" && fields == 8) answer = read_extent(reader);
+    if (kind == "portion" && fields == 3) answer = read_portion(reader);
+    if (kind == "reject" && fields == 3) answer = read_reject(reader);
+    if (!answer || !reader.done()) return bad_frame("it does not answer as a feed does; is this its ANEL_FEED_PORT?");
+    return std::move(*answer);
 }
 
 }  // namespace anel

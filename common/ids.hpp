@@ -23,4 +23,8 @@ using CallId = Strong<struct CallIdTag>;      ///< random, names one call of a c
 /// only compared with others, never trusted.
 using Timestamp = std::int64_t;
 
+/// Microseconds since 1970 by the clock of the node that wrote the round. People read it, and it says how long a
+/// session was idle.
+using WallTime = std::int64_t;
+
 }  // namespace anel

@@ -5,13 +5,13 @@
 
 namespace anel {
 
-template <class T>
-[[nodiscard]] tl::unexpected<Error> forward_error(Result<T>& failed) {
-    return tl::unexpected<Error>{std::move(failed.error())};
+template <class T, class E>
+[[nodiscard]] tl::unexpected<E> forward_error(tl::expected<T, E>& failed) {
+    return tl::unexpected<E>{std::move(failed.error())};
 }
 
-template <class T>
-T value_of(Result<T>& found) {
+template <class T, class E>
+T value_of(tl::expected<T, E>& found) {
     if constexpr (!std::is_void_v<T>) return std::move(*found);
 }
 

@@ -60,7 +60,7 @@ x-node-environment: &node_environment
   # Status page and metrics, for those who have the token: `anel status --page` in a node prints a link.
   ANEL_HTTP_PORT: 8080
   ANEL_HTTP_BIND: "*"
-  # The durable output for readers that do not have the volume: anel watch tcp://cluster_sync_1:7000 ...
+  # Durable messages for readers that do not have the volume: anel watch cluster_sync_1:7000 ...
   ANEL_FEED_PORT: 7000
 
 x-client: &client

@@ -1,4 +1,4 @@
-# The node. Arrows point one way: common <- core <- ledger, transport <- inspect, feed, daemon <- status <- aneld.
+# The node. Arrows point one way: common <- core <- ledger, transport <- reading <- inspect, feed, daemon <- status.
 find_package(PkgConfig REQUIRED)
 # libcrypto is needed because the header of Debian 13 calls it from inline functions.
 pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib libcrypto)
@@ -11,6 +11,7 @@ endblock()
 target_compile_definitions(PkgConfig::xxhash INTERFACE $<$<BOOL:${XXH3_HAS_DISPATCH}>:ANEL_XXH3_DISPATCH>)
 add_subdirectory(core)
 add_subdirectory(ledger)
+add_subdirectory(reading)
 add_subdirectory(inspect)
 add_subdirectory(transport)
 add_subdirectory(replicated)

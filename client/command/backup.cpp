@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "client/command/commands.hpp"
+#include "client/command/progress_line.hpp"
 #include "client/command/report_json.hpp"
 #include "ring/inspect/backup.hpp"
 
@@ -36,7 +37,7 @@ void print_report(const BackupReport& report, const BackupFlags& flags) {
 }
 
 int run(const BackupFlags& flags) {
-    const auto report = backup(flags.folder, flags.target);
+    const auto report = backup(flags.folder, flags.target, ProgressLine{"backup"}.callback());
     if (!report) return fail("backup", report.error());
     print_report(*report, flags);
     if (!report->sound()) return fail("backup", unsound_copy_of(flags.folder).value());
@@ -49,7 +50,8 @@ struct MigrateFlags {
 };
 
 int run(const MigrateFlags& flags) {
-    const auto copied = migrate(flags.folder, {flags.targets.begin(), flags.targets.end()});
+    const auto copied =
+        migrate(flags.folder, {flags.targets.begin(), flags.targets.end()}, ProgressLine{"migrate"}.callback());
     if (!copied) return fail("migrate", copied.error());
     fmt::print(
         "copied and read back: {} rounds, {} messages, {} bytes of output\n"

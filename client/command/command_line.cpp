@@ -5,9 +5,21 @@
 #include <CLI/CLI.hpp>
 
 #include "client/command/commands.hpp"
+#include "common/lines.hpp"
 
 namespace anel::command {
 namespace {
+
+/// Checks that a whole number is decimal, and removes its leading zeros. CLI11 would read 0027 as 23, and -1 as a huge
+/// number.
+template <class Number>
+std::string make_decimal(std::string& text) {
+    const auto number = parse_number<Number>(text);
+    if (!number)
+        return fmt::format("'{}' is not a decimal number{}", text, std::is_signed_v<Number> ? "" : ", 0 or more");
+    text = std::to_string(*number);
+    return {};
+}
 
 // Where an option takes many values, CLI11 reads the argument "[1,2]" as the two values 1 and 2. But it may be a message
 // in JSON. So it is hidden from CLI11 by a NUL in front, which no real argument has.
@@ -17,11 +29,17 @@ std::string hide_brackets(const std::string& argument) {
 std::string show_brackets(const std::string& value) { return value.starts_with('\0') ? value.substr(1) : value; }
 
 void add_option(CLI::App& app, const Option& option) {
-    const Overloaded add{[&](bool* flag) { return app.add_flag(option.name, *flag, option.help); },
-                         [&](auto* value) { return app.add_option(option.name, *value, option.help); },
-                         [&](const std::function<void(const std::string&)>& take) {
-                             return app.add_option_function<std::string>(option.name, take, option.help);
-                         }};
+    const auto add_number = [&](auto& value, auto check) {
+        return app.add_option(option.name, value, option.help)->transform(CLI::Validator{check, ""});
+    };
+    const Overloaded add{
+        [&](bool* flag) { return app.add_flag(option.name, *flag, option.help); },
+        [&]<std::integral Number>(Number* value) { return add_number(*value, make_decimal<Number>); },
+        [&]<class Number>(std::optional<Number>* value) { return add_number(*value, make_decimal<Number>); },
+        [&]<class Other>(Other* value) { return app.add_option(option.name, *value, option.help); },
+        [&](const std::function<void(const std::string&)>& take) {
+            return app.add_option_function<std::string>(option.name, take, option.help);
+        }};
     CLI::Option* added = std::visit(add, option.destination);
     added->required(option.required)->envname(option.variable)->transform(show_brackets);
     if (!option.value_name.empty()) added->type_name(option.value_name);

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "client/command/commands.hpp"
+#include "client/command/progress_line.hpp"
 #include "client/command/report_json.hpp"
 #include "ring/daemon/settings.hpp"
 #include "ring/inspect/repair.hpp"
@@ -18,6 +19,13 @@ struct RepairFlags {
     bool json = false;
 };
 
+/// [[first round, last round], ...]
+nlohmann::json rounds_of(const std::vector<IndexDamage>& damages) {
+    auto all = nlohmann::json::array();
+    for (const auto& damage : damages) all.push_back({damage.first.value, damage.last.value});
+    return all;
+}
+
 nlohmann::json report_as_json(const RepairReport& report) {
     return {{"rewritten", json_of(report.rewritten)},
             {"lost", json_of(report.lost)},
@@ -26,6 +34,8 @@ nlohmann::json report_as_json(const RepairReport& report) {
             {"after", report.after ? json_of({*report.after}) : nlohmann::json::array()},
             {"appended_at", json_of(report.appended_at)},
             {"sums_lost_from", json_of(report.sums_lost_from)},
+            {"index_rewritten", rounds_of(report.index_rewritten)},
+            {"index_lost", rounds_of(report.index_lost)},
             {"output_missing", report.output_missing},
             {"output_replaced", report.output_replaced},
             {"ledger_copied", report.ledger_copied},
@@ -48,7 +58,10 @@ int run(const RepairFlags& flags) {
         if (!settings) return fail("repair", settings.error().text, exit_usage);
         options.format = settings->node.format;
     }
+    ProgressLine progress{"repair"};
+    options.progress = progress.callback();
     const auto report = repair(options);
+    progress.clear();
     if (!report) {
         return fail("repair", report.error().text,
                     report.error().code == ErrorCode::folder_unusable ? exit_usage : exit_cannot);

@@ -1,7 +1,8 @@
-// `anel verify`: audits the whole ledger against output.txt.
+// `anel verify`: audits the whole ledger against the output.
 #include <fmt/format.h>
 
 #include "client/command/commands.hpp"
+#include "client/command/progress_line.hpp"
 #include "client/command/report_json.hpp"
 #include "ring/inspect/audit.hpp"
 
@@ -21,6 +22,7 @@ nlohmann::json report_as_json(const AuditReport& report) {
     return {{"clean", !report.difference},
             {"difference", json_of(report.difference)},
             {"faults", json_of(report.faults)},
+            {"unreadable", report.unreadable},
             {"last_round", report.last_round.value},
             {"last_sequence", report.last_sequence.value},
             {"output_bytes", report.output_bytes},
@@ -45,7 +47,7 @@ nlohmann::json report_as_json(const AuditReport& report) {
 
 int run(const VerifyFlags& flags) {
     const auto report = audit(flags.folder.empty() ? default_data_folder() : flags.folder,
-                              flags.journal ? AuditScope::journal : AuditScope::all);
+                              flags.journal ? AuditScope::journal : AuditScope::all, ProgressLine{"verify"}.callback());
     if (!report) return fail("verify", report.error().text, exit_usage);
     if (flags.json) {
         print_json(report_as_json(*report));
@@ -60,9 +62,9 @@ int run(const VerifyFlags& flags) {
 
 Command verify_command() {
     auto flags = std::make_shared<VerifyFlags>();
-    Command command{"verify", "Audit the whole ledger against output.txt", [flags] { return run(*flags); }};
+    Command command{"verify", "Audit the whole ledger against the output", [flags] { return run(*flags); }};
     command.add("folder", &flags->folder, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
-    command.add("--journal", &flags->journal, "Check only the part of output.txt that the journal still has");
+    command.add("--journal", &flags->journal, "Check only the part of the output that the journal still has");
     command.add("--quiet", &flags->quiet, "Print only differences");
     command.add("--json", &flags->json, "Print the report as JSON").excludes = {"--quiet"};
     command.footer =

@@ -25,11 +25,16 @@ using Packer = msgpack::packer<ByteSink>;
 struct Binary {
     std::string_view bytes;
 };
+/// A number that may be negative.
+struct Signed {
+    std::int64_t value;
+};
 /// A map from names to numbers, in this order.
 using NamedNumbers = std::vector<std::pair<std::string_view, std::uint64_t>>;
 
 // One put() for each type that a field has.
 inline void put(Packer& packer, std::uint64_t number) { packer.pack_uint64(number); }
+inline void put(Packer& packer, Signed number) { packer.pack_int64(number.value); }
 template <class Tag>
 void put(Packer& packer, Strong<Tag> number) {
     packer.pack_uint64(number.value);

@@ -55,11 +55,11 @@ services:
       driver: json-file
       options: {max-size: 10m, max-file: "5"}
 
-  # Reads durable rounds from the nodes, without the volume. When a node is silent it asks the next one.
+  # Reads durable messages from the nodes, without the volume. When a node is silent it asks the next one.
   feed_reader:
     <<: *reader
     volumes: []
-    command: [anel, watch, "tcp://cluster_sync_1:7000", "tcp://cluster_sync_2:7000", "tcp://cluster_sync_3:7000", --from, start]
+    command: [anel, watch, "cluster_sync_1:7000", "cluster_sync_2:7000", "cluster_sync_3:7000", --from, start]
 
   # Turns finished files of the output into files of rows. Each gets its name only when it is complete, so it can be
   # loaded at once. A file of rows that is removed is made again, as long as its file of the output is there.

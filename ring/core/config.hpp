@@ -5,17 +5,13 @@
 #include <chrono>
 #include <cstddef>
 
+#include "common/format.hpp"
 #include "common/ids.hpp"
 #include "common/instant.hpp"
 #include "common/limits.hpp"
 #include "ring/core/output_rotation.hpp"
 
 namespace anel {
-
-enum class OutputFormat { classic, jsonl };
-[[nodiscard]] constexpr const char* name_of(OutputFormat format) {
-    return format == OutputFormat::classic ? "classic" : "jsonl";
-}
 
 /// The times of the protocol. They follow from the token time-out; those that adapt are in membership/.
 /// A time that runs out starts a view change, or sends something again. It never decides what is written.

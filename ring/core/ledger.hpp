@@ -14,10 +14,6 @@
 
 namespace anel {
 
-/// Microseconds since 1970 by the clock of the node that wrote the round. People read it, and it says how long a
-/// session was idle.
-using WallTime = std::int64_t;
-
 /// The time of a round. It never goes back from one round to the next, unless the last one is more than five minutes
 /// ahead of the writer's clock. Then some clock was wrong, and the ledger does not wait until that time has really
 /// come.

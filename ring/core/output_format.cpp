@@ -10,9 +10,6 @@
 namespace anel {
 namespace {
 
-constexpr std::string_view classic_separator = "########################################################\n";
-static_assert(classic_separator.size() == 57);
-
 /// The text in front of a message, for each container.
 const auto classic_heads = [] {
     std::array<std::string, limits::nodes_max> heads;
@@ -38,12 +35,13 @@ void append_message(std::string& text, OutputFormat format, const OutputLine& li
         text += '\n';
         return;
     }
-    append(text, FMT_COMPILE(R"({{"sequence":{},"round":{},"container":{},"client":)"), line.sequence.value,
-           line.round.value, line.container.value);
-    append_json_string(text, line.client_id);
-    append(text, FMT_COMPILE(R"(,"client_sequence":{},"timestamp":{},"message":)"), line.client_sequence.value,
+    append(text, FMT_COMPILE(R"({{"sequence":{},"round":{},"time":")"), line.sequence.value, line.round.value);
+    text += line.time;
+    append(text, FMT_COMPILE(R"(","container":{},)"), line.container.value);
+    append_json_member(text, "client", line.client_id);
+    append(text, FMT_COMPILE(R"(,"client_sequence":{},"timestamp":{},)"), line.client_sequence.value,
            line.message.timestamp);
-    append_json_string(text, line.message.payload);
+    append_json_member(text, "message", line.message.payload);
     text += "}\n";
 }
 

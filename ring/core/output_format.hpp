@@ -17,6 +17,7 @@ struct OutputLine {
     Sequence sequence;
     Round round;
     Message message;
+    std::string_view time{};  ///< of the round, as utc_text() writes it; only `jsonl` has it
 };
 
 /// Appends one message. Control characters, line breaks, backslashes and bytes that are not UTF-8 are escaped, so no
@@ -29,7 +30,7 @@ void append_round_end(std::string& text, OutputFormat format);
 
 /// An estimate of how much append_message() adds to a payload. It is rather too high.
 constexpr std::size_t usual_bytes_around_message(OutputFormat format) {
-    return format == OutputFormat::classic ? 32 : 192;
+    return format == OutputFormat::classic ? 32 : 224;
 }
 
 }  // namespace anel

@@ -11,7 +11,7 @@
 #include "common/file_watch.hpp"
 #include "common/try.hpp"
 #include "ring/feed/waiting_readers.hpp"
-#include "ring/inspect/durable_end.hpp"
+#include "ring/reading/folder_source.hpp"
 #include "ring/transport/guard/public_port.hpp"
 #include "ring/transport/mailbox.hpp"
 
@@ -20,14 +20,25 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// The time between two checks of the ledger. All that became durable meanwhile goes out together. A check for
-/// every round would wake each reader far more often and save it at most 5 ms.
-constexpr milliseconds look_every{5};
-/// The longest time between two checks while a round waits for its sync. Nothing tells the feed when a sync ends. The
-/// time begins at `look_every` and doubles with each check.
+/// The feed looks at the ledger once in `look_every` at most, and all that became durable meanwhile goes out together.
+/// While a round waits for its sync, that time doubles with each look, up to this.
 constexpr milliseconds look_slowly{80};
 constexpr milliseconds close_linger{200};
-constexpr auto key_needed = "readers of this ring need a key: anel key new makes one";
+
+ReadError key_needed() { return {ReadFault::key_needed, "readers of this ring need a key: anel key new makes one"}; }
+
+/// Ends a portion with the message that reaches `bytes` of text.
+void shorten(Portion& portion, std::size_t bytes) {
+    for (auto round = portion.rounds.begin(); round != portion.rounds.end(); ++round) {
+        if (round->text.size() >= bytes) {
+            *round = round->front(round->messages_before(bytes));
+            portion.next = {portion.next.ledger, round->last(), round->hash};
+            portion.rounds.erase(round + 1, portion.rounds.end());
+            return;
+        }
+        bytes -= round->text.size();
+    }
+}
 
 /// How many bytes of output libzmq has not sent yet. Their blobs may outlive the feed.
 using BytesInFlight = std::shared_ptr<PerGroup<std::atomic<std::uint64_t>>>;
@@ -56,14 +67,8 @@ Result<std::unique_ptr<PublicPort>> open_port(zmq::context_t& context, const End
 
 class Feeder final : public OutputFeed {
 public:
-    Feeder(zmq::context_t& context, OpenedLedger opened, std::unique_ptr<PublicPort> port, const FeedOptions& options)
-        : context_{context},
-          options_{options},
-          opened_{std::move(opened)},
-          ledger_{fmt::format("{:016x}", opened_.file.identity().id.value)},
-          end_{files_, opened_},
-          readers_{ledger_},
-          keys_needed_{options.keys_needed} {
+    Feeder(zmq::context_t& context, std::unique_ptr<PublicPort> port, const FeedOptions& options)
+        : context_{context}, options_{options}, reader_{options.folder}, keys_needed_{options.keys_needed} {
         ports_.push_back(std::move(port));
         thread_ = std::thread{[this] { run(); }};
     }
@@ -94,15 +99,14 @@ private:
     };
 
     void run() {
-        writes_.add(opened_.folders.path, IN_MODIFY);
+        writes_.add(options_.folder, IN_MODIFY);
         while (wait()) {
             for (auto& port : ports_) receive_from(*port);
             if (readers_.waiting() > 0 && options_.now() >= look_at_) look();
             answer_due();
-            opened_.output.forget_finished();  // a removed file takes space as long as somebody has it open
             options_.figures.waiting = readers_.waiting();
         }
-        answer(readers_.refuse_all(FeedRefusal::shutting_down, "this node is leaving: read from another one"));
+        refuse(readers_.refuse_all({ReadFault::shutting_down, "this node is leaving: read from another one"}));
         for (auto& port : ports_) port->finish(close_linger);
     }
 
@@ -120,7 +124,7 @@ private:
         if (wakeup) {
             // All that is written is durable, and no reader waits for room: the next write to output.txt is the
             // next news. In all other cases nothing would wake this thread, so it checks again by itself.
-            const bool told = mark_.all && !readers_.lack_room() && options_.now() >= look_at_;
+            const bool told = is_settled_ && !readers_.lack_room() && options_.now() >= look_at_;
             if (!told) wakeup = std::min(*wakeup, look_at_);
             else if (writes_.descriptor() >= 0) polled_.add(writes_.descriptor(), written);
         }
@@ -137,7 +141,7 @@ private:
             if (news.port) ports_.push_back(std::move(news.port));
             for (auto& port : ports_) port->clients_are(news.keys);
             // Until now nobody had a key, so the waiting readers have none.
-            if (news.keys.needed && !keys_needed_) answer(readers_.refuse_all(FeedRefusal::key_needed, key_needed));
+            if (news.keys.needed && !keys_needed_) refuse(readers_.refuse_all(key_needed()));
             keys_needed_ = news.keys.needed;
         }
     }
@@ -152,25 +156,23 @@ private:
             const auto reader = client != nullptr ? client->name : peer_address(descriptor);
             if (keys_needed_ && client == nullptr) {
                 options_.guard.refusals().add(&RefusalCounters::feed_without_key, reader, "readers need a key");
-                send(Refusal{request->connection, {FeedRefusal::key_needed, key_needed}});
+                refuse({{request->connection, key_needed()}});
             } else if (auto refused = readers_.add_request(request->connection, group_of(reader),
                                                            request->frame.bytes(), options_.now())) {
-                send(*refused);
+                refuse({*refused});
             }
         }
     }
 
     void look() {
-        const auto before = mark_;
-        auto mark = end_.look();
-        if (!mark) {
+        if (const auto looked = reader_.look(); !looked) {
             look_at_ = options_.now() + look_slowly;
-            return answer(readers_.refuse_all(FeedRefusal::unreadable, mark.error().text));
+            return refuse(readers_.refuse_all(looked.error()));
         }
-        mark_ = *mark;
-        options_.figures.round = mark_.round.value;
-        const bool grew = mark_.offset != before.offset || mark_.all;
-        look_after_ = grew ? look_every : std::min(look_slowly, 2 * look_after_);
+        const bool grew = std::exchange(end_, reader_.end()) != reader_.end();
+        is_settled_ = reader_.is_settled();
+        options_.figures.round = reader_.last_round().value;
+        look_after_ = grew || is_settled_ ? look_every : std::min(look_slowly, 2 * look_after_);
         look_at_ = options_.now() + look_after_;
     }
 
@@ -179,65 +181,56 @@ private:
         std::ranges::copy(*in_flight_, in_flight.begin());
         const auto used = std::accumulate(in_flight.begin(), in_flight.end(), std::size_t{0});
         const auto room = limits::feed_bytes_under_way_max - std::min(used, limits::feed_bytes_under_way_max);
-        const ByteRange there{.begin = std::min(mark_.begin, mark_.offset), .end = mark_.offset};
-        answer(readers_.due(there, room, in_flight, options_.now()));
+        refuse(
+            readers_.serve_due(end_, room, in_flight, options_.now(), [this](const auto& one) { return serve(one); }));
     }
 
-    void answer(const std::vector<ReaderAnswer>& answers) {
-        for (const auto& one : answers) {
-            std::visit([this](const auto& what) { send(what); }, one);
-        }
+    ReadResult<FeedAnswer> answer_to(const FeedRequest& request) {
+        if (const auto* search = std::get_if<Search>(&request)) return ANEL_TRY(reader_.find(*search));
+        const auto& [cursor, bytes] = std::get<FeedRead>(request);
+        auto portion = ANEL_TRY(reader_.read(cursor, bytes));
+        shorten(portion, bytes);
+        if (!portion.rounds.empty()) ++options_.figures.answers;
+        for (const auto& round : portion.rounds) options_.figures.bytes += round.text.size();
+        return portion;
     }
 
-    void send(const Refusal& refusal) {
-        ++options_.figures.refused;
-        static_cast<void>(send(refusal.to, encode(FeedAnswer{refusal.reject})));
+    std::size_t serve(const WaitingReaders::Waiting& reader) {
+        const auto answer = answer_to(reader.request);
+        if (answer) return send(reader.from, encode(*answer), reader.group);
+        refuse({{reader.from, answer.error()}});
+        return 0;
     }
 
-    void send(const Portion& portion) {
-        bytes_.resize(portion.bytes);
-        auto got = opened_.output.read(bytes_, portion.offset);
-        if (!got || *got < portion.bytes) {
-            const auto why = got ? std::string{"output.txt was shortened"} : got.error().text;
-            return send(Refusal{portion.to, {FeedRefusal::unreadable, why}});
-        }
-        auto text = as_text(bytes_);
-        // Ends the answer with a whole line, unless a line is longer than an answer. So readers that work by lines need
-        // not join any.
-        const auto line_end = text.rfind('\n');
-        if (line_end != std::string_view::npos) text = text.substr(0, line_end + 1);
-        const FeedOutput output{ledger_, portion.offset, mark_.offset, mark_.round, text};
-        if (!send(portion.to, encode(FeedAnswer{output}), portion.group) || text.empty()) return;
-        ++options_.figures.answers;
-        options_.figures.bytes += text.size();
+    void refuse(const std::vector<Refusal>& refusals) {
+        options_.figures.refused += refusals.size();
+        for (const auto& [to, why] : refusals) send(to, encode(FeedAnswer{why}));
     }
 
     /// Drops an answer that finds no room, because its reader is gone or does not read. Such a reader asks again.
-    [[nodiscard]] bool send(const Connection& to, Bytes answer, Group group = 0) {
+    /// @return the size of the answer
+    std::size_t send(const Connection& to, Bytes answer, Group group = 0) {
+        const std::size_t bytes = answer.size();
         auto& port = to.has_key ? ports_.back() : ports_.front();
-        const bool sent = port->send(to, counted(std::move(answer), in_flight_, group));
-        if (!sent) ++options_.figures.dropped;
-        return sent;
+        if (!port->send(to, counted(std::move(answer), in_flight_, group))) ++options_.figures.dropped;
+        return bytes;
     }
 
     zmq::context_t& context_;
     FeedOptions options_;
     bool listens_for_keys_ = false;  ///< used only by the thread that calls clients_are()
     Mailbox<News> news_;
-    FileSystem files_;
-    OpenedLedger opened_;
-    std::string ledger_;
-    DurableEnd end_;
+    FolderReader reader_;
     WaitingReaders readers_;
     std::vector<std::unique_ptr<PublicPort>> ports_;  ///< the plain one, and later the encrypted one
     bool keys_needed_;
     Mailbox<std::monostate> stop_;
     FileWatch writes_;  ///< to the newest file of the output. If none are reported, each heartbeat checks
     PollSet polled_;
-    DurableMark mark_;
+    Sequence end_;  ///< as of the last look
+    bool is_settled_ = true;
     Instant look_at_{};
     milliseconds look_after_ = look_every;
-    Bytes bytes_;
     BytesInFlight in_flight_ = std::make_shared<BytesInFlight::element_type>();
     std::thread thread_;  ///< last, because it uses all the others
 };
@@ -245,10 +238,8 @@ private:
 }  // namespace
 
 Result<std::unique_ptr<OutputFeed>> OutputFeed::start(zmq::context_t& context, const FeedOptions& options) {
-    static FileSystem files;
-    auto opened = ANEL_TRY(open_to_look(files, options.folder));
     auto port = ANEL_TRY(open_port(context, options.at, std::nullopt, options));
-    return std::make_unique<Feeder>(context, std::move(opened), std::move(port), options);
+    return std::make_unique<Feeder>(context, std::move(port), options);
 }
 
 }  // namespace anel

@@ -1,10 +1,10 @@
-// Gives the durable bytes of output.txt to readers over ZeroMQ, on a thread of its own.
+// Gives the durable messages to readers over ZeroMQ, on a thread of its own.
 //
-// It needs nothing from the node that it runs in. How much of the output is durable is in words that all nodes of the
-// machine map, and the bytes come from the file. So readers do not slow down the ring's thread, and a node that has
-// dropped out of the ring still serves them.
+// It needs nothing from the node that it runs in. It reads the data folder as any other reader does (ring/reading). So
+// readers do not slow down the ring's thread, and a node that has dropped out of the ring still serves them.
 #pragma once
 
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <string>
@@ -13,7 +13,6 @@
 #include "common/instant.hpp"
 #include "common/result.hpp"
 #include "ring/feed/feed_figures.hpp"
-#include "ring/inspect/opened_ledger.hpp"
 #include "ring/transport/address.hpp"
 #include "ring/transport/guard/client_keys.hpp"
 #include "ring/transport/guard/guard.hpp"
@@ -32,7 +31,7 @@ struct FeedOptions {
 
 class OutputFeed {
 public:
-    /// The ledger has to exist. `address_in_use`, and the errors of opening a ledger to look at it.
+    /// `address_in_use`.
     [[nodiscard]] static Result<std::unique_ptr<OutputFeed>> start(zmq::context_t& context, const FeedOptions& options);
     /// Sets the clients that have keys. If there are any, opens the port for them, and refuses readers without keys.
     /// `address_in_use`, `bad_configuration`.

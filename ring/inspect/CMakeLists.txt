@@ -1,13 +1,12 @@
-# For programs that look at a ledger without being a node: verify, repair and backup, and where its durable end is.
+# For programs that look at a ledger without being a node: verify, repair and backup.
 add_library(ring_inspect STATIC
   audit.cpp
+  audit_index.cpp
   audit_output.cpp
   audit_report.cpp
   audit_sessions.cpp
   backup.cpp
-  durable_end.cpp
   new_ledger.cpp
-  opened_ledger.cpp
   repair.cpp
   repair_report.cpp)
-target_link_libraries(ring_inspect PUBLIC ring_core ring_ledger)
+target_link_libraries(ring_inspect PUBLIC ring_core ring_reading)

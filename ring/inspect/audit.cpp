@@ -5,10 +5,12 @@
 
 #include <algorithm>
 
+#include "ring/inspect/audit_index.hpp"
 #include "ring/inspect/audit_output.hpp"
 #include "ring/inspect/audit_sessions.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/reading/folder_reader.hpp"
 
 namespace anel {
 namespace {
@@ -16,7 +18,8 @@ namespace {
 /// One pass over the ledger. It ends at the first difference.
 class Auditor {
 public:
-    Auditor(const LedgerView& view, Output& output, AuditScope scope) : scope_{scope}, view_{view}, output_{output} {}
+    Auditor(const LedgerView& view, Output& output, AuditScope scope, const Progress& progress)
+        : scope_{scope}, progress_{progress}, view_{view}, output_{output} {}
 
     /// `fenced`: the ring has moved on meanwhile, so start again. Any other error is a difference.
     Result<void> run() {
@@ -39,7 +42,12 @@ public:
             return {};
         }
         if (scope_ == AuditScope::all) ANEL_TRY(check_series());
-        return walk(kept);
+        ANEL_TRY(walk(kept));
+        if (scope_ != AuditScope::all || !kept.mark) return {};
+        const auto damage = ANEL_TRY(check_index(view_, output_.file(), {1}, kept.mark->round));
+        if (damage.empty()) return {};
+        return modified_externally("{}: put it back, or {}", describe(damage.front()),
+                                   remedy::repair(view_.folders.path));
     }
     [[nodiscard]] AuditReport& report() { return report_; }
 
@@ -90,16 +98,16 @@ private:
         report_.exact_from = std::max(segment.header().gap_begin, kept_from_);
         const auto mark = checkpoint_ && scope_ == AuditScope::all ? checkpoint_->mark : CheckpointMark{};
         report_.block_bytes_end = mark.output_end;
-        auto blocks = ANEL_TRY(output_.check_blocks(view_.files, view_.folders, mark, {}));
+        auto blocks = ANEL_TRY(output_.check_blocks(view_.files, view_.folders, mark, {}, progress_));
         report_.faults = std::move(blocks.faults);
         if (blocks.sums_end) {
             return modified_externally(
-                ".anel/blocks was removed or shortened: it has no checksums for output.txt from byte {} on: put it "
+                ".anel/blocks was removed or shortened: it has no checksums for the output from byte {} on: put it "
                 "back, or {}",
                 *blocks.sums_end, remedy::adopt(view_.folders.path));
         }
         if (!report_.faults.empty()) {
-            return output_differs(fmt::format("output.txt differs somewhere in bytes {} to {} (checksum of the MiB)",
+            return output_differs(fmt::format("the output differs somewhere in bytes {} to {} (checksum of the MiB)",
                                               report_.faults[0].begin, report_.faults[0].end));
         }
         return {};
@@ -157,7 +165,7 @@ private:
             return {};
         }
         return output_differs(
-            fmt::format("output.txt byte {} is not what round {} wrote there", found->begin, header.round));
+            fmt::format("byte {} of the output is not what round {} wrote there", found->begin, header.round));
     }
 
     Result<void> check_filler(const SegmentHeader& header, bool perhaps_unwritten) {
@@ -167,7 +175,7 @@ private:
         const auto compare = [&](std::string_view part, std::uint64_t offset) -> Result<void> {
             const auto found = ANEL_TRY(output_.difference(part, offset));
             if (found && !perhaps_unwritten) {
-                return output_differs(fmt::format("output.txt byte {} should be blank (gap before segment {})",
+                return output_differs(fmt::format("byte {} of the output should be blank (gap before segment {})",
                                                   found->begin, header.number));
             }
             return {};
@@ -187,6 +195,7 @@ private:
     }
 
     AuditScope scope_;
+    const Progress& progress_;
     LedgerView view_;
     OutputAudit output_;
     AuditReport report_;
@@ -197,9 +206,28 @@ private:
     ReadAhead ahead_;
 };
 
+/// Reads all messages as any reader would, and notes those that are damaged.
+void read_messages(const std::filesystem::path& folder, AuditReport& report, const Progress& progress) {
+    constexpr std::size_t lines_max = 20;
+    constexpr std::size_t portion_bytes = 256 * 1024;
+    FolderReader reader{folder};
+    const auto extent = reader.find({});
+    if (!extent && !report.difference) report.difference = extent.error().text;
+    if (!extent) return;
+    const std::uint64_t before = extent->oldest.value - 1;
+    for (Cursor cursor{.sequence = {before}}; cursor.sequence < extent->end && report.unreadable.size() < lines_max;) {
+        progress("reading", cursor.sequence.value - before, extent->end.value - before);
+        const auto portion = reader.read(cursor, portion_bytes);
+        if (!portion && portion.error().fault != ReadFault::removed) report.unreadable.push_back(portion.error().text);
+        if (!portion && portion.error().resume <= cursor.sequence.next()) break;
+        cursor = portion ? portion->next : Cursor{.sequence = {portion.error().resume.value - 1}};
+    }
+    if (!report.difference && !report.unreadable.empty()) report.difference = report.unreadable.front();
+}
+
 }  // namespace
 
-Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope) {
+Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope, const Progress& progress) {
     FileSystem files;
     auto opened = open_to_look(files, folder);
     if (!opened && opened.error().code == ErrorCode::folder_unusable) return forward_error(opened);
@@ -208,18 +236,19 @@ Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope)
         report.difference = std::move(opened.error().text);
         return report;
     }
-    return audit(files, *opened, scope);
+    return audit(files, *opened, scope, progress);
 }
 
-Result<AuditReport> audit(FileSystem& files, OpenedLedger& opened, AuditScope scope) {
+Result<AuditReport> audit(FileSystem& files, OpenedLedger& opened, AuditScope scope, const Progress& progress) {
     constexpr int attempts = 20;
     for (int attempt = 0; attempt < attempts; ++attempt) {
-        Auditor auditor{opened.view(files), opened.output, scope};
+        Auditor auditor{opened.view(files), opened.output, scope, progress};
         auto result = auditor.run();
         if (!result && result.error().code == ErrorCode::fenced) continue;
         if (!result) {
             auditor.report().difference = result.error().text;
         }
+        if (scope == AuditScope::all) read_messages(opened.folders.path, auditor.report(), progress);
         return std::move(auditor.report());
     }
     return failure(ErrorCode::io_failed, "the journal changes faster than it can be read; try again");

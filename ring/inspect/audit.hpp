@@ -5,8 +5,9 @@
 #include <optional>
 
 #include "ring/core/ledger.hpp"
-#include "ring/inspect/opened_ledger.hpp"
+#include "ring/inspect/progress.hpp"
 #include "ring/ledger/disk/byte_range.hpp"
+#include "ring/reading/opened_ledger.hpp"
 
 namespace anel {
 
@@ -32,6 +33,7 @@ struct AuditReport {
     std::uint64_t trailing_bytes = 0;       ///< after the last round: written meanwhile, or left by a power cut
     bool last_round_pending = false;        ///< decided, not yet in output.txt: the next holder writes it
     std::vector<ByteRange> faults;          ///< where text that is older than the journal differs, in whole MiB
+    std::vector<std::string> unreadable;    ///< a line for each of the first runs of messages that cannot be read
     std::optional<std::string> difference;  ///< the first difference, and what to do; none: all is well
 };
 
@@ -41,9 +43,11 @@ enum class AuditScope {
 };
 /// Audits the ledger of a folder. An error means that there is nothing to audit: no folder, no ledger, or no right to
 /// read it. Whatever is wrong with a ledger is reported as a difference.
-[[nodiscard]] Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope = AuditScope::all);
+[[nodiscard]] Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope = AuditScope::all,
+                                        const Progress& progress = no_progress);
 /// Audits a ledger that is already open. The ring may have moved on since.
-[[nodiscard]] Result<AuditReport> audit(FileSystem& files, OpenedLedger& opened, AuditScope scope = AuditScope::all);
+[[nodiscard]] Result<AuditReport> audit(FileSystem& files, OpenedLedger& opened, AuditScope scope = AuditScope::all,
+                                        const Progress& progress = no_progress);
 
 /// The report for people, line by line. It says which part was compared byte by byte, and which by checksums.
 [[nodiscard]] std::vector<std::string> describe(const AuditReport& report);

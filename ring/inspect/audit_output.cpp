@@ -14,7 +14,7 @@ Result<std::optional<ByteRange>> OutputAudit::difference(std::string_view text, 
         ahead_.forget();  // it may have been written since it was read
         actual = as_text(ANEL_TRY(ahead_.get(read_, offset, text.size())));
     }
-    if (actual == text) return std::optional<ByteRange>{};
+    if (actual == text || ANEL_TRY(output_.is_removed(ByteRange{offset, offset + text.size()}))) return std::nullopt;
     const auto first = std::mismatch(actual.begin(), actual.end(), text.begin(), text.end()).second;
     auto last = text.end();
     if (actual.size() == text.size()) {
@@ -33,19 +33,24 @@ Result<bool> OutputAudit::contradicts(std::string_view text, std::uint64_t offse
 
 Result<SeriesAudit> OutputAudit::check_series() const {
     SeriesAudit found;
-    for (const auto& file : output_.series()) {
-        if (file.number == output_.newest().number) break;
+    std::optional<std::uint64_t> gone;
+    // The newest first: files that are being removed from the oldest on never look like a gap that way.
+    for (auto number = output_.newest().number - 1; number > 0; --number) {
+        const auto& file = output_.series()[number - 1];
         const auto size = ANEL_TRY(output_.size_of(file));
         const auto name = finished_name(file.number);
         const std::uint64_t bytes = output_.end_of(file.number) - file.base;
-        if (!size && found.files == 1) {
+        if (size) {
+            ++found.files;
+        } else {
+            gone = file.number;
             ++found.removed_files;
             found.removed_bytes += bytes;
-        } else if (!size) {
-            found.missing =
-                fmt::format("{} is missing between others: put it back, or remove those before it too", name);
-        } else {
-            ++found.files;
+        }
+        if (size && gone) {
+            found.missing = fmt::format("{} is missing between others: put it back, or remove those before it too",
+                                        finished_name(*gone));
+            found.removed_files = found.removed_bytes = 0;  // these count only the oldest ones
         }
         // It may be shorter after a power cut, before the ring has started again. The comparison of its text finds
         // that.
@@ -85,7 +90,7 @@ Result<std::optional<std::uint32_t>> OutputAudit::crc_of(const ByteRange& range,
 }
 
 Result<BlocksAudit> OutputAudit::check_blocks(FileSystem& files, const Folders& folders, const CheckpointMark& mark,
-                                              const Overlay& overlay) {
+                                              const Overlay& overlay, const Progress& progress) {
     const std::uint64_t end = mark.output_end;
     BlocksAudit found;
     const std::uint64_t finished = end / block_bytes;
@@ -102,8 +107,9 @@ Result<BlocksAudit> OutputAudit::check_blocks(FileSystem& files, const Folders& 
         const bool has_sum = block == finished || block < sums.size();
         if (!has_sum ||
             ANEL_TRY(crc_of(range, overlay, *before)) != (block == finished ? mark.block_crc : sums[block])) {
-            add_range(found.faults, range);
+            if (!ANEL_TRY(output_.is_removed(range))) add_range(found.faults, range);
         }
+        progress("checking", range.end - kept_from, end - kept_from);
     }
     return found;
 }

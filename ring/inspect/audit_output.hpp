@@ -1,6 +1,7 @@
 // The part of an audit that checks the output: recent text against the journal's records, older text against checksums.
 #pragma once
 
+#include "ring/inspect/progress.hpp"
 #include "ring/ledger/disk/byte_range.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/output/block_sums.hpp"
@@ -44,7 +45,7 @@ public:
     [[nodiscard]] Output& file() const { return output_; }
 
     /// Compares the output at `offset` with `text`: the range from the first byte that differs to the last; none: all
-    /// agree.
+    /// agree, or their file is removed.
     [[nodiscard]] Result<std::optional<ByteRange>> difference(std::string_view text, std::uint64_t offset);
     /// Whether the output has other bytes where `text` belongs. Missing bytes and zeros do not count: a write that is
     /// not finished, or a power cut, leaves those.
@@ -53,7 +54,8 @@ public:
     [[nodiscard]] Result<SeriesAudit> check_series() const;
     /// Compares each MiB that the checkpoint covers with its checksum, except for text in files that were removed.
     [[nodiscard]] Result<BlocksAudit> check_blocks(FileSystem& files, const Folders& folders,
-                                                   const CheckpointMark& mark, const Overlay& overlay);
+                                                   const CheckpointMark& mark, const Overlay& overlay,
+                                                   const Progress& progress);
 
 private:
     /// The checksum of the part of a MiB that was in removed files; none: that MiB cannot be checked.

@@ -50,6 +50,7 @@ std::vector<std::string> describe(const AuditReport& report) {
         say(fmt::format("{} bytes follow the last round: written meanwhile, or left by a power cut",
                         report.trailing_bytes));
     }
+    for (const auto& line : report.unreadable) say(line);
     say(report.difference ? fmt::format("DIFFERS: {}", *report.difference) : "clean: output and ledger agree");
     return lines;
 }

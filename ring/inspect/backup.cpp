@@ -6,11 +6,11 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "ring/inspect/opened_ledger.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/key_files.hpp"
 #include "ring/ledger/output/block_sums.hpp"
+#include "ring/reading/opened_ledger.hpp"
 
 namespace anel {
 namespace {
@@ -41,36 +41,6 @@ Result<Moment> hold_moment(const LedgerView& view) {
         if (segment.error().code != ErrorCode::fenced) return forward_error(segment);
     }
     return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be opened; try again");
-}
-
-ReadAt reader_of(int fd, const std::string& name) {
-    return [fd, name](std::span<std::byte> into, std::uint64_t at) { return read_at(fd, into, at, name); };
-}
-
-/// Makes a new durable file with bytes [0, end) of `read`, with `first` in place of the first bytes.
-Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first, int folder,
-                        const std::string& name) {
-    const Descriptor to{files.open(folder, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)};
-    if (!to.valid()) return io_failure(fmt::format("make the copy {}", name), errno);
-    Bytes buffer;
-    for (std::uint64_t at = 0; at < end;) {
-        buffer.resize(std::min(block_bytes, end - at));
-        auto got = ANEL_TRY(read(buffer, at));
-        if (got == 0) {
-            break;  // the last round may not be written yet: a repair of the copy takes it from the journal
-        }
-        if (at == 0) std::copy_n(first.begin(), std::min(first.size(), got), buffer.begin());
-        const auto part = BytesView{buffer}.first(got);
-        ANEL_TRY(write_all(files, to.get(), {part}, at, "backup.write", name));
-        at += got;
-    }
-    if (files.fsync(to.get()) != 0) return sync_failure(name, errno);
-    return {};
-}
-
-Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name) {
-    const auto status = ANEL_TRY(status_of(from, name));
-    return copy_bytes(files, reader_of(from, name), status.bytes, {}, folder, name);
 }
 
 Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& target) {
@@ -117,9 +87,9 @@ Result<void> copy_journal(FileSystem& files, Moment& moment, const Folders& to) 
 }
 
 /// Copies all files of the output, up to the last round. If the newest one does not have output.txt's name yet, it gets
-/// that name in the copy.
+/// that name in the copy. It may lack the last round, which a repair of the copy takes from the journal.
 Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders& from, Output& output,
-                         const Folders& to) {
+                         const Folders& to, const Progress& progress) {
     const OutputFile newest = moment.segments.empty() ? OutputFile{} : moment.segments.back()->header().output;
     ANEL_TRY(output.follow(newest));
     auto series = output.series();
@@ -127,9 +97,17 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders&
     if (series.back().number < newest.number) {
         series.push_back(newest);
     }
-    for (const auto& one : series) {
+    const std::uint64_t total = moment.end.output_end - std::min(ANEL_TRY(output.begin()), moment.end.output_end);
+    std::uint64_t done = 0;
+    std::vector<SeriesEntry> entries;
+    // The newest first: if the oldest files are removed meanwhile, the copy begins later, and has no gap.
+    for (auto number = series.size(); number > 0; --number) {
+        const auto& one = series[number - 1];
         const bool last = one.number == newest.number;
-        const auto read = [&](std::span<std::byte> into, std::uint64_t at) { return output.read(into, one.base + at); };
+        const auto read = [&](std::span<std::byte> into, std::uint64_t at) {
+            progress("copying", done += into.size(), total);
+            return output.read(into, one.base + at);
+        };
         const std::uint64_t bytes = (last ? moment.end.output_end : output.end_of(one.number)) - one.base;
         if (last || ANEL_TRY(output.size_of(one))) {
             ANEL_TRY(
@@ -137,18 +115,19 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders&
         }
         if (one.number == 1) continue;
         const auto front = ANEL_TRY(read_series_front(files, from.anel.get(), one.number));
-        ANEL_TRY(write_series_entry(files, to.anel.get(), one, front));
+        entries.push_back({one, front});
     }
-    return {};
+    ANEL_TRY(write_series(files, to.anel.get(), entries));
+    return copy_index(files, from, to, series);
 }
 
 Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView& view, Output& output,
-                       const Folders& to) {
+                       const Folders& to, const Progress& progress) {
     const auto blocks = ANEL_TRY(open_existing(files, view.folders.anel.get(), "blocks", O_RDONLY));
     if (blocks.valid()) {
         ANEL_TRY(copy_whole(files, blocks.get(), to.anel.get(), "blocks"));
     }
-    ANEL_TRY(copy_output(files, moment, view.folders, output, to));
+    ANEL_TRY(copy_output(files, moment, view.folders, output, to, progress));
     ANEL_TRY(copy_keys(files, view.folders, to));
     for (const int folder : {to.journal.get(), to.checkpoint.get(), to.data.get()}) {
         ANEL_TRY(fsync_folder(files, folder, "the copy"));
@@ -161,7 +140,8 @@ Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView
 
 }  // namespace
 
-Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target) {
+Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
+                            const Progress& progress) {
     FileSystem files;
     auto from = ANEL_TRY(open_to_look(files, folder));
     const LedgerView view = from.view(files);
@@ -170,9 +150,13 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
     auto to = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(make_inner_folders(files, to));
     ANEL_TRY(copy_journal(files, moment, to));
-    ANEL_TRY(copy_rest(files, moment, view, from.output, to));
-    auto check =
-        ANEL_TRY(repair({.folder = target, .mode = RepairMode::adopt, .dry_run = true, .files = nullptr, .boot = {}}));
+    ANEL_TRY(copy_rest(files, moment, view, from.output, to, progress));
+    auto check = ANEL_TRY(repair({.folder = target,
+                                  .mode = RepairMode::adopt,
+                                  .dry_run = true,
+                                  .progress = progress,
+                                  .files = nullptr,
+                                  .boot = {}}));
     return BackupReport{.checkpoint = moment.kept.mark ? std::optional{moment.kept.mark->round} : std::nullopt,
                         .segments = moment.segments.size(),
                         .last_round = moment.end.round,
@@ -182,18 +166,19 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
 }
 
 tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder) {
-    return modified_externally("output.txt differs from the ledger, so the copy does too: anel verify {} says where",
+    return modified_externally("the output differs from the ledger, so the copy does too: anel verify {} says where",
                                folder.string());
 }
 
-Result<BackupReport> migrate(const std::filesystem::path& folder, const std::vector<std::filesystem::path>& targets) {
+Result<BackupReport> migrate(const std::filesystem::path& folder, const std::vector<std::filesystem::path>& targets,
+                             const Progress& progress) {
     FileSystem files;
     const auto locked = ANEL_TRY(open_folder_to_read(folder));
     ANEL_TRY(take_folder_lock_alone(locked.data.get(), locked));
     for (const auto& target : targets) ANEL_TRY(make_empty_folder(files, target));
     BackupReport report;
     for (const auto& target : targets) {
-        report = ANEL_TRY(backup(folder, target));
+        report = ANEL_TRY(backup(folder, target, progress));
         if (!report.sound()) return unsound_copy_of(folder);
     }
     return report;

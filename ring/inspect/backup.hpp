@@ -16,7 +16,7 @@ struct BackupReport {
     RepairReport check;  ///< what a repair of the copy would find
 
     /// Nothing is missing or changed in the copy.
-    [[nodiscard]] bool sound() const { return check.has_all_text(); }
+    [[nodiscard]] bool sound() const { return check.has_all_text() && check.index_lost.empty(); }
 };
 
 /// The error for a copy of this folder that is not sound: `modified_externally`.
@@ -25,12 +25,14 @@ struct BackupReport {
 /// Copies what the ring has decided by now into `target`, a new or an empty folder. `.anel/ledger` is copied last, so
 /// that an unfinished copy is not mistaken for a ledger. Before a ring can use the copy, it needs `anel repair
 /// --adopt`.
-[[nodiscard]] Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target);
+[[nodiscard]] Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
+                                          const Progress& progress = no_progress);
 
 /// Makes identical backups of a ring that has stopped, and keeps nodes from starting meanwhile. Nothing is copied if a
 /// node is running (`folder_unusable`) or a target is not empty (`bad_configuration`). `modified_externally`: a copy is
 /// unsound.
 [[nodiscard]] Result<BackupReport> migrate(const std::filesystem::path& folder,
-                                           const std::vector<std::filesystem::path>& targets);
+                                           const std::vector<std::filesystem::path>& targets,
+                                           const Progress& progress = no_progress);
 
 }  // namespace anel

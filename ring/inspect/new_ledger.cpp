@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "ring/inspect/audit_index.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/key_files.hpp"
@@ -12,10 +13,14 @@
 namespace anel {
 namespace {
 
-/// Enters all files of the output in the new ledger, and makes checksums of their text. For files that were removed it
-/// copies what the old ledger knew.
+/// Enters all files of the output in the new ledger, and makes checksums of their text. Up to the last file that was
+/// removed, it copies what the old ledger knew.
 Result<BlockSums> copy_series(const LedgerView& old, const Folders& fresh, const Output& output, std::uint64_t end) {
-    auto kept_from = ANEL_TRY(output.begin());
+    std::uint64_t kept_from = 0;  // after the last removed file
+    for (const auto& file : output.series()) {
+        if (ANEL_TRY(output.is_removed(file))) kept_from = output.end_of(file.number);
+    }
+    std::vector<SeriesEntry> entries;
     BlockSums sums{0, 0};
     Bytes part;
     for (OutputFile file : output.series()) {
@@ -29,7 +34,7 @@ Result<BlockSums> copy_series(const LedgerView& old, const Folders& fresh, const
                 sums = BlockSums{kept_from, front.value_or(0)};
                 front = sums.partial();  // even if it was unknown: the next sum must start from the same value
             }
-            ANEL_TRY(write_series_entry(old.files, fresh.anel.get(), file, front));
+            entries.push_back({file, front});
         }
         const std::uint64_t file_end = newest ? end : output.end_of(file.number);
         while (sums.offset() < file_end && file_end > kept_from) {
@@ -41,6 +46,7 @@ Result<BlockSums> copy_series(const LedgerView& old, const Folders& fresh, const
             sums.add(part);
         }
     }
+    ANEL_TRY(write_series(old.files, fresh.anel.get(), entries));
     return sums;
 }
 
@@ -69,12 +75,16 @@ Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId 
                                .segment = {header.number},
                                .output_end = output_end,
                                .hash = end.at.hash,
-                               .tail_hash = tail},
+                               .tail_hash = tail,
+                               .rising_from = end.entry.rising_from},
                               fresh_sums.partial()};
     const auto segment = ANEL_TRY(open_unnamed(old.files, fresh.journal.get(), "a segment"));
     ANEL_TRY(name_file(old.files, segment.get(), {Segment::first_pages(header)}, fresh.journal.get(),
                        std::to_string(header.number), "repair", "a segment"));
     ANEL_TRY(put_block_sums(old.files, fresh, 0, sums));
+    ANEL_TRY(copy_index(old.files, old.folders, fresh, output.series()));
+    ANEL_TRY(end.index.write(old.files, fresh));
+    ANEL_TRY(adopt_index(old.files, fresh, output, end.at.round));
     return write_checkpoint(old.files, fresh, id, {.mark = mark, .snapshot = end.sessions});
 }
 
@@ -109,6 +119,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const Output& output, 
     identity.id = id;
     identity.output = output.identity();
     identity.adopted_bytes = identity.base_offset = size;
+    identity.unnumbered_bytes += end.unnumbered_bytes;
     if (end.at.round.value > 0) ANEL_TRY(make_journal(old, fresh, identity.id, output, end, size));
     ANEL_TRY(LedgerFile::create(old.files, fresh, identity));
     // The program that copied the folder may have synced nothing, but the new ledger says that all of it is durable.

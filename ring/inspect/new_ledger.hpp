@@ -5,6 +5,7 @@
 #pragma once
 
 #include "ring/ledger/journal/kept_journal.hpp"
+#include "ring/ledger/journal/round_index.hpp"
 #include "ring/ledger/output/output.hpp"
 
 namespace anel {
@@ -13,8 +14,11 @@ namespace anel {
 struct LedgerEnd {
     SegmentNumber segment;  ///< its newest; 0: none
     Epoch epoch;
-    Position at;        ///< of the last round; where its text ends does not matter here
-    Snapshot sessions;  ///< after that round
+    Position at;                         ///< of the last round; where its text ends does not matter here
+    Snapshot sessions;                   ///< after that round
+    IndexWriter index;                   ///< of the rounds in its journal
+    IndexEntry entry;                    ///< of the last of those
+    std::uint64_t unnumbered_bytes = 0;  ///< text after the last round that is kept
 };
 
 /// Begins the new ledger after the last byte of the output, which ends with a line feed. All earlier text is accepted

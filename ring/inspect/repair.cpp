@@ -30,12 +30,14 @@ public:
         ANEL_TRY(check_files());
         ANEL_TRY(check_journal());
         ANEL_TRY(check_older_text());
+        ANEL_TRY(check_entries());
         report_.adopted = options_.mode == RepairMode::adopt && report_.needs_adoption();
         if (options_.dry_run) return std::move(report_);
         if (report_.adopted) {
             ANEL_TRY(adopt());
-        } else if (report_.may_rewrite() && !report_.rewritten.empty()) {
+        } else if (report_.may_rewrite() && report_.needs_rewrite()) {
             ANEL_TRY(write_journal());
+            if (!report_.index_rewritten.empty()) ANEL_TRY(end_.index.write(view_.files, view_.folders));
         }
         return std::move(report_);
     }
@@ -50,8 +52,7 @@ private:
         report_.output_replaced = !same_file(output_->identity(), output_of(identity, output_->newest()));
         size_ = ANEL_TRY(output_->size());
         kept_from_ = ANEL_TRY(output_->begin());
-        const auto series = ANEL_TRY(audit_->check_series());
-        return series.missing ? modified_externally("{}", *series.missing) : Result<void>{};
+        return {};
     }
 
     /// A segment may name a new file that does not have output.txt's name yet.
@@ -109,6 +110,9 @@ private:
         while (Segment* segment = ANEL_TRY(walk.next())) {
             if (segment->number() == kept_.lowest) {
                 report_.journal_from = overlay_.begin = segment->header().gap_begin;
+                journal_from_ = segment->base_round().next();
+                // The time may have gone back before here. To assume so only costs a search by time one more step.
+                if (!writing_) end_.entry.rising_from = journal_from_;
                 if (segment->base_round() > sessions_from_) return checkpoint_is_damaged(view_.folders);
             }
             ANEL_TRY(walk_segment(*segment));
@@ -129,6 +133,10 @@ private:
             if (!writing_ && Round{record.header.round} > sessions_from_) {
                 for (const auto& change : record.changes) sessions_.change(change);
                 sessions_.forget_ended();
+            }
+            if (!writing_) {
+                end_.entry = index_entry(record.header, end_.entry);
+                end_.index.add(header.output, end_.entry);
             }
             ANEL_TRY(recognise(record.text, record.header.output_offset));
             ANEL_TRY(put(record.text, record.header.output_offset));
@@ -182,12 +190,20 @@ private:
             return {};
         }
         const auto mark = kept_.mark.value_or(CheckpointMark{});
-        const auto blocks = ANEL_TRY(audit_->check_blocks(view_.files, view_.folders, mark, overlay_));
+        const auto blocks =
+            ANEL_TRY(audit_->check_blocks(view_.files, view_.folders, mark, overlay_, options_.progress));
         report_.sums_lost_from = blocks.sums_end;
         for (const auto& fault : blocks.faults) {
             report_damage(fault.begin, std::min(fault.end, report_.journal_from));
         }
         report_damage(std::max(size_, mark.output_end), report_.journal_from);
+        return {};
+    }
+
+    Result<void> check_entries() {
+        if (!output_ || !kept_.mark) return {};
+        report_.index_lost = ANEL_TRY(check_index(view_, *output_, {1}, {journal_from_.value - 1}));
+        report_.index_rewritten = ANEL_TRY(check_index(view_, *output_, journal_from_, kept_.mark->round));
         return {};
     }
 
@@ -199,7 +215,8 @@ private:
             const std::uint64_t end = std::min(to, output_->end_of(file.number));
             if (begin >= end) continue;
             const auto size = output_->size_of(file);
-            const std::uint64_t there = std::clamp(size && *size ? file.base + **size : begin, begin, end);
+            if (size && !*size) continue;  // it was removed meanwhile
+            const std::uint64_t there = std::clamp(size ? file.base + **size : begin, begin, end);
             // The checksum of a MiB proves nothing if the MiB was cut short.
             const std::uint64_t whole = there < end ? there / block_bytes * block_bytes : there;
             const std::uint64_t checked =
@@ -228,6 +245,9 @@ private:
         ANEL_TRY(end_output());
         const auto& entries = sessions_.by_idleness();
         end_.sessions = {end_.at.round, end_.at.sequence, end_.at.wall_us, {entries.begin(), entries.end()}};
+        if (report_.after && (report_.restored() || report_.appended_at)) {
+            end_.unnumbered_bytes = report_.after->end - report_.after->begin;
+        }
         const auto id = options_.keep_id ? view_.file.identity().id : LedgerId{random_number()};
         report_.old_ledger = ANEL_TRY(replace_ledger(view_, *output_, end_, id));
         return {};
@@ -256,6 +276,7 @@ private:
     std::uint64_t size_ = 0;       ///< of the output, before anything was written
     Overlay overlay_;              ///< the journal's part of the MiB in which the journal begins
     ReadAhead ahead_;
+    Round journal_from_{1};    ///< its first round
     Round sessions_from_;      ///< of the checkpoint whose sessions were read; 0: none
     bool recognised_ = false;  ///< the text of some round is where it belongs
     unsigned unrecognised_rounds_ = 0;

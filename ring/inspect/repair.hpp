@@ -10,6 +10,8 @@
 
 #include "ring/core/config.hpp"
 #include "ring/core/ledger.hpp"
+#include "ring/inspect/audit_index.hpp"
+#include "ring/inspect/progress.hpp"
 #include "ring/ledger/disk/byte_range.hpp"
 #include "ring/ledger/journal/segment.hpp"
 
@@ -27,6 +29,7 @@ struct RepairOptions {
     bool keep_id = false;  ///< the folder is a copy of a replicated ledger, which continues (ring/replicated)
     /// Of the ledger that is made if the folder has text and no ledger. None: `jsonl` if the text begins with a brace.
     std::optional<OutputFormat> format{};
+    Progress progress = no_progress;
 
     // For tests.
     FileSystem* files = nullptr;  ///< none: the real one
@@ -41,6 +44,8 @@ struct RepairReport {
     std::optional<ByteRange> after;    ///< text after the last round, which the ledger does not know
     std::optional<std::uint64_t> appended_at;     ///< where in output.txt somebody else's text begins
     std::optional<std::uint64_t> sums_lost_from;  ///< `.anel/blocks` ends at this byte of output.txt
+    std::vector<IndexDamage> index_rewritten;     ///< entries that the journal has; written again with the text
+    std::vector<IndexDamage> index_lost;          ///< older ones. Readers cannot number the messages of those rounds
     bool output_missing = false;
     bool output_replaced = false;
     bool ledger_copied = false;
@@ -60,7 +65,11 @@ struct RepairReport {
         return !output_missing && lost.empty() && changed.empty() && unchecked.empty();
     }
     /// There is something that can only be accepted.
-    [[nodiscard]] bool needs_adoption() const { return !has_all_text() || restored() || sums_lost_from || appended_at; }
+    [[nodiscard]] bool needs_adoption() const {
+        return !has_all_text() || restored() || sums_lost_from || appended_at || !index_lost.empty();
+    }
+    /// Something differs that the journal has.
+    [[nodiscard]] bool needs_rewrite() const { return !rewritten.empty() || !index_rewritten.empty(); }
 };
 
 /// `folder_unusable`: there is nothing to repair here, or a node is running. `ledger_damaged`: nothing on the volume

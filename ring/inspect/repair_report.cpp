@@ -10,7 +10,7 @@ using Lines = std::vector<std::string>;
 
 void say_ranges(Lines& lines, const char* what, const std::vector<ByteRange>& ranges) {
     for (const auto& range : ranges) {
-        lines.push_back(fmt::format("{}: output.txt from byte {} to {} ({} bytes)", what, range.begin, range.end,
+        lines.push_back(fmt::format("{}: the output from byte {} to {} ({} bytes)", what, range.begin, range.end,
                                     range.end - range.begin));
     }
 }
@@ -26,7 +26,7 @@ void say_files(const RepairReport& report, Lines& lines) {
     }
     if (report.sums_lost_from) {
         lines.push_back(
-            fmt::format("missing: checksums (.anel/blocks) of output.txt from byte {} on", *report.sums_lost_from));
+            fmt::format("missing: checksums (.anel/blocks) of the output from byte {} on", *report.sums_lost_from));
     }
 }
 
@@ -65,7 +65,7 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
         return fmt::format("adopted: a new ledger continues {}; the old one is in {}, which may be removed", after,
                            (options.folder / *report.old_ledger).string());
     }
-    if (report.rewritten.empty()) return "nothing to do";
+    if (!report.needs_rewrite()) return "nothing to do";
     return options.dry_run ? "can be repaired" : "repaired";
 }
 
@@ -85,6 +85,15 @@ std::vector<std::string> describe(const RepairReport& report, const RepairOption
     say_ranges(lines, adopted ? "changed, accepted as it is" : "changed, older than the journal (checksum of the MiB)",
                report.changed);
     say_ranges(lines, adopted ? "accepted unchecked" : "cannot be checked any more", report.unchecked);
+    for (const auto& damage : report.index_rewritten) {
+        lines.push_back(
+            fmt::format("{}: {}", wrote ? "rewritten from the journal" : "the journal has", describe(damage)));
+    }
+    for (const auto& damage : report.index_lost) {
+        lines.push_back(fmt::format("{}: {}",
+                                    adopted ? "accepted, so readers cannot get these rounds" : "older than the journal",
+                                    describe(damage)));
+    }
     if (report.after) say_after(*report.after, report, lines);
     lines.push_back(ending(report, options));
     return lines;

@@ -1,5 +1,5 @@
 # The ledger on the shared volume. Its rooms build on each other: disk (system calls), output (output.txt and the finished
-# files), journal (segments, records, checkpoints), and here what a node calls.
+# files), journal (segments, records, checkpoints, index), and here what a node calls.
 add_library(ring_ledger STATIC
   disk/crc32c.cpp
   disk/files.cpp
@@ -16,6 +16,7 @@ add_library(ring_ledger STATIC
   journal/kept_journal.cpp
   journal/ledger_file.cpp
   journal/record.cpp
+  journal/round_index.cpp
   journal/segment.cpp
   journal/sync_thread.cpp
   bid_files.cpp

@@ -23,9 +23,8 @@ Result<void> check_output(const Folders& folders, const LedgerIdentity& identity
         return modified_externally("{} has {} bytes, {} are certain to have been written: it was shortened: {}", where,
                                    size, certain, remedy::repair(folders.path));
     }
-    if (!mark) return {};
-    if (!ANEL_TRY(output.size_of(output.file_before(certain)))) return {};  // a finished file, which may be removed
-    if (ANEL_TRY(output.tail_hash(certain)) != mark->tail_hash) {
+    if (!mark || mark->tail_hash == 0) return {};
+    if (const auto tail = ANEL_TRY(output.tail_hash(certain)); tail != 0 && tail != mark->tail_hash) {
         return modified_externally("{} was changed somewhere in the {} bytes before byte {}: {}", where,
                                    std::min(certain, Output::tail_bytes), certain, remedy::repair(folders.path));
     }

@@ -120,8 +120,6 @@ Result<void> CheckpointThread::write(Job& job) {
 Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<CheckpointMark>& previous,
                                       Snapshot snapshot) {
     const Position& at = walk.position;
-    // If the file was finished and removed since, leave the work to the next checkpoint.
-    if (!ANEL_TRY(output_.size_of(output_.file_before(at.output_end)))) return {};
     ANEL_TRY(check_tail(walk.sums));
     const auto tail = ANEL_TRY(output_.tail_hash(at.output_end));
     const CheckpointMark mark{{.round = at.round,
@@ -130,7 +128,8 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
                                .segment = walk.segment->number(),
                                .output_end = at.output_end,
                                .hash = at.hash,
-                               .tail_hash = tail},
+                               .tail_hash = tail,
+                               .rising_from = walk.entry.rising_from},
                               walk.sums.partial()};
 
     const std::uint64_t durable = previous ? previous->output_end : 0;
@@ -138,6 +137,7 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
     output_.evict_old_text(durable, at.output_end);
     for (const auto& front : walk.fronts) ANEL_TRY(write_series_front(view_.files, view_.folders.anel.get(), front));
     ANEL_TRY(write_block_sums(view_.files, view_.folders, walk.sums));
+    ANEL_TRY(walk.index.write(view_.files, view_.folders));
     // The node that made this segment may be paused before it syncs the folder. The checkpoint needs the segment, and
     // all older ones are about to be removed, so its name must be durable first.
     ANEL_TRY(fsync_folder(view_.files, view_.folders.journal.get(), ".anel/journal"));
@@ -170,11 +170,10 @@ Result<void> CheckpointThread::check_tail(const BlockSums& sums) {
     if (!sums.finished().empty()) {
         parts.push_back({border - block_bytes, border, sums.finished().back()});
     }
-    auto kept_from = ANEL_TRY(output_.begin());
     for (const auto& part : parts) {
-        if (part.begin < kept_from) continue;
         buffer_.resize(part.end - part.begin);
         auto got = ANEL_TRY(output_.read(buffer_, part.begin));
+        if (got < buffer_.size() && output_.is_finished(part.begin + got)) continue;
         if (got < buffer_.size() || crc32c(buffer_) != part.crc) {
             return modified_externally(
                 "output.txt was changed while the ring ran, somewhere in the {} bytes before byte {}: {}",
@@ -194,6 +193,8 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
             return ledger_damaged("the journal does not continue checkpoint {}", previous->round.value);
         }
         walk.sums = BlockSums{previous->output_end, previous->block_crc};
+        walk.entry.wall_us = previous->wall_us;
+        walk.entry.rising_from = previous->rising_from;
     } else {
         // Text that was there before the ledger has no records, so its checksums come from the file.
         const std::uint64_t adopted = view_.file.identity().adopted_bytes;
@@ -266,6 +267,8 @@ Result<void> CheckpointThread::take_slot(Walk& walk, std::uint64_t slot, Round l
         return walk.segment->damaged(slot, walk.position.file_offset, "the checksum of its content is wrong");
     }
     walk.position = after;
+    walk.entry = index_entry(header, walk.entry);
+    walk.index.add(walk.segment->header().output, walk.entry);
     return {};
 }
 

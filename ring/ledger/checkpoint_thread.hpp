@@ -2,12 +2,13 @@
 // removed one frees its space, which takes long as well.
 //
 // A checkpoint has these steps: wait until the round is durable, walk through the journal since the previous
-// checkpoint, write again what output.txt may lack, sync output.txt and the checksums, make the checkpoint, remove what
-// it makes obsolete.
+// checkpoint, write again what output.txt may lack, sync output.txt, the checksums and the index, make the checkpoint,
+// remove what it makes obsolete.
 #pragma once
 
 #include "ring/ledger/disk/freeing.hpp"
 #include "ring/ledger/journal/kept_journal.hpp"
+#include "ring/ledger/journal/round_index.hpp"
 #include "ring/ledger/journal/sync_thread.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 #include "ring/ledger/output/output.hpp"
@@ -45,6 +46,8 @@ private:
         Position position{};
         BlockSums sums{0, 0};
         std::vector<SeriesFront> fronts{};  ///< of the output's files that began on the way
+        IndexWriter index{};
+        IndexEntry entry{};  ///< of the round at `position`
     };
     void run();
     [[nodiscard]] bool has_work() const { return waiting_ || !unneeded_.empty() || !newer_outputs_.empty(); }
@@ -57,7 +60,8 @@ private:
     /// Checks that the folder of checkpoints was not moved or replaced. `modified_externally`.
     [[nodiscard]] Result<void> check_folder() const;
     /// Compares the last one or two MiB of output.txt with the records. A difference is `modified_externally`, because
-    /// after the checkpoint a start would accept the changed text as the ring's own.
+    /// after the checkpoint a start would accept the changed text as the ring's own. Text that finished files
+    /// lack is no difference: they may be removed, or be on their way back.
     [[nodiscard]] Result<void> check_tail(const BlockSums& sums);
     [[nodiscard]] Result<void> write(Job& job);
     /// The steps of write() that follow the walk.

@@ -126,6 +126,7 @@ Result<SegmentHeader> FileLedger::complete_sealed(const PreparedSegment& prepare
         header.output.segment = header.number;
         header.output.base = header.gap_begin;
         header.output.base_round = header.base_round;
+        header.output.base_sequence = tip.sequence;
     }
     return header;
 }

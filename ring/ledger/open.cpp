@@ -24,7 +24,7 @@ Result<void> look_at_output(FileSystem& files, const Folders& folders, bool adop
                         (folders.path / Output::name).string(), size, folders.path.string()));
     }
     auto whole = ANEL_TRY(output->ends_with_line_feed());
-    identity.adopted_bytes = size;
+    identity.adopted_bytes = identity.unnumbered_bytes = size;
     identity.base_offset = size + (whole ? 0 : 1);
     return {};
 }

@@ -34,7 +34,7 @@ bool LocalCopy::take_over() const {
     const auto found = repair(options);
     // Text that only the journal has is no loss: a backup of a running node may end before the last text.
     const bool whole = found && found->ledger_copied && found->has_all_text() && !found->after && !found->appended_at &&
-                       !found->sums_lost_from;
+                       !found->sums_lost_from && found->index_lost.empty();
     if (!whole) return false;
     options.dry_run = false;
     const auto taken = repair(options);

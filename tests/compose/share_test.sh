@@ -40,7 +40,7 @@ readers() {
         fail "a reader may write"
     fi
     port=$(ring port cluster_sync_1 7000)
-    "$programs/anel" watch "tcp://$port" --from start --until-end >"$stage/from-outside" || fail "the feed does not answer the host"
+    "$programs/anel" read "$port" >"$stage/from-outside" || fail "the feed does not answer the host"
     cmp "$stage/from-outside" <(the_file) || fail "the feed gave other bytes to the host"
     down
     say "named volume: tail, sidecar and feed have the same, and cannot write"
@@ -51,8 +51,8 @@ readers() {
 of_both() {
     local lines
     lines=$(said reader)
-    grep -q '^{"ring":"a","container":0,"message":"client 0 ' <<<"$lines" &&
-        grep -q '^{"ring":"b","container":0,"message":"client 1 ' <<<"$lines"
+    grep -q '^{"ring":"a","sequence":.*,"container":0,"message":"client 0 ' <<<"$lines" &&
+        grep -q '^{"ring":"b","sequence":.*,"container":0,"message":"client 1 ' <<<"$lines"
 }
 
 two_rings() {
@@ -93,12 +93,12 @@ grows_and_shrinks() {
 
 # Of the ring's finished files alone: their messages in order, as they stand there and as rows.
 messages_finished() { cat "$ANEL_SHARED_DATA"/output.0*.txt 2>/dev/null | sed -n 's/^Mensagem: //p'; }
-rows_exported() { # The header says what is where; the messages of this test need no quotes.
+rows_exported() { # The header says what is where; the messages of this test have no quotes or commas.
     local file
     for file in "$ANEL_EXPORTS"/output.0*.csv; do
         [ -f "$file" ] || return 0
-        [ "$(head -n 1 "$file" | tr -d '\r')" = piece,row,round,container,message ] || fail "the header of $file"
-        tail -n +2 "$file" | tr -d '\r' | cut -d, -f5-
+        [ "$(head -n 1 "$file")" = sequence,round,time,container,message,message_base64 ] || fail "the header of $file"
+        tail -n +2 "$file" | cut -d, -f5 | tr -d '"'
     done
 }
 has_exported() { # COUNT: at least so many messages, and all that are finished

@@ -74,9 +74,21 @@ class Disk(unittest.TestCase):
             end += len(text)
         return header, records
 
+    def check_index(self, data, text):
+        """Of the first file of the output, which has one message."""
+        size, end, sequence = sum(fields("Index entry")[-1][:2]), 0, 1
+        for number, at in enumerate(range(0, len(data), size), 1):
+            entry = read("Index entry", data, at)
+            self.assertEqual(entry["crc"], crc32c(data[at:at + size - 4] + bytes(4) + number.to_bytes(8, "little")))
+            self.assertEqual((entry["first"], entry["output_offset"], entry["rising_from"]), (sequence, end, 0))
+            self.assertEqual(entry["text_crc"], crc32c(text[end:end + entry["text_bytes"]]))
+            end += entry["text_bytes"]
+            sequence += entry["count"]
+        self.assertEqual((end, sequence), (len(text), 2))
+
     def test_tables_have_no_gaps(self):
         headings = re.findall(r"^### (\w+ (?:header|entry))$", PAGE, re.MULTILINE)
-        self.assertEqual(len(headings), 5)
+        self.assertEqual(len(headings), 6)
         for heading in headings:
             end = 0
             for byte, size, name in fields(heading):
@@ -120,6 +132,7 @@ class Disk(unittest.TestCase):
             entry = read("Series entry", (anel / "series").read_bytes())
             self.assertEqual(entry["crc"], crc32c(entry["place"]))
             self.assertEqual(struct.unpack_from("<Q", entry["place"])[0], 2)
+            self.check_index((anel / "index" / "1").read_bytes(), (anel.parent / "output.000001.txt").read_bytes())
 
 
 if __name__ == "__main__":

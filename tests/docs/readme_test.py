@@ -108,8 +108,8 @@ class Readme(unittest.TestCase):
             self.assertEqual([node.wait(30) for node in started], [0, 0])
 
     def test_the_commands_and_the_three_lines_of_python_work(self):
-        told = [words for words in commands("README.md") if words[0] == "anel" and words[1] != "up"]
-        self.assertGreaterEqual({words[1] for words in told}, {"send", "watch", "status", "verify"})
+        told = [words for words in commands("README.md") if words[0] == "anel" and not {"up", "$n"} & set(words)]
+        self.assertGreaterEqual({words[1] for words in told}, {"send", "read", "watch", "status", "verify"})
         with Ring() as ring:
             for block in blocks("README.md", "python"):
                 done = subprocess.run(["/usr/bin/python3", "-c", block], capture_output=True, text=True, timeout=60,
@@ -129,6 +129,14 @@ class Readme(unittest.TestCase):
             self.assertEqual(ring.output().count("Mensagem: hello, ring\n"), 2)
             self.assertEqual(ring.output().count("Mensagem: from standard input\n"), 1)
         self.assertEqual(ring.code, 0)
+
+    def test_three_lines_send_a_message_get_its_number_and_read_it_back(self):
+        with Ring() as ring:
+            environment = {**os.environ, "PATH": f"{BINARIES}:{os.environ['PATH']}", "ANEL_DATA": ring.folder.name}
+            for name, expected in (("README.md", "1\nhello, ring\n"), ("README.pt-BR.md", "2\nolá, anel\n")):
+                trip, = (block for block in blocks(name, "sh") if "$n" in block)
+                printed = subprocess.check_output(["sh", "-ec", trip], env=environment, timeout=PATIENCE)
+                self.assertEqual(printed.decode(), expected)
 
     def test_dev_installs_what_the_clients_of_other_languages_need(self):
         """Or the tests would pass over them without a word."""

@@ -190,8 +190,8 @@ class EngineTest(unittest.TestCase):
             self.assertEqual(files[0], files[2])
             for node, port in zip(ring.nodes, feeds):
                 text = output_bytes(ring.data_of(node.id)).decode()
-                wait_until(lambda: ring.anel("watch", f"tcp://127.0.0.1:{port}", "--from", "start", "--until-end").stdout
-                           == text, "the feed has all that is in the file")
+                wait_until(lambda: ring.anel("read", f"127.0.0.1:{port}").stdout == text,
+                           "the feed has all that is in the file")
                 for command in ("verify", "export"):
                     target = [os.path.join(ring.folder, f"rows_{node.id}")] if command == "export" else []
                     done = ring.anel(command, ring.data_of(node.id), *target)

@@ -149,22 +149,24 @@ std::vector<Bytes> conversations() {
 /// The input plays readers of the feed, the output that grows and is removed, and the time.
 void read_readers(BytesView bytes) {
     constexpr std::uint64_t room_max = 1000;
-    WaitingReaders readers{"mine", 4};
-    std::map<std::string, std::uint64_t> asked;  // the offset that each reader waits for
+    WaitingReaders readers{4};
+    std::map<std::string, FeedRead> asked;
     PerGroup<std::uint64_t> in_flight{};
-    ByteRange there{};
+    Sequence end{};
     Instant now{};
+    const auto serve = [&](const WaitingReaders::Waiting& one) {
+        const auto request = asked.extract(one.from.routing_id);
+        require(!request.empty(), "a request has one answer");
+        const auto& read = std::get<FeedRead>(one.request);
+        require(read.cursor == request.mapped().cursor && (read.bytes == 0 || read.cursor.sequence < end),
+                "a reader gets what it asked for, if there is any");
+        in_flight[one.group] += read.bytes;
+        return read.bytes;
+    };
     const auto answer_all = [&] {
         const auto used = std::accumulate(in_flight.begin(), in_flight.end(), std::uint64_t{0});
-        for (const auto& answer : readers.due(there, room_max - used, in_flight, now)) {
-            const auto request = asked.extract(std::visit([](auto& one) { return one.to.routing_id; }, answer));
-            require(!request.empty(), "a request has one answer");
-            const auto* portion = std::get_if<Portion>(&answer);
-            if (portion == nullptr || portion->bytes == 0) continue;
-            require(portion->offset == request.mapped() && portion->offset >= there.begin &&
-                        portion->offset + portion->bytes <= there.end,
-                    "a reader gets what it asked for, if it is durable and not removed");
-            in_flight[portion->group] += portion->bytes;
+        for (const auto& refusal : readers.serve_due(end, room_max - used, in_flight, now, serve)) {
+            require(asked.erase(refusal.to.routing_id) == 1, "a request has one answer");
         }
         require(std::accumulate(in_flight.begin(), in_flight.end(), std::uint64_t{0}) <= room_max,
                 "answers fit their room");
@@ -172,14 +174,13 @@ void read_readers(BytesView bytes) {
     for (ByteReader input{bytes}; input.ok() && input.left() > 0;) {
         const auto next = [&] { return input.number<std::uint8_t>(); };
         const auto reader = next() % 8;
-        const FeedRead read{"", std::uint64_t{next()} * 8, next()};
-        asked[std::to_string(reader)] = read.offset;
+        const FeedRead read{{.sequence = {std::uint64_t{next()} * 8}}, next()};
+        asked[std::to_string(reader)] = read;
         const auto refusal =
             readers.add_request({std::to_string(reader), {}}, static_cast<Group>(reader % 3), encode(read), now);
         require(!refusal || asked.erase(refusal->to.routing_id) == 1, "a refusal goes to a waiting reader");
         require(readers.waiting() == asked.size() && asked.size() <= 4, "places stay within their limit");
-        there.end += next() % 32U;
-        there.begin = std::min<std::uint64_t>(there.end, there.begin + next() % 4U);
+        end.value += next() % 32U;
         now += std::chrono::milliseconds{next()};
         in_flight[next() % 8U] = 0;
         if (next() % 2 == 0) answer_all();

@@ -7,9 +7,10 @@
 #include <filesystem>
 #include <fstream>
 
-#include "client/command/export/rows.hpp"
+#include "client/command/read/rows.hpp"
 #include "client/outbox/outbox_file.hpp"
 #include "common/certificate.hpp"
+#include "ring/core/output_format.hpp"
 #include "ring/daemon/settings.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
@@ -149,21 +150,30 @@ std::vector<Bytes> ledger_files() {
     return {Bytes{header, header + 128}};
 }
 
-/// The input is a file of the output, as `anel watch` and `anel export` read it.
+/// The input is the text of a round with three messages, as a feed may send it.
 void read_output(BytesView input) {
-    const auto text = as_text(input);
-    for (const auto format : {command::RowFormat::jsonl, command::RowFormat::csv}) {
-        command::RowWriter whole{1, format};
-        command::RowWriter halves{1, format};
-        auto rows = halves.add(text.substr(0, text.size() / 2));
-        rows += halves.add(text.substr(text.size() / 2));
-        require(rows == whole.add(text), "the rows do not depend on where a read ends");
+    const RoundText round{{1}, 0, 0, {1}, 3, as_text(input)};
+    for (const auto format : {command::RowFormat::raw, command::RowFormat::json, command::RowFormat::csv}) {
+        command::RowWriter writer{format, ledger};
+        std::string whole;
+        std::string parts;
+        if (!writer.append(whole, round)) continue;
+        require(writer.append(parts, round.front(1)) && writer.append(parts, round.without(1)) && parts == whole,
+                "the rows do not depend on where a portion ends");
     }
 }
 std::vector<Bytes> outputs() {
-    return inputs({"Container 1 \nMensagem: a \"word\"\n" + std::string{command::round_separator} + "\n",
-                   R"({"round":1,"container":2,"message":"hello"})"
-                   "\n"});
+    std::vector<Bytes> all;
+    for (const auto format : {OutputFormat::classic, OutputFormat::jsonl}) {
+        std::string text;
+        for (std::uint64_t number = 1; const auto* payload : {"hello", "a \"word\"\n", "\xff"}) {
+            append_message(text, format, {{1}, "alice", {number}, {number}, {1}, {0, payload}, "noon"});
+            ++number;
+        }
+        append_round_end(text, format);
+        all.push_back(inputs({text}).front());
+    }
+    return all;
 }
 
 void read_list_of_files(BytesView input) {

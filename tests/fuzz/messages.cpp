@@ -41,11 +41,13 @@ void read_payload(BytesView input) {
     std::string line;
     append_escaped(line, payload);
     require(is_utf8(line) && line.find_first_of("\n\r") == std::string::npos, "a payload becomes one line of UTF-8");
-    std::string json;
-    append_json_string(json, payload);
-    const auto read = nlohmann::json::parse(json, nullptr, false);
-    require(read.is_string() && (read.get<std::string>() == payload) == is_utf8(payload),
-            "a JSON string has the payload, if that is UTF-8");
+    std::string raw;
+    require(append_unescaped(raw, line) && raw == payload, "that line gives the payload back");
+    std::string json = "{";
+    append_json_member(json, "message", payload);
+    const auto read = nlohmann::json::parse(json + "}", nullptr, false);
+    require(read.is_object() && (is_utf8(payload) ? read.at("message") == payload : read.contains("message_base64")),
+            "a JSON object has the payload if that is UTF-8, and else its base64");
 }
 std::vector<Bytes> payloads() { return inputs({"a \"word\"\n\t\\ \u00e9 \u2028 \U0001f375 \xff"}); }
 
@@ -77,9 +79,11 @@ void read_feed(BytesView input) {
     }
 }
 std::vector<Bytes> feed_messages() {
-    return {encode(FeedRead{"5d1c07a9", 100, 4096}),
-            encode(FeedAnswer{FeedOutput{"5d1c07a9", 100, 106, {3}, "hello\n"}}),
-            encode(FeedAnswer{FeedReject{FeedRefusal::removed, "gone"}})};
+    const Cursor cursor{{0x5d1c07a9}, {100}, 7};
+    return {encode(FeedRead{cursor, 4096}), encode(Search{1, 2, 3}),
+            encode(FeedAnswer{Extent{cursor.ledger, OutputFormat::jsonl, {1}, {100}, {5}, {9}}}),
+            encode(FeedAnswer{Portion{{{{3}, 99, 7, {100}, 1, "hello\n"}}, cursor, {106}}}),
+            encode(FeedAnswer{ReadError{ReadFault::removed, "gone", {101}}})};
 }
 
 void read_control(BytesView input) {

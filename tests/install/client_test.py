@@ -3,6 +3,7 @@
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -13,11 +14,13 @@ sys.path.insert(0, str(HERE.parent / "interop"))
 
 from harness import BINARIES  # noqa: E402
 from killed_nodes import push_while_nodes_die  # noqa: E402
+from ports import free_ports  # noqa: E402
 from ring import Ring  # noqa: E402
 
 BUILD = pathlib.Path(BINARIES).parent
 EXAMPLE = HERE.parent.parent / "client" / "example"
-PUBLIC = {"client.hpp", "ids.hpp", "options.hpp", "outcome.hpp", "result.hpp", "strong.hpp", "timing.hpp"}
+PUBLIC = {"client.hpp", "ids.hpp", "options.hpp", "outcome.hpp", "reader.hpp", "result.hpp", "strong.hpp",
+          "timing.hpp"}
 
 
 def run(*command, **options):
@@ -50,22 +53,35 @@ class Installed(unittest.TestCase):
             self.assertEqual(ring.output().messages, [b"tea", b"coffee"])
             self.assertEqual(ring.stop(), [0])
 
+    def reads(self, program):
+        """It prints the messages of a ring from the second one on."""
+        [port] = free_ports(1)
+        with Ring(self.prefix / "bin", nodes=1, settings={"ANEL_FEED_PORT": str(port)}) as ring:
+            ring.wait_healthy()
+            self.assertEqual(ring.anel("send", "-", input="tea\ncoffee\n").returncode, 0)
+            with subprocess.Popen([program, f"127.0.0.1:{port}", "2"], stdout=subprocess.PIPE) as reader:
+                line = reader.stdout.readline()
+                reader.kill()
+            self.assertEqual(line, b"2 coffee\n")
+
     def with_cmake(self, folder, version="0.1"):
         text = (EXAMPLE / "CMakeLists.txt").read_text(encoding="utf-8")
         wanted = re.sub(r"find_package\(anel [\d.]+ ", f"find_package(anel {version} ", text)
         self.assertIn(f"anel {version} ", wanted)
         (folder / "CMakeLists.txt").write_text(wanted, encoding="utf-8")
-        (folder / "push.cpp").write_text((EXAMPLE / "push.cpp").read_text(encoding="utf-8"), encoding="utf-8")
+        for source in EXAMPLE.glob("*.cpp"):
+            shutil.copy(source, folder)
         return subprocess.run(["cmake", "-S", folder, "-B", folder / "build", f"-DCMAKE_PREFIX_PATH={self.prefix}",
                                "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Werror"], capture_output=True, text=True, check=False)
 
-    def test_a_project_that_uses_find_package_builds_and_pushes_to_a_ring(self):
+    def test_a_project_that_uses_find_package_builds_and_pushes_to_a_ring_and_reads_from_it(self):
         folder = self.in_a_folder("cmake")
         configured = self.with_cmake(folder)
         self.assertEqual(configured.returncode, 0, configured.stderr)
         run("cmake", "--build", folder / "build")
         program = folder / "build" / "push"
         self.works(program)
+        self.reads(folder / "build" / "read")
         push_while_nodes_die(self, self.prefix / "bin", lambda nodes: [program, nodes, "tea"])
 
     def test_a_version_that_is_not_installed_is_not_found(self):

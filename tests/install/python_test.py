@@ -18,7 +18,7 @@ from ring import Ring  # noqa: E402
 
 PROGRAM = """
 import sys
-import anel, anel.aio, anel.feed
+import anel, anel.aio
 with anel.Client(sys.argv[1]) as client:
     print(anel.__file__, client.send("one message").sequence)
 """

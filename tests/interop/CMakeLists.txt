@@ -10,6 +10,11 @@ foreach(name session session_trouble parts client)
 endforeach()
 anel_test(python_program FIGURES)
 
+# The readers of both libraries, and the programs of docs/READING.md.
+add_executable(driven_reader driven_reader.cpp)
+target_link_libraries(driven_reader PRIVATE anel_client nlohmann_json::nlohmann_json)
+anel_test(reader)
+
 # The clients of docs/CLIENTS.md. A language that is not installed is skipped, and the test says what is missing.
 set(example ${python} ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py)
 foreach(language JavaScript Perl PHP Ruby Python)

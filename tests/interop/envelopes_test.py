@@ -82,18 +82,19 @@ class Envelopes(SharedRing):
             client.recv()
         for address, options in self.ways(self.feed):
             with self.subTest(address=address, options=options), self.asking(address, *options) as reader:
-                for offset in (0, 0.0):
-                    reader.send(msgpack.packb([1, "read", b"", offset, 100]))
-                    self.assertEqual(msgpack.unpackb(reader.recv())[1], "output")
+                for request, answer in (([1, "find", 0, 0.0, 0], "extent"), ([1, "read", b":0:", 100.0], "portion")):
+                    reader.send(msgpack.packb(request))
+                    self.assertEqual(msgpack.unpackb(reader.recv())[1], answer)
 
     def test_two_readers_behind_one_proxy_wait_each_for_itself(self):
         proxy = self.behind_proxy(self.feed)
         with self.asking(proxy) as first, self.asking(proxy) as second:
             end = 2**40  # nothing is there yet, so both wait
             for reader in (first, second):
-                reader.send(msgpack.packb([1, "read", "", end, 100]))
+                reader.send(msgpack.packb([1, "read", f":{end}:", 100]))
             for reader in (first, second):
-                self.assertEqual(msgpack.unpackb(reader.recv())[1:3], ["reject", "behind"])
+                _, kind, *_, rounds = msgpack.unpackb(reader.recv())
+                self.assertEqual((kind, rounds), ("portion", []))
 
     def test_what_is_no_request_is_counted_and_said(self):
         for address, metric in ((self.clients, "anel_client_malformed_total"), (self.feed, "anel_feed_malformed_total")):

@@ -4,6 +4,7 @@ The node here is a stand-in, which lets in whoever has a file in `.anel/clients`
 """
 
 import asyncio
+import contextlib
 import json
 import os
 import pathlib
@@ -23,12 +24,13 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "client" / 
 
 import anel  # noqa: E402
 import anel.aio  # noqa: E402
-import anel.feed  # noqa: E402
 
 from harness import BINARIES, PATIENCE, wait_until  # noqa: E402
+from library_readers import READERS  # noqa: E402
 from ports import free_ports  # noqa: E402
 
-LINE = b"durable\n"
+TEXT = b"Container 0 \nMensagem: durable\n"
+LEDGER, HASH = "1" * 16, "2" * 16
 
 
 class Node(threading.Thread):
@@ -82,8 +84,12 @@ class Node(threading.Thread):
                 return "ack", name, first + len(messages) - 1, len(messages), 1, []
             case "bye", name, _instance:
                 return "bye", name
-            case "read", _ledger, offset, _most:
-                return "output", "ledger", offset, len(LINE), 1, LINE[offset:]
+            case "find", *_:
+                return "extent", LEDGER, "classic", 1, 1, 1, 1, 0, 0
+            case "read", cursor, 0:
+                return "portion", cursor, 1, []
+            case "read", cursor, _ if ":0:" in cursor:
+                return "portion", f"{LEDGER}:1:{HASH}", 1, [[1, 1, HASH, 1, 1, TEXT]]
 
 
 class Keys(unittest.TestCase):
@@ -118,22 +124,20 @@ class Keys(unittest.TestCase):
             self.anel("demo", "--nodes", address, "--count", "1", "--interval-ms", "0", key=key)
             with anel.Client(address, key=key) as client:
                 client.send("hello")
-            asyncio.run(self.push_and_read(address, key))
+            asyncio.run(self.push(address, key))
             self.assertEqual(len(node.ids), 4)
             for name in node.ids:
                 self.assertTrue(name.startswith("alice/"), name)
             self.assertEqual(len(set(node.ids)), 4, node.ids)
 
-            shown = self.anel("watch", f"tcp://{address}", "--key", key, "--offset", "0", "--until-end")
-            self.assertEqual(shown.encode(), LINE)
-            with anel.feed.Feed(address, offset=0, key=key) as feed:
-                self.assertEqual(feed.read(PATIENCE).data, LINE)
+            self.assertEqual(self.anel("read", address, "--key", key, "--raw"), "durable\n")
+            for kind in READERS:
+                with contextlib.closing(kind(address, key=key)) as reader:
+                    self.assertEqual(reader.read(PATIENCE).payload, b"durable")
 
-    async def push_and_read(self, address, key):
+    async def push(self, address, key):
         async with anel.aio.Client(address, key=key) as client:
             await client.send("hello")
-        async with anel.feed.AsyncFeed(address, offset=0, key=key) as feed:
-            self.assertEqual((await feed.read()).data, LINE)
 
     def assert_is_told(self, why, node, key):
         """The command and the library say why this key does not work there."""
@@ -153,10 +157,10 @@ class Keys(unittest.TestCase):
             node.look()
             why = "the node does not let this key in"
             self.assert_is_told(why, node, key)
-            feed = anel.feed.Feed(f"127.0.0.1:{node.port}", offset=0, key=key)
-            wait_until(lambda: self.assertIsNone(feed.read(0.05)) or why in feed.trouble, "the reader knows why")
-            feed.close()
-            self.assertIn(why, self.anel("watch", f"tcp://127.0.0.1:{node.port}", "--until-end", key=key, code=4))
+            for kind in READERS:
+                with contextlib.closing(kind(f"127.0.0.1:{node.port}", key=key)) as reader:
+                    wait_until(lambda: self.assertIsNone(reader.read(0.05)) or why in reader.trouble, "it knows why")
+            self.assertIn(why, self.anel("read", f"127.0.0.1:{node.port}", key=key, code=4))
 
     def test_a_key_for_another_ring_is_named(self):
         self.anel("key", "new", "alice")

@@ -17,7 +17,6 @@ sys.path.insert(0, str(PACKAGE))
 
 import anel  # noqa: E402
 import anel.aio  # noqa: E402
-import anel.feed  # noqa: E402
 
 from harness import BINARIES  # noqa: E402
 from ports import free_ports  # noqa: E402
@@ -285,8 +284,8 @@ class OnOneRing(unittest.TestCase):
 
     def test_the_examples_of_its_readme_run(self):
         blocks = re.findall(r"^```python\n(.*?)^```", (PACKAGE / "README.md").read_text(encoding="utf-8"), re.M | re.S)
-        self.assertEqual(len(blocks), 3)
-        for block in blocks[:2]:  # the third reads a feed without end; tests/process/feed_test.py reads feeds
+        self.assertEqual(len(blocks), 4)
+        for block in blocks[:2]:  # the others read without end; reader_test.py runs them
             code = re.sub(r'"127\.0\.0\.1:5000\.\.5004"|\["127.*?\]', repr(self.ring.addresses()), block)
             self.assertNotIn(":5000", code)
             done = subprocess.run([sys.executable, "-c", code], env=dict(os.environ, PYTHONPATH=str(PACKAGE)),
@@ -464,7 +463,7 @@ class WithoutARing(unittest.TestCase):
 
 
 class WithASlowNameServer(unittest.TestCase):
-    def check(self, feed, read_briefly):
+    def check(self, reader, read_briefly):
         """Reads end while the look-up goes on, and a later one gets its answer."""
         may_answer = threading.Event()
         answers = ["the first answer"]
@@ -475,22 +474,22 @@ class WithASlowNameServer(unittest.TestCase):
             raise OSError(answer)
         with mock.patch("socket.getaddrinfo", look_up):
             wait_until(lambda: read_briefly() or not answers, "the look-up has begun")
-            self.assertEqual(feed.trouble, "")
+            self.assertEqual(reader.trouble, "")
             may_answer.set()
-            wait_until(lambda: read_briefly() or feed.trouble, "the feed has an answer")
-        self.assertIn("the first answer", feed.trouble)
+            wait_until(lambda: read_briefly() or reader.trouble, "the reader has an answer")
+        self.assertIn("the first answer", reader.trouble)
 
-    def test_a_feed_keeps_to_its_time_out(self):
-        feed = anel.feed.Feed("slow.invalid:7000")
-        self.check(feed, lambda: feed.read(0))
+    def test_a_reader_keeps_to_its_time_out(self):
+        reader = anel.Reader("slow.invalid:7000")
+        self.check(reader, lambda: reader.read(0))
 
     def test_a_cancelled_read_does_not_lose_the_look_up(self):
         async def read():
             with self.assertRaises(TimeoutError):
-                await asyncio.wait_for(feed.read(), 0.01)
-        feed = anel.feed.AsyncFeed("slow.invalid:7000")
+                await asyncio.wait_for(reader.read(), 0.01)
+        reader = anel.aio.Reader("slow.invalid:7000")
         with asyncio.Runner() as runner:
-            self.check(feed, lambda: runner.run(read()))
+            self.check(reader, lambda: runner.run(read()))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""What the Python package has beside its session, without sockets: a reader's place, frames, options."""
+"""What the Python package has beside its session, without sockets: a reader's decisions, frames, options."""
 
 import os
 import sys
@@ -8,35 +8,119 @@ import msgpack
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
 
-from anel import Options, wire  # noqa: E402
-from anel.feed import Chunk, Place  # noqa: E402
+from anel import Options, Unreadable, wire  # noqa: E402
 from anel.options import Address, parse_address, parse_nodes  # noqa: E402
+from anel.tailer import EMPTY_ANSWERS_MAX, PATIENCE_MIN, PAUSE, Tailer  # noqa: E402
+
+LEDGER, HASH = "1" * 16, "2" * 16
+TEA = b"Container 0 \nMensagem: tea\n"
+
+
+def extent(oldest):
+    return "extent", LEDGER, "classic", oldest, 9, 1, 9, 0, 0
+
+
+def portion(last, *rounds, ledger=LEDGER, end=9):
+    """rounds: the first sequence, the count and the text of each."""
+    return "portion", f"{ledger}:{last}:{HASH}", end, [[7, 1, HASH, *one] for one in rounds]
 
 
 class Reading(unittest.TestCase):
-    """The place of a reader of the feed, which it keeps to go on from there."""
+    """What a reader makes of answers that real nodes give only in a race, or never. reader_test.py has the others."""
 
-    def answer(self, offset, data):
-        return msgpack.packb([1, "output", "ledger", offset, offset + len(data), 9, data])
+    def begin(self, start=f"{LEDGER}:4:{HASH}", feeds="a:1"):
+        self.tailer = Tailer(parse_nodes(feeds), start)
+        if start == "oldest":
+            self.answer(*extent(5))
+        self.answer(*portion(4))
 
-    def test_the_offset_of_a_reader_is_just_after_the_last_line_that_was_given_out(self):
-        place = Place(5, "")
-        place.add_answer(self.answer(5, b"one\ntwo\nthr"))
-        self.assertEqual((place.line(), place.offset, place.ledger), (b"one", 9, "ledger"))
-        self.assertEqual((place.line(), place.offset), (b"two", 13))
-        self.assertEqual((place.line(), place.offset), (None, 13))
-        self.assertEqual(msgpack.unpackb(place.request())[2:4], ["ledger", 16])
-        place.add_answer(self.answer(16, b"ee\nfour"))
-        self.assertEqual((place.line(), place.offset), (b"three", 19))
-        self.assertEqual((place.chunk(), place.offset), (Chunk(19, b"four", 23, 9), 23))
-        self.assertIsNone(place.chunk())
+    def answer(self, *fields):
+        """Returns the question that this answers."""
+        asked = msgpack.unpackb(self.tailer.ask(0))[1:]
+        self.tailer.answered(msgpack.packb([1, *fields]), 0)
+        return asked
 
-    def test_a_reader_that_names_no_offset_begins_at_the_end(self):
-        place = Place(None, "")
-        self.assertEqual((place.chunk(), place.line(), place.offset), (None, None, None))
-        self.assertEqual(msgpack.unpackb(place.request())[2:], ["", 0, 0])
-        place.add_answer(msgpack.packb([1, "output", "ledger", 3, 40, 9, b""]))
-        self.assertEqual((place.chunk(), place.offset), (None, 40))
+    def test_an_answer_that_does_not_continue_the_cursor_is_not_believed(self):
+        for bad in (portion(6, (6, 1, TEA)), portion(4, (4, 1, TEA)), portion(6, (5, 1, TEA)), portion(5),
+                    portion(7, (5, 1, TEA), (7, 1, TEA)), portion(5, (5, 1, TEA), ledger=HASH), portion(4, (5, 0, b"")),
+                    portion(5, (5, 1, "tea")), extent(1), ("news",)):
+            with self.subTest(bad):
+                self.begin()
+                self.answer(*bad)
+                self.assertIsNone(self.tailer.place.next())
+                self.assertIn("does not answer as a feed does", self.tailer.trouble)
+                self.assertEqual(self.answer(*portion(4))[1], f"{LEDGER}:4:{HASH}")
+
+    def test_text_that_no_ring_writes_is_an_error_after_the_messages_before_it(self):
+        line = (b'{"sequence":6,"round":7,"time":"t","container":0,"client":"a","client_sequence":1,"timestamp":0,'
+                b'"message":"tea"}\n')
+        self.begin()
+        self.answer(*portion(6, (5, 2, TEA + line)))
+        self.assertEqual([self.tailer.place.next().payload for _ in range(2)], [b"tea"] * 2)
+        for bad in (b"", TEA[:-1], b"tea\n", *(TEA.replace(b"tea", one) for one in (b"\\", b"\\q", b"\\x4", b"\\u123")),
+                    line.replace(b":6", b":7"), line.replace(b'"message"', b'"message_base64"')):
+            with self.subTest(bad):
+                self.begin()
+                self.answer(*portion(7, (5, 2, TEA + bad), (7, 1, TEA)))
+                self.assertEqual(self.tailer.place.next().sequence, 5)
+                for _ in range(2):
+                    with self.assertRaisesRegex(Unreadable, "damaged: sequences 5 to 6") as raised:
+                        self.tailer.place.next()
+                    self.assertEqual(raised.exception.resume, 7)
+
+    def test_a_reader_of_the_oldest_message_passes_over_removed_files_only_before_its_first_message(self):
+        self.begin("oldest")
+        self.answer("reject", "removed", "gone", 8)
+        self.answer(*extent(8))
+        self.assertEqual(self.answer(*portion(8, (8, 1, TEA)))[1], f"{LEDGER}:7:")
+        with self.assertRaisesRegex(Unreadable, "removed"):
+            self.answer("reject", "removed", "gone", 10)
+
+    def test_a_reader_of_the_oldest_message_is_told_of_a_hole_after_an_older_file(self):
+        self.begin("oldest")
+        self.answer("reject", "removed", "a hole", 8)
+        with self.assertRaisesRegex(Unreadable, "a hole"):
+            self.answer(*extent(5))
+
+    def test_an_error_is_final_only_when_no_other_node_can_help(self):
+        self.begin(feeds="a:1,b:1")
+        self.answer("reject", "removed", "not at a", 8)
+        self.answer(*portion(5, (5, 1, TEA)))
+        self.assertEqual((self.tailer.place.next().sequence, self.tailer.address.host), (5, "b"))
+        self.answer("reject", "damaged", "not at b", 8)
+        with self.assertRaisesRegex(Unreadable, "not at b"):
+            self.answer("reject", "shutting_down", "bye", 0)
+
+    def test_a_reader_leaves_a_node_that_has_less_than_it_has_read(self):
+        self.begin(feeds="a:1,b:1")
+        self.answer(*portion(4, end=4))
+        self.assertEqual(self.tailer.address.host, "a")
+        self.answer(*portion(4, end=3))
+        self.assertEqual((self.tailer.address.host, self.tailer.trouble), ("b", ""))
+
+    def test_a_reader_leaves_a_node_that_has_long_had_nothing_new(self):
+        self.begin(feeds="a:1,b:1")
+        self.answer(*portion(5, (5, 1, TEA), end=5))
+        for _ in range(EMPTY_ANSWERS_MAX):
+            self.assertEqual(self.tailer.address.host, "a")
+            self.answer(*portion(5, end=5))
+        self.assertEqual((self.tailer.address.host, self.tailer.trouble), ("b", ""))
+
+    def test_a_reader_pauses_and_gets_more_patient_when_all_nodes_were_silent(self):
+        self.begin(feeds="a:1,b:1")
+        for now in 0, PATIENCE_MIN:
+            self.tailer.ask(now)
+            self.assertEqual((self.tailer.silent(now), self.tailer.trouble), (PATIENCE_MIN, ""))
+            self.tailer.silent(now + PATIENCE_MIN)
+        self.assertEqual(self.tailer.pause_until, 2 * PATIENCE_MIN + PAUSE)
+        self.assertIn("b:1: it does not answer", self.tailer.trouble)
+        self.tailer.ask(100)
+        self.assertEqual(self.tailer.silent(100), 2 * PATIENCE_MIN)
+
+    def test_what_is_no_start_is_refused(self):
+        for start, error in (0, ValueError), (2**63, ValueError), (1.5, TypeError), (None, TypeError):
+            with self.subTest(start), self.assertRaises(error):
+                Tailer(parse_nodes("a:1"), start)
 
 
 class Wire(unittest.TestCase):
@@ -61,7 +145,8 @@ class Wire(unittest.TestCase):
         self.assertEqual(wire.decode(msgpack.packb([1, "news", {"a": 1.5}])), wire.Other("news"))
         self.assertEqual(wire.decode(msgpack.packb([1, "reject", b"\xff".decode(errors="surrogateescape"), 0, "x", ""],
                                                    unicode_errors="surrogateescape")).client_id, "\udcff")
-        for bad in ([1, "ack", "tea", 1, 2], [1, "ack", "tea", -1, 1, 1, []], [1, "ack", 5, 1, 1, 1, []], [2, "news"], 5, [],
+        for bad in ([1, "ack", "tea", 1, 2], [1, "ack", "tea", -1, 1, 1, []], [1, "ack", 5, 1, 1, 1, []],
+                    [2, "news"], 5, [],
                     *([1, "ack", "tea", 2, 9, 1, runs] for runs in ([9], [9, 0], [7, 3], ["9", 1], 9)),
                     [1], [1, "welcome", "tea", 0, 2, {"window_bytes": "all"}],
                     [1, "welcome", "tea", 0, 2, {"birth": -1}], [True, "bye", "tea"], {"a": 1}):
@@ -76,11 +161,11 @@ class Choices(unittest.TestCase):
     def test_addresses_and_lists_of_nodes_are_read(self):
         self.assertEqual(parse_nodes("a:1,[::1]:2..4,,b:5"), [Address("a", 1), Address("::1", 2), Address("::1", 3),
                                                              Address("::1", 4), Address("b", 5)])
-        self.assertEqual(parse_nodes(["a:1", "b:2"]), [Address("a", 1), Address("b", 2)])
+        self.assertEqual(parse_nodes(["a:1", "tcp://b:2"]), [Address("a", 1), Address("b", 2)])
         self.assertEqual(str(parse_address("[::1]:5000")), "[::1]:5000")
 
     def test_invalid_addresses_and_options_are_refused(self):
-        for bad in ("", ",", "a", "a:0", "a:65536", ":1", "a b:1", "a:1..", "a:5..4", "a:1..100", "tcp://a:1",
+        for bad in ("", ",", "a", "a:0", "a:65536", ":1", "a b:1", "a:1..", "a:5..4", "a:1..100", "udp://a:1",
                     "a:\u0661"):
             with self.subTest(bad), self.assertRaises(ValueError):
                 parse_nodes(bad)

@@ -22,9 +22,10 @@ ARROWS = {
     "ring/ledger/journal": ["ring/core", "ring/ledger/disk", "ring/ledger/output"],
     "ring/ledger": ["ring/core"],
     "ring/transport": ["ring/core"],
-    "ring/inspect": LEDGER,
-    "ring/feed": [*LEDGER, "ring/inspect", "ring/transport"],
-    "ring/replicated": [*LEDGER, "ring/inspect", "ring/transport"],
+    "ring/reading": LEDGER,
+    "ring/inspect": [*LEDGER, "ring/reading"],
+    "ring/feed": [*LEDGER, "ring/reading", "ring/transport"],
+    "ring/replicated": [*LEDGER, "ring/reading", "ring/inspect", "ring/transport"],
     "ring/daemon": ["ring/core", "ring/transport", "ring/replicated"],
     "ring": [],
     "client": [],  # the library, which people build into their programs

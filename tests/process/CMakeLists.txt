@@ -1,5 +1,6 @@
 # Real nodes and commands on loopback. Each file says in its first line what it shows.
-foreach(name addresses clients configuration doctor export keys life outside periods restart send sequences terminal)
+foreach(name addresses clients configuration doctor export keys life outside periods read restart send
+             sequences terminal)
   anel_test(${name} SANITIZED)
 endforeach()
 foreach(name admission feed hostile http)

@@ -38,7 +38,7 @@ class Addresses(unittest.TestCase):
             self.assertEqual(ring.output().messages, [b"from C++", b"from Python"])
             asked = ring.anel("status", "--healthy", "--timeout-ms", str(PATIENCE_MS), "--nodes", node)
             self.assertEqual(asked.returncode, 0, asked.stdout)
-            read = ring.anel("watch", f"tcp://{host}:{feed}", "--from", "start", "--until-end")
+            read = ring.anel("read", f"{host}:{feed}")
             self.assertIn("from Python", read.stdout, read.stderr)
             with urllib.request.urlopen(f"http://{host}:{ring.http[0]}/readyz", timeout=PATIENCE) as answer:
                 self.assertEqual(answer.status, 200)

@@ -80,7 +80,7 @@ class Admission(unittest.TestCase):
         plain = self.connect(0)
         self.assertEqual(self.ask(plain, "hello", "old", 7, 0)[0], "welcome")
         reader = self.connect(0, port="ANEL_FEED_PORT")
-        reader.send(msgpack.packb([1, "read", "", 0, 1000]))
+        reader.send(msgpack.packb([1, "read", ":0:", 1000]))
         secret = self.let_in("alice")
         for node in 0, 1:
             wait_until(lambda: self.ask_text(node).startswith(b"ERR key_needed"), f"node {node} needs keys")
@@ -95,7 +95,7 @@ class Admission(unittest.TestCase):
         self.assertEqual(self.ask(alice, "hello", "alice/1", 7, 0)[0], "welcome")
         self.assertEqual(self.ask(alice, "push", "alice/1", 7, 1, [[1, "by alice"]])[0], "ack")
         reader = self.connect(1, secret, port="ANEL_FEED_PORT")
-        self.assertIn(b"by alice", self.ask(reader, "read", "", 0, 1000)[-1])
+        self.assertIn(b"by alice", self.ask(reader, "read", ":0:", 1000)[-1][0][-1])
         self.assertEqual(self.ring.output().messages, [b"by alice"])
 
     def test_a_certificate_is_taken_away_and_others_stay(self):
@@ -117,7 +117,7 @@ class Admission(unittest.TestCase):
 
         def reads():
             tried.append(self.connect(0, reader, port="ANEL_FEED_PORT"))
-            return self.ask(tried[-1], "read", "", 0, 1000, seconds=3)
+            return self.ask(tried[-1], "read", ":0:", 1000, seconds=3)
         wait_until(reads, "the reader is let in")
         ended = tried[-1].get_monitor_socket(zmq.EVENT_DISCONNECTED)
         path = os.path.join(self.clients, "reader.key")
@@ -133,7 +133,7 @@ class Admission(unittest.TestCase):
         port = int(self.ring.nodes[0].environment["ANEL_FEED_PORT"])
         with socket.create_server(("127.0.0.1", port + ENCRYPTED)):
             self.let_in("alice")
-            wait_until(lambda: self.ask(self.connect(0, port="ANEL_FEED_PORT"), "read", "", 0, 1000)[1] == "key_needed",
+            wait_until(lambda: self.ask(self.connect(0, port="ANEL_FEED_PORT"), "read", ":0:", 1000)[1] == "key_needed",
                        "readers need a key")
 
 

@@ -167,13 +167,13 @@ class Http(unittest.TestCase):
                 reader.send(frame)
                 self.assertTrue(reader.poll(PATIENCE_MS), "the feed answers")
                 return msgpack.unpackb(reader.recv())
-            *_, last_round, data = ask(msgpack.packb([1, "read", "", 0, 1000]))
+            _, _, cursor, _, [[last_round, *_, data]] = ask(msgpack.packb([1, "read", ":0:", 1000]))
             self.assertEqual(data, output)
             self.assertEqual(ask(b"rubbish")[1:3], ["reject", "malformed"])
             counted = {"connections": 1, "answers_total": 1, "bytes_total": len(output), "refused_total": 1,
                        "round": last_round}
             wait_until(lambda: {name: figure(name) for name in counted} == counted, "all of it is counted")
-            reader.send(msgpack.packb([1, "read", "", len(output), 1000]))
+            reader.send(msgpack.packb([1, "read", cursor, 1000]))
             wait_until(lambda: figure("waiting") == 1, "it waits for more")
             self.assertTrue(reader.poll(PATIENCE_MS), "and is told that there is none")
             wait_until(lambda: figure("waiting") == 0, "nobody waits")

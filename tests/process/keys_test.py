@@ -21,7 +21,6 @@ from parts.zmtp import Raw
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
 
 import anel  # noqa: E402
-import anel.feed  # noqa: E402
 from anel.key import read_key  # noqa: E402
 
 
@@ -38,17 +37,18 @@ class Keys(unittest.TestCase):
                 old.push(1, [[1, "late"]])
                 self.assertEqual(old.receive()[3], "key_needed")
             ring.wait_healthy()  # health checks have no key
-            with anel.feed.Feed(ring.feed(0), offset=0) as feed:
-                wait_until(lambda: feed.read(0.1) is None and "key_needed" in feed.trouble, "the feed needs a key")
+            with anel.Reader(ring.feed(0)) as feed:
+                wait_until(lambda: feed.read(0.1) is None and "need a key" in feed.trouble, "the feed needs a key")
 
             self.assertIn('"durable":1', ring.send("--key", ring.key("alice"), "by the command", seconds=PATIENCE))
             with anel.Client(ring.addresses(), key=ring.key("alice")) as client:
                 client.send("by the library")
             self.assertIn("wrong_name", ring.send("--key", ring.key("alice"), "--id", "bob", "never", seconds=PATIENCE))
-            with anel.feed.Feed(ring.feed(0), offset=0, key=ring.key("alice")) as feed:
-                read = b""
-                while b"by the library" not in read:
-                    read += feed.read(30).data
+            with anel.Reader(ring.feed(0), key=ring.key("alice")) as feed:
+                wait_until(lambda: feed.read(PATIENCE).payload == b"by the library", "Python reads with a key")
+            self.assertIn("need a key", ring.anel("read", ring.feed(0)).stderr)
+            self.assertEqual(ring.anel("read", ring.feed(0), "--key", ring.key("alice"), "--raw", "-n", "1").stdout,
+                             "by the library\n")
             payloads = ring.output().messages
             self.assertEqual([payloads.count(one) for one in (b"by the command", b"by the library", b"late", b"never")],
                              [1, 1, 0, 0])
@@ -152,7 +152,7 @@ class Keys(unittest.TestCase):
                 wait_until(lambda: counted("bad_handshakes") == number, f"stranger {number} is counted")
             wait_until(lambda: "the wrong kind of security" in ring.log_tail(0), "they are logged")
             self.assertEqual(counted("feed_without_key"), 0)
-            with anel.feed.Feed(ring.feed(0), offset=0) as feed:
+            with anel.Reader(ring.feed(0)) as feed:
                 wait_until(lambda: feed.read(0.1) is None and counted("feed_without_key"), "the reader is counted")
 
     def test_the_log_names_each_address_once_whatever_it_tries(self):
@@ -220,8 +220,8 @@ class Keys(unittest.TestCase):
                 except anel.Error:
                     self.assertIs(client, alice)
             self.assertIn("\"durable\":0", ring.send("--key", ring.key("reader"), "never"))
-            with anel.feed.Feed(ring.feed(1), offset=0, key=ring.key("reader")) as feed:
-                self.assertIn(b"from bob", feed.read(30).data)
+            with anel.Reader(ring.feed(1), key=ring.key("reader")) as feed:
+                wait_until(lambda: b"from bob" in feed.read(PATIENCE).payload, "the reader gets the message")
 
             ring.stop()
             ring.start()

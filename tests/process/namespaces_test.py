@@ -11,6 +11,7 @@ import unittest
 from common import ANELD, BINARIES, PATIENCE, Ring, enter_namespaces, free_ports, main, push_text, wait_until
 from parts.keys import RingWithKeys
 from parts.readers import ANEL
+from parts.reading import FORMATS, ReadingTest, exported, lines, numbered, payload_of
 
 
 class Namespaces(unittest.TestCase):
@@ -41,7 +42,7 @@ class Namespaces(unittest.TestCase):
                 os.kill(int(file.read().split()[0]), signal.SIGTERM)
             self.assertEqual(node.process.wait(PATIENCE), 0)
 
-    def test_doctor_and_watch_name_an_output_that_is_a_mount_of_its_own(self):
+    def test_doctor_and_read_name_an_output_that_is_a_mount_of_its_own(self):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-mount-"))
         output = pathlib.Path(folder, "output.txt")
         output.touch()
@@ -53,7 +54,7 @@ class Namespaces(unittest.TestCase):
         doctor = run("doctor", "--port", str(free_ports(1)[0]), folder)
         self.assertRegex(doctor.stdout, f"(?m)^fail +volume .*{output} is a mount of its own.*the whole folder {folder}")
         self.assertEqual(doctor.returncode, 3)
-        self.assertIn(f"{output} is a mount of its own", run("watch", output, "--until-end").stderr)
+        self.assertIn(f"{output} is a mount of its own", run("read", output).stderr)
 
     def test_a_key_among_the_secrets_of_one_node_closes_the_ring_and_can_be_taken_away(self):
         with RingWithKeys(nodes=2) as ring:
@@ -85,6 +86,26 @@ class Namespaces(unittest.TestCase):
             self.assertIn("alice has no key", inside("key", "remove", "alice"))
             wait_until(lambda: "does not let this key in" in ring.send(*alice), "alice is out")
             self.assertTrue(ring.text(0).startswith("ERR key_needed"))
+
+
+class ReadOnly(ReadingTest):
+    def test_readers_need_neither_a_node_nor_the_right_to_write(self):
+        for output_format in FORMATS:
+            ring = self.filled(2, output_format)
+            mounted = os.path.join(ring.folder, "mounted")
+            subprocess.run(["mount", "--mkdir", "--bind", "--read-only", ring.data, mounted], check=True)
+            self.addCleanup(subprocess.run, ["umount", mounted], check=True)
+            self.assertRaises(OSError, pathlib.Path(mounted, "new").touch)
+            watch = self.start("watch", mounted, "--raw", "--sequence", "14..16")
+            self.assertEqual(watch.stdout.readline(), b"message 14\n")
+            ring.write(numbered(15, 16))
+            self.assertEqual((watch.stdout.read(), watch.wait(PATIENCE)), (lines(numbered(15, 16)), 0))
+            ring.nodes[0].kill()
+            self.assertEqual(self.must("read", mounted, "--raw", "--since", "-1d"), lines(numbered(1, 16)))
+            self.must("export", mounted, ring.rows)
+            self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(1, 12))
+            self.must("verify", mounted)
+            self.must("backup", mounted, os.path.join(ring.folder, "backup"))
 
 
 if __name__ == "__main__":

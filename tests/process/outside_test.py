@@ -116,7 +116,7 @@ class Outside(unittest.TestCase):
     def test_a_shortened_output_stops_a_node_and_repair_rewrites_it(self):
         for ring in self.hands_while_it_runs("output.txt", cut(100), "output.txt was shortened to 100 bytes",
                                              "anel repair /"):
-            self.assertIn("rewritten from the journal: output.txt from byte 100 to ", self.repair(ring))
+            self.assertIn("rewritten from the journal: the output from byte 100 to ", self.repair(ring))
             self.goes_on(ring, 20)
 
     def test_a_removed_output_stops_a_node_and_the_ring_goes_on_after_repair_with_adopt(self):
@@ -163,7 +163,7 @@ class Outside(unittest.TestCase):
                 self.assertIn("output.txt was changed while the ring ran", ring.log_tail(node.id).splitlines()[-1])
             for node in ring.nodes:
                 node.kill()
-            self.assertIn("rewritten from the journal: output.txt from byte 0 to ", self.repair(ring))
+            self.assertIn("rewritten from the journal: the output from byte 0 to ", self.repair(ring))
             ring.start()
             ring.wait_healthy()
             self.assertEqual(ring.output().messages[:20], [b"%d" % number for number in range(1, 21)])

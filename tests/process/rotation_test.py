@@ -210,10 +210,7 @@ class Rotation(unittest.TestCase):
             for number in range(30):
                 push_text(ring, 0, f"message {number} " + "x" * 300)
             output = read_output(ring)
-            whole = ring.anel("watch", ring.data, "--from", "start", "--until-end").stdout
-            self.assertEqual(whole.encode(), output)
-            self.assertEqual(ring.anel("watch", ring.data, "--from", "7", "--until-end").stdout,
-                             ring.anel("watch", ring.feeds()[0], "--from", "7", "--until-end").stdout)
+            self.assertEqual(ring.anel("read", ring.data).stdout.encode(), output)
             first = finished(ring)[0]
             gone = os.path.getsize(first)
             os.remove(first)
@@ -221,11 +218,8 @@ class Rotation(unittest.TestCase):
             self.assertIn(f"removed: the 1 oldest, with output from byte 0 to {gone}",
                           ring.anel("verify", ring.data).stdout)
             for where in (ring.data, ring.feeds()[0]):
-                rest = ring.anel("watch", where, "--from", "start", "--until-end")
+                rest = ring.anel("read", where)
                 self.assertEqual((rest.returncode, rest.stdout.encode()), (0, output[gone:]), rest.stderr)
-            refused = ring.anel("watch", ring.feeds()[0], "--offset", "0", "--until-end")
-            self.assertEqual(refused.returncode, 1)
-            self.assertIn(f"removed: offset 0 was asked for, and the output before {gone} was removed", refused.stderr)
             ring.nodes[0].stop()
             ring.nodes[0].start()
             ring.wait_healthy()
@@ -235,16 +229,16 @@ class Rotation(unittest.TestCase):
             differs = ring.anel("verify", ring.data)
             self.assertEqual(differs.returncode, 1)
             self.assertIn("is missing between others", differs.stderr)
-            self.check_watch_fails(ring, "is missing")
+            self.check_read_fails(ring, "is not there")
             os.remove(unreadable := finished(ring)[1])
             os.mkdir(unreadable)
-            self.check_watch_fails(ring, "(Is a directory|cannot be read)")
+            self.check_read_fails(ring, "(Is a directory|cannot be read)")
 
-    def check_watch_fails(self, ring, why):
-        for start in "start", "99":
-            short = ring.anel("watch", ring.data, "--from", start, "--until-end")
+    def check_read_fails(self, ring, why):
+        for options in [], ["-n", "99"]:
+            short = ring.anel("read", ring.data, *options)
             self.assertEqual(short.returncode, 1)
-            self.assertRegex(short.stderr, rf"^anel watch: .*{why}.*\n$")
+            self.assertRegex(short.stderr, rf"^anel read: .*{why}.*\n$")
 
     def test_watch_closes_the_files_that_it_has_read(self):
         with RotatingRing(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:

@@ -21,7 +21,7 @@ from common import (ANELD, BINARIES, PATIENCE, PATIENCE_MS, Output, Ring, free_p
 
 ANEL = os.path.join(BINARIES, "anel")
 OPERATIONS = pathlib.Path(__file__).resolve().parent.parent.parent / "docs" / "OPERATIONS.md"
-PRINT_NO_DATA = {"migrate", "completion", "demo"}
+PRINT_NO_DATA = {"migrate", "rotate", "completion", "demo"}
 
 
 def help_of(*words):
@@ -210,7 +210,7 @@ class Scripts(unittest.TestCase):
         for name in commands():
             told = re.search(r"Exit codes?: (.*?)(\n\n|$)", help_of(name), re.DOTALL)
             self.assertTrue(told, f"anel {name} --help names its exit codes")
-            helped[f"anel {name}"] = {int(code) for code in re.findall(r"(?:^|[,;] (?:\w+ )*)(\d) ", told[1])} - {0, 2}
+            helped[f"anel {name}"] = {int(code) for code in re.findall(r"(?:^|[,;]\s(?:\w+ )*)(\d) ", told[1])} - {0, 2}
         for name, codes in helped.items():
             self.assertEqual(table.get(name, set()) - {0, 2}, codes, name)
         self.assertLessEqual(set(table), set(helped))

@@ -8,9 +8,9 @@
 #include <cstring>
 
 #include "client/command/doctor/checks.hpp"
-#include "ring/inspect/opened_ledger.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/folder_trouble.hpp"
+#include "ring/reading/opened_ledger.hpp"
 
 namespace anel::command::doctor {
 namespace {

@@ -1,16 +1,17 @@
-// `anel export`: turns finished pieces of the output into files for other programs.
+// `anel export`: turns finished files of the output into files for other programs.
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/inotify.h>
 
-#include <algorithm>
-#include <chrono>
-#include <cstdio>
+#include <cerrno>
+#include <set>
 
 #include "client/command/commands.hpp"
-#include "client/command/export/pieces.hpp"
+#include "client/command/export/export_folder.hpp"
 #include "client/command/print_json.hpp"
+#include "client/command/progress_line.hpp"
 #include "common/file_watch.hpp"
-#include "common/try.hpp"
+#include "ring/reading/folder_reader.hpp"
 
 namespace anel::command {
 namespace {
@@ -24,47 +25,137 @@ struct ExportFlags {
     std::string format = "jsonl";
     bool follow = false;
     bool json = false;
+    [[nodiscard]] RowFormat row_format() const { return format == "csv" ? RowFormat::csv : RowFormat::json; }
 };
 
-/// Exports all pieces that are finished and were not exported yet.
-/// @param matched  the newest piece whose rows are known to be in the target; it is not compared again
-Result<void> export_finished(const ExportFlags& flags, const ExportFolder& target, std::uint64_t& matched) {
-    const auto pieces = ANEL_TRY(finished_pieces(flags.folder));
-    const auto last = std::find_if(pieces.finished.rbegin(), pieces.finished.rend(),
-                                   [&](const Piece& piece) { return target.has(piece); });
-    if (last != pieces.finished.rend() && std::exchange(matched, last->number) != last->number) {
-        ANEL_TRY(target.compare(*last));
+class Exporter {
+public:
+    Exporter(const ExportFlags& flags, const ExportFolder& target)
+        : flags_{flags}, target_{target}, reader_{flags.folder} {}
+
+    /// Exports all files that are finished and were not exported yet, in order, up to the first that cannot be.
+    ReadResult<void> export_finished() {
+        extent_ = ANEL_TRY(reader_.find({}));
+        series_ = reader_.series();
+        while (series_.back().base_round > reader_.last_round().value) series_.pop_back();  // begun since the look
+        const std::uint64_t exported = ANEL_TRY(target_.newest());
+        if (exported != checked_) ANEL_TRY(check_target(exported));
+        checked_ = exported;
+        for (std::uint64_t file = 1; file < series_.size() && !(signalled() && flags_.follow); ++file) {
+            if (target_.has(file)) continue;
+            // Files that were removed before the first export, or after their own, are not missed.
+            const bool is_due = checked_ > 0 && file > checked_;
+            if (!is_due && is_away(file)) continue;
+            const auto added = target_.add(file, rows_of(file));
+            progress_.clear();
+            if (!added && !is_due && is_away(file)) continue;  // it went meanwhile
+            if (!added) return with_way_on(added.error(), file);
+            checked_ = std::max(checked_, file);
+            const auto name = target_.path_of(file).filename().string();
+            const auto rows = series_[file].base_sequence.value - series_[file - 1].base_sequence.value;
+            if (flags_.json) print_json_line({{"file", name}, {"rows", rows}});
+            else fmt::print("{}: {} rows\n", name, rows);
+            std::fflush(stdout);
+        }
+        return {};
     }
-    for (const auto& piece : pieces.finished) {
-        if (target.has(piece) || (signalled() && flags.follow)) continue;
-        if (signalled()) return failure(ErrorCode::io_failed, "stopped before " + piece.path.string());
-        const auto rows = ANEL_TRY(target.add(piece));
-        matched = std::max(matched, piece.number);
-        const auto name = target.name_of(piece);
-        if (flags.json) print_json_line({{"file", name}, {"rows", rows}});
-        else fmt::print("{}: {} rows\n", name, rows);
-        std::fflush(stdout);
+
+    void say_what_is_left() const {
+        const Sequence first = series_.back().base_sequence.next();
+        if (first <= extent_.end) {
+            fmt::print(stderr, "anel export: left in output.txt until that is finished (anel rotate): {}\n",
+                       sequences_text(first, extent_.end));
+        }
+        if (extent_.unnumbered_bytes > 0) {
+            fmt::print(stderr, "anel export: left out: {} bytes that anel repair --adopt accepted, without sequences\n",
+                       extent_.unnumbered_bytes);
+        }
     }
-    if (pieces.uncertain && !flags.follow) {
-        return failure(
-            ErrorCode::io_failed,
-            fmt::format("{}: perhaps torn by a restart of the machine: start the ring, which writes it again",
-                        pieces.uncertain->path.string()));
+
+private:
+    /// Whether a file is removed. One that is being copied back counts as removed until it has all its bytes.
+    [[nodiscard]] bool is_away(std::uint64_t file) {
+        const auto status = status_at(AT_FDCWD, (std::filesystem::path{flags_.folder} / finished_name(file)).c_str());
+        if (status) return seen_removed_.contains(file) && status->bytes < series_[file].base - series_[file - 1].base;
+        if (errno != ENOENT) return false;  // reading it will tell why
+        seen_removed_.insert(file);
+        return true;
     }
-    return {};
-}
+
+    /// Checks that the newest exported file belongs to this history of this ledger, if its text is still there.
+    ReadResult<void> check_target(std::uint64_t file) {
+        const auto matches = file == 0               ? true
+                             : file < series_.size() ? target_.matches(file, rows_of(file))
+                                                     : ReadResult<bool>{false};
+        progress_.clear();
+        if (matches ? *matches : is_final(matches.error().fault)) return {};
+        if (!matches) return tl::unexpected{matches.error()};
+        const auto first = series_[std::min<std::uint64_t>(file, series_.size()) - 1].base_sequence.next();
+        return read_failure(ReadFault::other_history,
+                            fmt::format("{} has rows that {} does not have, from sequence {} on or earlier: it is from "
+                                        "another ring, or a backup was restored since. To go on, name a new folder",
+                                        target_.path_of(file).string(), flags_.folder, first.value));
+    }
+
+    [[nodiscard]] RowMaker rows_of(std::uint64_t file) {
+        return [this, file](const std::function<Result<void>(std::string_view)>& take) -> ReadResult<void> {
+            constexpr std::size_t portion_bytes = 256 * 1024;
+            const Sequence before = series_[file - 1].base_sequence;
+            const Sequence last = series_[file].base_sequence;
+            const auto name = finished_name(file);
+            RowWriter writer{flags_.row_format()};
+            if (flags_.row_format() == RowFormat::csv) ANEL_TRY(take(csv_head(extent_.format)));
+            std::string rows;
+            for (Cursor cursor{extent_.ledger, before}; cursor.sequence < last;) {
+                if (signalled()) return read_failure(ReadFault::shutting_down, "stopped before the end of " + name);
+                const auto portion = ANEL_TRY(reader_.read(cursor, portion_bytes));  // never from two files
+                rows.clear();
+                for (const auto& round : portion.rounds) ANEL_TRY(writer.append(rows, round));
+                ANEL_TRY(take(rows));
+                cursor = portion.next;
+                progress_.show(name, cursor.sequence.value - before.value, last.value - before.value);
+            }
+            return {};
+        };
+    }
+
+    [[nodiscard]] tl::unexpected<ReadError> with_way_on(ReadError error, std::uint64_t file) const {
+        if (error.resume.value != 0) {
+            error.text += fmt::format(". To go on without {}, make an empty file {}", finished_name(file),
+                                      target_.path_of(file).string());
+        }
+        return tl::unexpected{std::move(error)};
+    }
+
+    const ExportFlags& flags_;
+    const ExportFolder& target_;
+    FolderReader reader_;
+    Extent extent_;
+    std::vector<OutputFile> series_;  ///< the last one is not finished
+    std::uint64_t checked_ = 0;       ///< the newest exported file, which is known to fit the output
+    std::set<std::uint64_t> seen_removed_;
+    ProgressLine progress_{"export"};
+};
 
 int run(const ExportFlags& flags) {
     catch_signals();
+    if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
     FileWatch arrivals;
     arrivals.add(flags.folder, IN_CREATE | IN_MOVED_TO);
-    const auto target = ExportFolder::open(flags.target, flags.format == "csv" ? RowFormat::csv : RowFormat::jsonl);
+    const auto target = ExportFolder::open(flags.target, flags.row_format());
     if (!target) return fail("export", target.error());
-    for (std::uint64_t matched = 0;;) {
-        const auto done = export_finished(flags, *target, matched);
-        if (!done) return fail("export", done.error());
-        if (!flags.follow || signalled()) return exit_success;
-        arrivals.wait(check_interval);
+    for (Exporter exporter{flags, *target};; arrivals.wait(check_interval)) {
+        const auto done = exporter.export_finished();
+        const auto fault = done ? std::nullopt : std::optional{done.error().fault};
+        // The ring may start later than an export that follows it.
+        if (flags.follow && (done || fault == ReadFault::no_ledger || fault == ReadFault::shutting_down)) {
+            if (signalled()) return exit_success;
+            continue;
+        }
+        if (!done)
+            return fail("export", done.error().text, fault == ReadFault::no_ledger ? exit_usage : exit_incomplete);
+        exporter.say_what_is_left();
+        return exit_success;
     }
 }
 
@@ -72,23 +163,22 @@ int run(const ExportFlags& flags) {
 
 Command export_command() {
     auto flags = std::make_shared<ExportFlags>();
-    Command command{"export", "Turn finished pieces of the output into JSON lines or CSV",
+    Command command{"export", "Turn finished files of the output into JSON lines or CSV",
                     [flags] { return run(*flags); }};
-    command.add("folder", &flags->folder, "The data folder, or a folder with pieces of the output", "FOLDER").required =
-        true;
+    command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
     command.add("target", &flags->target, "Folder for the new files; it is made if it is missing", "TARGET").required =
         true;
     auto& format = command.add("--format", &flags->format, "Format of the new files");
     format.show_default = true;
     format.one_of = {"jsonl", "csv"};
-    command.add("--follow", &flags->follow, "Keep exporting pieces as they are finished, until stopped");
+    command.add("--follow", &flags->follow, "Keep exporting files as they are finished, until stopped");
     command.add("--json", &flags->json, "Print one JSON object for each exported file");
     command.footer =
-        "The finished pieces are the files output.NNNNNN.txt, which a ring makes if it is set to rotate its output.\n"
-        "Each becomes one file in TARGET, which gets its name only when it is complete and durable.\n"
-        "Existing files are left alone. A file that was removed is exported again as long as its piece exists.\n"
-        "Exit code: 0 exported, 1 a piece could not be exported, or stopped early without --follow, 2 usage,\n"
-        "or TARGET has rows of another output.\n\n"
+        "The finished files are output.NNNNNN.txt. Each becomes one file in TARGET, with the rows of anel read "
+        "--json,\n"
+        "which gets its name only when it is complete and durable. Files that TARGET has are left alone.\n"
+        "Exit code: 0 exported, 1 messages are removed or damaged, TARGET has rows of another history, or it was\n"
+        "stopped early without --follow, 2 usage, or there is no ledger.\n\n"
         "Example:\n  anel export shared_data /srv/rows --format csv --follow";
     return command;
 }

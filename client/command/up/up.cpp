@@ -14,8 +14,8 @@
 #include "client/command/print_json.hpp"
 #include "client/command/up/children.hpp"
 #include "client/command/up/local_ring.hpp"
-#include "client/command/watch/follower.hpp"
-#include "client/command/watch/output_reader.hpp"
+#include "common/reading/tailer.hpp"
+#include "ring/reading/folder_source.hpp"
 
 namespace anel::command {
 namespace {
@@ -68,23 +68,26 @@ public:
 
     int run() {
         catch_signals();
-        if (follower_.open()) follower_.seek(follower_.size());  // only new text is shown
+        // Only new messages are shown. A folder that has no ledger yet has no others.
+        const auto before = source_.find({}, {});
+        const Sequence first = before && *before ? (*before)->end.next() : Sequence{1};
+        tailer_.emplace(source_, Selection{.start = first, .follow = true});
         if (const auto problem = ring_.start(); !problem.empty()) return fail("up", problem, exit_incomplete);
         // Waits, so that each client finds its own node. If a node is late, the ring works without it.
         (void)ring_.wait_serving(form_timeout, report_end);
         if (const auto problem = start_clients(); !problem.empty()) return fail("up", problem, exit_incomplete);
         while (!signalled() && (options_.seconds <= 0 || seconds() < options_.seconds) &&
                children_.any_running("node")) {
-            show();
+            show(100ms);
             children_.reap(report_end);
-            follower_.wait(100ms);
         }
         const double took = seconds();
         const bool all_died = !children_.any_running("node");
         if (all_died) fmt::print(stderr, "anel up: no node is left\n");
         children_.stop("client", client_stop_timeout);
         children_.stop("node", node_stop_timeout);
-        show();
+        while (show(0ms)) {
+        }
         summary(took);
         return all_died ? exit_incomplete : exit_success;
     }
@@ -113,20 +116,23 @@ private:
         return {};
     }
 
-    void show() {
-        const auto change = follower_.read([this](std::string_view bytes) {
-            if (!options_.quiet && !options_.json) (void)std::fwrite(bytes.data(), 1, bytes.size(), stdout);
-            cutter_.add(bytes, [this](std::string_view line) { count(line); });
-            return true;
-        });
-        if (change != Follower::Change::none) cutter_.clear();
+    /// @return whether there were new messages
+    bool show(std::chrono::milliseconds wait) {
+        const auto rounds = tailer_->next(wait);
+        if (!rounds) {
+            if (std::exchange(trouble_, rounds.error().text) != rounds.error().text) {
+                fmt::print(stderr, "anel up: {}\n", trouble_);
+            }
+            sleep_for(wait);
+            return false;
+        }
+        for (const auto& round : *rounds) {
+            if (!options_.quiet && !options_.json) (void)std::fwrite(round.text.data(), 1, round.text.size(), stdout);
+            messages_ += round.count;
+        }
+        rounds_ += rounds->size();
         std::fflush(stdout);
-    }
-
-    void count(std::string_view line) {
-        const auto shown = reader_.line(line);
-        if (reader_.began_round() || (shown && std::holds_alternative<RoundEnded>(*shown))) ++rounds_;
-        if (shown && std::holds_alternative<ShownMessage>(*shown)) ++messages_;
+        return !rounds->empty();
     }
 
     void summary(double took) const {
@@ -154,9 +160,9 @@ private:
     steady_clock::time_point begun_ = steady_clock::now();
     Children children_;
     LocalRing ring_{options_.ring, children_};
-    Follower follower_{options_.ring.data / "output.txt"};
-    LineCutter cutter_;
-    OutputReader reader_;
+    FolderSource source_{options_.ring.data};
+    std::optional<Tailer> tailer_;
+    std::string trouble_;  ///< the last reason why the output could not be read
     std::uint64_t rounds_ = 0;
     std::uint64_t messages_ = 0;
 };

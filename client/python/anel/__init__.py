@@ -1,7 +1,9 @@
-"""Pushes messages to a ring of Anel nodes, and reports when each is durable. `anel.aio` does the same for asyncio."""
+"""Pushes messages to a ring of Anel nodes, exactly once, and reads them back. `anel.aio` does the same for asyncio."""
 
 from .client import Client
+from .messages import Message
 from .options import Options
-from .outcome import Closed, Durable, Error, Refused, Unknown
+from .outcome import Closed, Durable, Error, Refused, Unknown, Unreadable
+from .reader import Reader
 
-__all__ = ["Client", "Closed", "Durable", "Error", "Options", "Refused", "Unknown"]
+__all__ = ["Client", "Closed", "Durable", "Error", "Message", "Options", "Reader", "Refused", "Unknown", "Unreadable"]

@@ -1,4 +1,4 @@
-"""The client for asyncio. It needs an event loop that can watch descriptors, as asyncio's own loop on Unix can."""
+"""The client and the reader for asyncio. Their event loop must be able to watch descriptors, as asyncio's own is."""
 
 from __future__ import annotations
 
@@ -10,8 +10,10 @@ from typing import Callable, Iterable
 
 from .events import Leave
 from .key import KeyFile
+from .messages import Message
 from .options import Options, check_process
 from .outcome import Durable, Error
+from .reader import ReaderShell
 from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Shell, Text, payload_of, timestamp_of
 
 
@@ -212,3 +214,51 @@ class Client(Shell):
 
     def _unwatch(self, descriptor: int) -> None:
         self._loop.remove_reader(descriptor)
+
+
+class Reader(ReaderShell):
+    """`anel.Reader` for asyncio, with the same arguments. For one task at a time.
+
+        async with Reader("127.0.0.1:7000..7004") as reader:
+            async for message in reader:
+                print(message.sequence, message.payload)
+    """
+
+    async def read(self, timeout: float | None = None) -> Message | None:
+        """The next message; None: none came within `timeout` seconds. If it is cancelled, no message is lost.
+
+        @raise Unreadable: no node can give the next message.
+        """
+        for step in self._steps(timeout):
+            if isinstance(step, Message):
+                return step
+            await self._wait(step)
+        return None
+
+    async def _wait(self, seconds: float) -> None:
+        loop = asyncio.get_running_loop()
+        woken = asyncio.Event()
+        descriptors = self._descriptors()
+        for descriptor in descriptors:
+            loop.add_reader(descriptor, woken.set)
+        timer = loop.call_later(seconds, woken.set)
+        try:
+            await woken.wait()
+        finally:
+            timer.cancel()
+            for descriptor in descriptors:
+                loop.remove_reader(descriptor)
+
+    def __aiter__(self) -> Reader:
+        return self
+
+    async def __anext__(self) -> Message:
+        message = await self.read()
+        assert message is not None
+        return message
+
+    async def __aenter__(self) -> Reader:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self.close()

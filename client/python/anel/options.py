@@ -102,7 +102,7 @@ def parse_nodes(nodes: str | Iterable[str]) -> list[Address]:
     for one in nodes.split(",") if isinstance(nodes, str) else nodes:
         if not one:
             continue
-        begin, dots, end = one.partition("..")
+        begin, dots, end = one.removeprefix("tcp://").partition("..")
         first = parse_address(begin)
         last = _port(end) if dots else first.port
         if last is None or not first.port <= last < first.port + NODES_MAX:

@@ -1,4 +1,4 @@
-"""What became of a message: a Durable, or one of the errors."""
+"""What became of a message: a Durable, or one of the errors. A reader has one error, Unreadable."""
 
 from __future__ import annotations
 
@@ -26,6 +26,18 @@ class Told(Exception):
 
     def __str__(self) -> str:
         return f"{self.code}: {self.text}"
+
+
+class Unreadable(Told):
+    """No node can give the next message. The reader stays where it is, and may be asked again.
+
+    `code` is `removed`, `damaged`, `other_ledger` or `other_history`, and `text` names the sequences. To go on without
+    the lost messages, start a new reader at the sequence `resume`; it is None if the cursor is of no use here.
+    """
+
+    def __init__(self, code: str, text: str, resume: int | None = None) -> None:
+        super().__init__(code, text)
+        self.resume = resume
 
 
 class Error(Told):

@@ -129,7 +129,7 @@ def decode(frame: bytes) -> Reply:
 
 def _reply(kind: str, fields: list[Any]) -> Reply:
     match kind, fields:
-        case "ack", [str() as client_id, last, sequence, number, list() as runs] if _are_integers(last, sequence, number):
+        case "ack", [str(client_id), last, sequence, number, list(runs)] if _are_integers(last, sequence, number):
             return Ack(client_id, last, sequence, number, _runs(runs, last))
         case "welcome", [str() as client_id, last, node, dict() as told] if _are_integers(last, node):
             return Welcome(client_id, last, node, _limits(told), _birth(told))

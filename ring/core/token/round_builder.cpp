@@ -8,6 +8,7 @@
 #include <string_view>
 #include <tuple>
 
+#include "common/utc_time.hpp"
 #include "ring/core/clients/own_client.hpp"
 #include "ring/core/output_format.hpp"
 
@@ -55,6 +56,7 @@ public:
         record_.round = context.tip.round.next();
         record_.first = context.tip.sequence.next();
         record_.wall_us = time_of_round(context.now.wall_us, context.tip.wall_us);
+        if (context.config.format == OutputFormat::jsonl) time_ = utc_text(record_.wall_us);
         sessions_after_ = context.sessions.size();
     }
 
@@ -211,7 +213,7 @@ private:
         const Sequence sequence{record_.first.value + record_.count};
         ++record_.count;
         append_message(record_.text, context_.config.format,
-                       {item.container, run.client_id, item.sequence, sequence, record_.round, item.message});
+                       {item.container, run.client_id, item.sequence, sequence, record_.round, item.message, time_});
         append_run(run.share->written, {sequence, 1});
     }
 
@@ -314,6 +316,7 @@ private:
     const Context& context_;
     const View& view_;
     RoundRecord record_;
+    std::string time_;  ///< of the round, as its lines show it
     std::map<std::string, ClientShare, std::less<>> shares_;
     std::size_t sessions_after_ = 0;
     std::map<std::string, std::size_t> families_;  ///< see size_of()

@@ -186,6 +186,43 @@ void write_in_place(int fd) {
 }
 }  // namespace
 
+Result<Descriptor> open_or_make(FileSystem& files, int folder, const std::string& name) {
+    auto fd = open_existing(files, folder, name, O_RDWR);
+    if (!fd || fd->valid()) return fd;
+    // A new file is empty, so it does not matter which node's file gets the name.
+    const auto made = ANEL_TRY(open_unnamed(files, folder, name));
+    ANEL_TRY(link_file(files, made.get(), folder, name));
+    return open_existing(files, folder, name, O_RDWR);
+}
+
+ReadAt reader_of(int fd, const std::string& name) {
+    return [fd, name](std::span<std::byte> into, std::uint64_t at) { return read_at(fd, into, at, name); };
+}
+
+Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first, int folder,
+                        const std::string& name) {
+    const Descriptor to{files.open(folder, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)};
+    if (!to.valid()) return io_failure(fmt::format("make the copy {}", name), errno);
+    constexpr std::uint64_t part_bytes = 1024 * 1024;
+    Bytes buffer;
+    for (std::uint64_t at = 0; at < end;) {
+        buffer.resize(std::min(part_bytes, end - at));
+        auto got = ANEL_TRY(read(buffer, at));
+        if (got == 0) break;
+        if (at == 0) std::copy_n(first.begin(), std::min(first.size(), got), buffer.begin());
+        const auto part = BytesView{buffer}.first(got);
+        ANEL_TRY(write_all(files, to.get(), {part}, at, "backup.write", name));
+        at += got;
+    }
+    if (files.fsync(to.get()) != 0) return sync_failure(name, errno);
+    return {};
+}
+
+Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name) {
+    const auto status = ANEL_TRY(status_of(from, name));
+    return copy_bytes(files, reader_of(from, name), status.bytes, {}, folder, name);
+}
+
 Result<Descriptor> open_unnamed(FileSystem& files, int folder, std::string_view what) {
     const int fd = files.open(folder, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0666);
     if (fd < 0) {

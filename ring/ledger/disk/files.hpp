@@ -128,6 +128,16 @@ struct FileStatus {
 /// Opens an existing file; an invalid descriptor when there is none of that name.
 [[nodiscard]] Result<Descriptor> open_existing(FileSystem& files, int folder, const std::string& name, int flags);
 
+/// Opens a file for writing, and makes an empty one where there is none. Its name is not durable yet.
+[[nodiscard]] Result<Descriptor> open_or_make(FileSystem& files, int folder, const std::string& name);
+
+[[nodiscard]] ReadAt reader_of(int fd, const std::string& name);
+/// Makes a new file with durable content: bytes [0, end) of `read`, or as many as there are, with `first` in place of
+/// the first ones.
+[[nodiscard]] Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first,
+                                      int folder, const std::string& name);
+[[nodiscard]] Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name);
+
 /// Makes a file without a name in `folder`. It vanishes if it is closed before link_file().
 [[nodiscard]] Result<Descriptor> open_unnamed(FileSystem& files, int folder, std::string_view what);
 

@@ -15,7 +15,8 @@ struct CheckpointEnd {
     SegmentNumber segment;         ///< the journal is needed from here on; lower segments may be trimmed
     std::uint64_t output_end = 0;  ///< bytes
     std::uint64_t hash = 0;        ///< of the round's record
-    std::uint64_t tail_hash = 0;   ///< of the last 64 KiB of output before output_end
+    std::uint64_t tail_hash = 0;   ///< of the last 64 KiB of output before output_end; 0: that text was removed
+    Round rising_from{};           ///< as in the round's entry of the index
     friend bool operator==(const CheckpointEnd&, const CheckpointEnd&) = default;
 };
 /// A checkpoint without its sessions.

@@ -12,10 +12,11 @@ struct LedgerIdentity {
     LedgerId id;
     OutputFormat format = OutputFormat::classic;
     std::uint32_t unused = 0;
-    FileIdentity output;              ///< output.txt, when the ledger was made
-    FileIdentity file;                ///< `.anel/ledger` itself: a copy is another file
-    std::uint64_t adopted_bytes = 0;  ///< text that was in output.txt before the ledger was made
-    std::uint64_t base_offset = 0;    ///< where the first round begins: after that text and a line feed
+    FileIdentity output;                 ///< output.txt, when the ledger was made
+    FileIdentity file;                   ///< `.anel/ledger` itself: a copy is another file
+    std::uint64_t adopted_bytes = 0;     ///< text that was in output.txt before the ledger was made
+    std::uint64_t base_offset = 0;       ///< where the first round begins: after that text and a line feed
+    std::uint64_t unnumbered_bytes = 0;  ///< the part of the adopted text that no round wrote, so it has no sequences
 };
 
 /// The file, open and mapped. The first word of its first page is the number of the newest segment.

@@ -146,13 +146,20 @@ Result<std::optional<RecordHeader>> Segment::valid_after(const Position& before,
 }
 
 Result<Position> Segment::position_at(std::uint64_t slots) {
+    std::array<std::byte, 16 * 1024> buffer;  // one read brings the headers of many small records
+    BytesView ahead;
     while (end_.slots < slots) {
-        std::array<std::byte, record_header_bytes> bytes{};
-        auto got = ANEL_TRY(read_record(fd(), bytes, end_.file_offset));
-        if (got < bytes.size()) return damaged(end_.slots + 1, end_.file_offset, "the file ends before it");
-        const RecordHeader header = decode_header(bytes);
+        if (ahead.size() < record_header_bytes) {
+            const auto into = std::span{buffer}.first(end_.slots + 1 < slots ? buffer.size() : record_header_bytes);
+            ahead = into.first(ANEL_TRY(read_record(fd(), into, end_.file_offset)));
+        }
+        if (ahead.size() < record_header_bytes) {
+            return damaged(end_.slots + 1, end_.file_offset, "the file ends before it");
+        }
+        const RecordHeader header = decode_header(ahead);
         if (const auto fault = fault_of(header, end_)) return damaged(end_.slots + 1, end_.file_offset, *fault);
         append(header);
+        ahead = ahead.subspan(std::min<std::uint64_t>(header.length, ahead.size()));
     }
     if (slots == end_.slots) return end_;
     if (slots == 0) return base();

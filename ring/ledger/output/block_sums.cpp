@@ -14,17 +14,6 @@ namespace {
 
 constexpr const char* blocks_name = "blocks";
 
-/// The file, made where there is none.
-Result<Descriptor> open_blocks(FileSystem& files, const Folders& folders) {
-    auto fd = open_existing(files, folders.anel.get(), blocks_name, O_RDWR);
-    if (!fd || fd->valid()) return fd;
-    auto made = ANEL_TRY(open_unnamed(files, folders.anel.get(), ".anel/blocks"));
-    // It is still empty, so it does not matter which node's file gets the name.
-    ANEL_TRY(link_file(files, made.get(), folders.anel.get(), blocks_name));
-    ANEL_TRY(fsync_folder(files, folders.anel.get(), ".anel"));
-    return open_existing(files, folders.anel.get(), blocks_name, O_RDWR);
-}
-
 }  // namespace
 
 void BlockSums::add(std::uint32_t crc, std::uint64_t bytes) {
@@ -70,11 +59,11 @@ Result<void> write_block_sums(FileSystem& files, const Folders& folders, const B
 Result<void> put_block_sums(FileSystem& files, const Folders& folders, std::uint64_t first,
                             const std::vector<std::uint32_t>& sums) {
     if (sums.empty()) return {};
-    auto fd = ANEL_TRY(open_blocks(files, folders));
+    auto fd = ANEL_TRY(open_or_make(files, folders.anel.get(), blocks_name));
     ANEL_TRY(write_all(files, fd.get(), {std::as_bytes(std::span{sums})}, first * sizeof(std::uint32_t), "blocks.write",
                        ".anel/blocks"));
     if (files.fdatasync(fd.get()) != 0) return sync_failure(".anel/blocks", errno);
-    return {};
+    return fsync_folder(files, folders.anel.get(), ".anel");
 }
 
 Result<std::vector<std::uint32_t>> read_block_sums(FileSystem& files, const Folders& folders, std::uint64_t count) {

@@ -37,10 +37,21 @@ std::uint64_t Output::end_of(std::uint64_t file) const {
 Result<Output::OpenFile*> Output::opened(std::uint64_t number) const {
     const auto known = open_.find(number);
     if (known != open_.end()) return &known->second;
-    auto fd = ANEL_TRY(open_existing(*files_, data_, finished_name(number), writable_ ? O_RDWR : O_RDONLY));
+    // An output may have more files than a process can have open.
+    std::erase_if(open_, [&](const auto& one) { return one.first != newest().number && !one.second.vouches; });
+    auto found = open_existing(*files_, data_, finished_name(number), writable_ ? O_RDWR : O_RDONLY);
+    // A file that was put back may belong to another user. That matters only if it has to be written.
+    if (!found && writable_) found = open_existing(*files_, data_, finished_name(number), O_RDONLY);
+    auto fd = ANEL_TRY(std::move(found));
     if (!fd.valid()) return nullptr;
     const auto identity = ANEL_TRY(identity_of(fd.get(), finished_name(number)));
     return &open_.emplace(number, OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}}).first->second;
+}
+
+Result<Output::OpenFile*> Output::kept_open(std::uint64_t number) const {
+    auto* file = ANEL_TRY(opened(number));
+    if (file != nullptr) file->vouches = true;
+    return file;
 }
 
 Result<std::uint64_t> Output::size() const {
@@ -55,12 +66,22 @@ Result<std::optional<std::uint64_t>> Output::size_of(const OutputFile& file) con
     return std::optional{status.bytes};
 }
 
-Result<std::uint64_t> Output::begin() const {
-    for (; first_ < series_.size(); ++first_) {
-        const auto& one = series_[first_];
-        if (one.number == newest().number || ANEL_TRY(is_named(data_, finished_name(one.number)))) return one.base;
+Result<OutputFile> Output::oldest() const {
+    for (const auto& one : series_) {
+        if (!ANEL_TRY(is_removed(one))) return one;
     }
-    return newest().base;
+    return newest();
+}
+
+Result<bool> Output::is_removed(const OutputFile& file) const {
+    return file.number < newest().number && !ANEL_TRY(is_named(data_, finished_name(file.number)));
+}
+
+Result<bool> Output::is_removed(const ByteRange& range) const {
+    for (auto index = index_at(range.begin); index < series_.size() && series_[index].base < range.end; ++index) {
+        if (ANEL_TRY(is_removed(series_[index]))) return true;
+    }
+    return false;
 }
 
 Result<void> Output::reserve(std::uint64_t from, std::uint64_t end) {
@@ -74,7 +95,7 @@ Result<void> Output::write(std::string_view text, std::uint64_t offset) {
     const auto effect = fail_points::pass("output.write");
     if (effect.error != 0) return io_failure("write output.txt", effect.error);
     const auto& one = series_[index_at(offset)];
-    const auto* file = ANEL_TRY(opened(one.number));
+    const auto* file = ANEL_TRY(kept_open(one.number));
     if (file == nullptr) return {};
     const int fd = file->fd.get();
     const std::uint64_t at = offset - one.base;
@@ -121,7 +142,7 @@ Result<void> Output::write_filler(std::uint64_t begin, std::uint64_t end) {
         while (!part.empty()) {
             const auto& one = series_[index_at(offset)];
             const auto here = part.substr(0, std::min<std::uint64_t>(part.size(), end_of(one.number) - offset));
-            if (const auto* file = ANEL_TRY(opened(one.number))) {
+            if (const auto* file = ANEL_TRY(kept_open(one.number))) {
                 ANEL_TRY(
                     write_all(*files_, file->fd.get(), {as_bytes(here)}, offset - one.base, "output.filler", name));
             }
@@ -186,6 +207,7 @@ void Output::evict_old_text(std::uint64_t begin, std::uint64_t end) const {
 void Output::opened_before(Round round) {
     for (auto& [number, file] : open_) {
         file.unheard = std::min(file.unheard, round);
+        file.vouches = true;
     }
 }
 
@@ -198,6 +220,7 @@ Result<std::uint64_t> Output::tail_hash(std::uint64_t end) const {
     Bytes tail(std::min(end - file_before(end).base, tail_bytes));
     auto got = ANEL_TRY(read(tail, end - tail.size()));
     if (got < tail.size()) {
+        if (is_finished(end - 1)) return 0;
         return modified_externally("output.txt is shorter than the {} bytes that are certain", end);
     }
     return XXH3_64bits(tail.data(), tail.size());

@@ -7,6 +7,7 @@
 #include <map>
 #include <vector>
 
+#include "ring/ledger/disk/byte_range.hpp"
 #include "ring/ledger/disk/folder.hpp"
 #include "ring/ledger/output/output_file.hpp"
 #include "ring/ledger/output/series_file.hpp"
@@ -15,6 +16,9 @@ namespace anel {
 
 /// output.txt and, once they are needed, the finished files before it. All offsets count through the whole series.
 /// Each thread that syncs has an Output of its own.
+///
+/// A finished file may be removed or put back at any moment, also between two calls. So no caller may ask first whether
+/// a file is there, and then rely on it. It reads first, and asks is_removed() if text is missing.
 class Output {
 public:
     static constexpr const char* name = "output.txt";
@@ -40,9 +44,14 @@ public:
     /// The file with the last byte before `end`.
     [[nodiscard]] const OutputFile& file_before(std::uint64_t end) const;
     [[nodiscard]] Result<std::uint64_t> size() const;
-    /// The first byte that is still there: older files may have been removed. One that was put back counts again when
-    /// the output is reopened.
-    [[nodiscard]] Result<std::uint64_t> begin() const;
+    /// The oldest file that is there now, and its first byte.
+    [[nodiscard]] Result<OutputFile> oldest() const;
+    [[nodiscard]] Result<std::uint64_t> begin() const { return ANEL_TRY(oldest()).base; }
+    /// Whether this byte belongs to a file before output.txt.
+    [[nodiscard]] bool is_finished(std::uint64_t offset) const { return offset < newest().base; }
+    [[nodiscard]] Result<bool> is_removed(const OutputFile& file) const;
+    /// Whether any of these bytes belong to a file that is not there now.
+    [[nodiscard]] Result<bool> is_removed(const ByteRange& range) const;
     /// Size of a finished file in bytes; none: it was removed.
     [[nodiscard]] Result<std::optional<std::uint64_t>> size_of(const OutputFile& file) const;
     /// Where a file ends; the newest one is endless.
@@ -78,7 +87,8 @@ public:
     /// written again first.
     [[nodiscard]] Result<bool> hears_of(Round round, std::uint64_t offset) const;
 
-    /// XXH3 of the last 64 KiB before `end`, as far as they are in one file. `modified_externally` when it is shorter.
+    /// XXH3 of the last 64 KiB before `end`, as far as they are in one file; 0: a finished file lacks them.
+    /// `modified_externally` if output.txt does.
     [[nodiscard]] Result<std::uint64_t> tail_hash(std::uint64_t end) const;
 
     /// Checks that output.txt is still this file, and that the output has at least `bytes`. Cheap.
@@ -115,12 +125,16 @@ private:
         FileIdentity identity;
         Reservation reservation;
         Round unheard{std::numeric_limits<std::uint64_t>::max()};  ///< see unheard()
+        /// It has to stay open, because its next sync reports whether some text reached the disk.
+        bool vouches = false;
     };
     /// Reads the series and opens the file that is output.txt now. False: it is missing.
     [[nodiscard]] Result<bool> open_newest();
     [[nodiscard]] std::size_t index_at(std::uint64_t offset) const;
     /// The file with this number, opened if need be; nullptr: it was removed.
     [[nodiscard]] Result<OpenFile*> opened(std::uint64_t number) const;
+    /// The same for a caller that writes, or relies on hearing of failed writes.
+    [[nodiscard]] Result<OpenFile*> kept_open(std::uint64_t number) const;
     /// The size of output.txt, after a check that it is still this file and has its part of the first `bytes`.
     [[nodiscard]] Result<std::uint64_t> checked_size(std::uint64_t bytes) const;
     [[nodiscard]] Result<bool> waits(const OutputFile& file) const;
@@ -134,7 +148,6 @@ private:
     bool writable_ = false;
     std::vector<OutputFile> series_;
     std::uint64_t shown_ = 1;                         ///< show_move() was done for the files up to this one
-    mutable std::size_t first_ = 0;                   ///< index of the oldest file that existed at the last check
     mutable std::map<std::uint64_t, OpenFile> open_;  ///< by number; the newest is always there
 };
 

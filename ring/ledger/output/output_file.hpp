@@ -24,6 +24,7 @@ struct OutputFile {
     std::int64_t begun_us = 0;  ///< time of the round that it was begun for; 0 for file 1, where it is not known
     FileIdentity identity{};    ///< not for file 1: .anel/ledger has that one's
     std::uint64_t tag = 0;      ///< the random number in its hidden name
+    Sequence base_sequence{};   ///< the last message in the files before
     friend bool operator==(const OutputFile&, const OutputFile&) = default;
 };
 

@@ -39,7 +39,8 @@ Result<bool> Output::open_newest() {
         if (waiting) series.pop_back();  // nothing is decided for it yet
         series_ = std::move(series);
         // A descriptor that is already open stays, because it reports failed writes that a new one would miss.
-        open_.try_emplace(newest().number, OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}});
+        open_.try_emplace(newest().number,
+                          OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}, .vouches = writable_});
         return true;
     }
     return failure(ErrorCode::io_failed, "new output files are started faster than they can be opened");

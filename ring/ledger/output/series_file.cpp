@@ -32,21 +32,25 @@ static_assert(front_offset + sizeof(Front) <= entry_bytes);
 std::uint32_t crc_of(const Entry& entry) { return crc32c(bytes_of(entry.file)); }
 std::uint32_t crc_of(const Front& front) { return crc32c(bytes_of(front).first(offsetof(Front, crc))); }
 
-/// File 1 has no entry: .anel/ledger describes it.
-std::uint64_t offset_of(std::uint64_t file) { return (file - 2) * entry_bytes; }
+/// The same with its checksum.
+template <class Part>
+Part sealed(Part part) {
+    part.crc = crc_of(part);
+    return part;
+}
 
-Result<Descriptor> open_series(FileSystem& files, int anel, int flags) {
-    return anel >= 0 ? open_existing(files, anel, series_name, flags) : Descriptor{};
+/// File 1 has no entry: .anel/ledger describes it.
+std::uint64_t offset_of(std::uint64_t file) {
+    ANEL_ASSERT(file > 1);
+    return (file - 2) * entry_bytes;
+}
+
+Result<Descriptor> open_series(FileSystem& files, int anel) {
+    return anel >= 0 ? open_existing(files, anel, series_name, O_RDONLY) : Descriptor{};
 }
 
 Result<void> put(FileSystem& files, int anel, BytesView bytes, std::uint64_t offset) {
-    auto fd = ANEL_TRY(open_series(files, anel, O_RDWR));
-    if (!fd.valid()) {
-        // A new file is empty, so it does not matter which node's file gets the name.
-        const auto made = ANEL_TRY(open_unnamed(files, anel, ".anel/series"));
-        ANEL_TRY(link_file(files, made.get(), anel, series_name));
-        fd = ANEL_TRY(open_series(files, anel, O_RDWR));
-    }
+    const auto fd = ANEL_TRY(open_or_make(files, anel, series_name));
     ANEL_TRY(write_all(files, fd.get(), {bytes}, offset, "series.write", ".anel/series"));
     if (files.fdatasync(fd.get()) != 0) return sync_failure(".anel/series", errno);
     return fsync_folder(files, anel, ".anel");
@@ -56,7 +60,7 @@ Result<void> put(FileSystem& files, int anel, BytesView bytes, std::uint64_t off
 
 Result<std::vector<OutputFile>> read_series(FileSystem& files, int anel) {
     std::vector<OutputFile> series{OutputFile{}};
-    const auto fd = ANEL_TRY(open_series(files, anel, O_RDONLY));
+    const auto fd = ANEL_TRY(open_series(files, anel));
     if (!fd.valid()) return series;
     const auto status = ANEL_TRY(status_of(fd.get(), ".anel/series"));
     Bytes bytes(status.bytes);
@@ -66,7 +70,7 @@ Result<std::vector<OutputFile>> read_series(FileSystem& files, int anel) {
         std::memcpy(&entry, bytes.data() + at, sizeof entry);
         // A power cut may leave the last entry torn, and nothing relied on it yet. A bad entry before a good one is
         // damage.
-        if (entry.crc != crc_of(entry) || offset_of(entry.file.number) != at) continue;
+        if (entry.crc != crc_of(entry) || entry.file.number != at / entry_bytes + 2) continue;
         if (at != offset_of(series.size() + 1)) {
             return ledger_damaged(".anel/series is damaged (entry {}): {}", series.size() + 1, remedy::good_copy);
         }
@@ -79,24 +83,28 @@ tl::unexpected<Error> series_is_cut(const std::filesystem::path& folder) {
     return ledger_damaged("{}/.anel/series was removed or shortened: {}", folder.string(), remedy::put_back(folder));
 }
 
-Result<void> write_series_entry(FileSystem& files, int anel, const OutputFile& file,
-                                std::optional<std::uint32_t> front) {
-    ANEL_ASSERT(file.number > 1);
-    Entry entry{.file = file};
-    entry.crc = crc_of(entry);
-    auto written = put(files, anel, bytes_of(entry), offset_of(file.number));
-    return written && front ? write_series_front(files, anel, {.file = file.number, .crc = *front}) : written;
+Result<void> write_series_entry(FileSystem& files, int anel, const OutputFile& file) {
+    return put(files, anel, bytes_of(sealed(Entry{.file = file})), offset_of(file.number));
+}
+
+Result<void> write_series(FileSystem& files, int anel, const std::vector<SeriesEntry>& entries) {
+    if (entries.empty()) return {};
+    Bytes bytes(entries.size() * entry_bytes);
+    for (const auto& [file, front] : entries) {
+        ANEL_ASSERT(offset_of(file.number) < bytes.size());
+        std::byte* at = bytes.data() + offset_of(file.number);
+        std::ranges::copy(bytes_of(sealed(Entry{.file = file})), at);
+        if (front) std::ranges::copy(bytes_of(sealed(Front{file.number, *front})), at + front_offset);
+    }
+    return put(files, anel, bytes, 0);
 }
 
 Result<void> write_series_front(FileSystem& files, int anel, const SeriesFront& front) {
-    ANEL_ASSERT(front.file > 1);
-    Front entry{.file = front.file, .front_crc = front.crc};
-    entry.crc = crc_of(entry);
-    return put(files, anel, bytes_of(entry), offset_of(front.file) + front_offset);
+    return put(files, anel, bytes_of(sealed(Front{front.file, front.crc})), offset_of(front.file) + front_offset);
 }
 
 Result<std::optional<std::uint32_t>> read_series_front(FileSystem& files, int anel, std::uint64_t file) {
-    auto fd = ANEL_TRY(open_series(files, anel, O_RDONLY));
+    auto fd = ANEL_TRY(open_series(files, anel));
     if (!fd.valid()) return std::nullopt;
     Front front;
     const auto bytes = std::as_writable_bytes(std::span{&front, 1});

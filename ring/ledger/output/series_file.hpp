@@ -18,9 +18,15 @@ namespace anel {
 
 /// Adds the entry of a file, durably. All nodes take it from the header of the same segment, so they write the same
 /// bytes.
-/// @param front  as write_series_front() writes it, for a ledger that takes over another one's entries; none: unknown
-[[nodiscard]] Result<void> write_series_entry(FileSystem& files, int anel, const OutputFile& file,
-                                              std::optional<std::uint32_t> front = std::nullopt);
+[[nodiscard]] Result<void> write_series_entry(FileSystem& files, int anel, const OutputFile& file);
+
+/// For a ledger that takes over another one's entries.
+struct SeriesEntry {
+    OutputFile file;
+    std::optional<std::uint32_t> front;  ///< as write_series_front() writes it; none: unknown
+};
+/// Writes the entries of all files from 2 on, durably.
+[[nodiscard]] Result<void> write_series(FileSystem& files, int anel, const std::vector<SeriesEntry>& entries);
 
 /// A file may begin in the middle of a MiB that has one checksum. This is the checksum of that MiB up to there, so that
 /// the rest of it can be checked after the previous file was removed.

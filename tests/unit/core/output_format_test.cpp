@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/escape.hpp"
+#include "common/reading/round_text.hpp"
 #include "tests/unit/common/seed.hpp"
 
 using namespace anel;
@@ -24,7 +25,7 @@ std::string escaped(std::string_view payload) {
 
 std::string json_line(std::string_view payload, std::string_view client_id = "id") {
     std::string text;
-    append_message(text, OutputFormat::jsonl, {{3}, client_id, {4}, {5}, {6}, {-7, payload}});
+    append_message(text, OutputFormat::jsonl, {{3}, client_id, {4}, {5}, {6}, {-7, payload}, "noon"});
     return text;
 }
 
@@ -240,39 +241,39 @@ BOOST_AUTO_TEST_CASE(random_strings_agree_with_the_naive_rule) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(what_is_escaped_can_be_read_back) {
+BOOST_AUTO_TEST_CASE(every_message_is_read_back_exactly_in_both_formats) {
     ANEL_TELL_SEED();
     Dice dice{seed()};
     for (int turn = 0; turn < 10'000; ++turn) {
-        const auto payload = mixed(dice);
-        const auto shown = escaped(payload);
-        std::string back;
-        for (std::size_t at = 0; at < shown.size(); ++at) {
-            if (shown[at] != '\\') {
-                back += shown[at];
-                continue;
-            }
-            switch (shown[++at]) {
-                case 'n': back += '\n'; break;
-                case 'r': back += '\r'; break;
-                case 't': back += '\t'; break;
-                case '\\': back += '\\'; break;
-                case 'x':
-                    back += static_cast<char>(std::stoi(shown.substr(at + 1, 2), nullptr, 16));
-                    at += 2;
-                    break;
-                default: BOOST_FAIL("an escape nobody knows");
-            }
+        const auto format = turn % 2 == 0 ? OutputFormat::classic : OutputFormat::jsonl;
+        const std::array payloads{mixed(dice), mixed(dice), mixed(dice)};
+        const auto client_id = mixed(dice);
+        std::string text;
+        for (std::uint64_t at = 0; at < payloads.size(); ++at) {
+            append_message(text, format, {{3}, client_id, {4 + at}, {10 + at}, {6}, {-7, payloads[at]}, "noon"});
         }
-        BOOST_REQUIRE(back == payload);
+        append_round_end(text, format);
+        const auto skipped = dice.roll(payloads.size());
+        const auto part = RoundText{{6}, 0, 0, {10}, payloads.size(), text}.without(skipped).front(1 + dice.roll(3));
+        MessageParser parser{part};
+        for (auto at = skipped; at < skipped + part.count; ++at) {
+            const auto* message = parser.next();
+            BOOST_REQUIRE(message != nullptr && message->sequence.value == 10 + at && message->container.value == 3);
+            BOOST_REQUIRE(message->payload == payloads[at]);
+            if (format == OutputFormat::classic) continue;
+            const auto& sender = message->sender.value();
+            BOOST_REQUIRE(sender.client_id == client_id && sender.client_sequence.value == 4 + at);
+            BOOST_REQUIRE(sender.timestamp == -7);
+        }
+        BOOST_REQUIRE(parser.next() == nullptr && parser.is_whole());
     }
 }
 
 BOOST_AUTO_TEST_CASE(jsonl_writes_one_object_a_message_and_nothing_at_the_end_of_a_round) {
-    BOOST_TEST(
-        json_line("hi \"you\"\n") ==
-        R"({"sequence":5,"round":6,"container":3,"client":"id","client_sequence":4,"timestamp":-7,"message":"hi \"you\"\u000a"})"
-        "\n");
+    BOOST_TEST(json_line("hi \"you\"\n") ==
+               R"({"sequence":5,"round":6,"time":"noon","container":3,"client":"id","client_sequence":4,)"
+               R"("timestamp":-7,"message":"hi \"you\"\u000a"})"
+               "\n");
     std::string text;
     append_round_end(text, OutputFormat::jsonl);
     BOOST_TEST(text.empty());
@@ -296,8 +297,9 @@ BOOST_AUTO_TEST_CASE(jsonl_is_json_on_one_line_and_gives_back_every_utf8_payload
     for (const auto& row : rows) {
         const auto json = nlohmann::json::parse(json_line(row.payload));
         if (naive_is_utf8(row.payload)) BOOST_TEST(json.at("message").get<std::string>() == row.payload);
-        else BOOST_TEST(json.at("message").get<std::string>() == row.shown);
+        else BOOST_TEST((json.contains("message_base64") && !json.contains("message")));
     }
+    BOOST_TEST(nlohmann::json::parse(json_line("\xff\xfe\xfd\xfc")).at("message_base64") == "//79/A==");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

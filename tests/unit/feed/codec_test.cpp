@@ -11,17 +11,21 @@ BOOST_AUTO_TEST_SUITE(the_feed_codec)
 
 namespace {
 
-constexpr auto largest = std::numeric_limits<std::uint64_t>::max();
+constexpr std::uint64_t largest = std::numeric_limits<std::int64_t>::max();
 
 Bytes with_byte(Bytes bytes, std::size_t at, unsigned value) {
     bytes[at] = static_cast<std::byte>(value);
     return bytes;
 }
 
+const FeedRequest some_read = FeedRead{{{0xabc}, {1000}, 5}, 70'000};
+const FeedAnswer some_portion = Portion{{{{3}, 99, 5, {7}, 1, "abc"}}, {{0xabc}, {7}, 5}, {10}};
+
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_request_reads_back) {
-    for (const auto& request : {FeedRead{}, FeedRead{"a", 1, 2}, FeedRead{std::string(64, 'x'), largest, largest}}) {
+    for (const FeedRequest& request : {FeedRequest{FeedRead{}}, some_read, FeedRequest{Search{-1, 2, largest}},
+                                       FeedRequest{FeedRead{{{UINT64_MAX}, {largest}, UINT64_MAX}, UINT64_MAX}}}) {
         const auto read = decode_feed_request(encode(request));
         BOOST_REQUIRE(read.has_value());
         BOOST_TEST((*read == request));
@@ -30,10 +34,10 @@ BOOST_AUTO_TEST_CASE(a_request_reads_back) {
 
 BOOST_AUTO_TEST_CASE(an_answer_reads_back) {
     const std::string text(300'000, 'm');
-    for (const FeedAnswer& answer :
-         {FeedAnswer{FeedOutput{"l", 0, 0, {}, ""}}, FeedAnswer{FeedOutput{"l", 7, 10, Round{3}, "abc"}},
-          FeedAnswer{FeedOutput{"l", largest - text.size(), largest, Round{largest}, text}},
-          FeedAnswer{FeedReject{FeedRefusal::behind, "why"}}, FeedAnswer{FeedReject{FeedRefusal::shutting_down, ""}}}) {
+    const RoundText large{{largest}, -1, UINT64_MAX, {8}, 1000, text};
+    for (const FeedAnswer& answer : {FeedAnswer{Portion{}}, some_portion, FeedAnswer{Portion{{large, large}, {}, {}}},
+                                     FeedAnswer{Extent{{1}, OutputFormat::jsonl, {2}, {3}, {4}, {5}, 6, true}},
+                                     FeedAnswer{ReadError{ReadFault::removed, "why", {9}}}}) {
         const auto frame = encode(answer);
         const auto read = decode_feed_answer(frame);
         BOOST_REQUIRE(read.has_value());
@@ -41,24 +45,32 @@ BOOST_AUTO_TEST_CASE(an_answer_reads_back) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(each_refusal_has_a_name_of_its_own) {
-    for (const auto refusal : {FeedRefusal::malformed, FeedRefusal::other_ledger, FeedRefusal::removed,
-                               FeedRefusal::behind, FeedRefusal::too_many_readers, FeedRefusal::shutting_down,
-                               FeedRefusal::key_needed, FeedRefusal::unreadable}) {
-        BOOST_TEST((feed_refusal_named(name_of(refusal)) == refusal));
+BOOST_AUTO_TEST_CASE(each_fault_has_a_name_of_its_own) {
+    for (int number = 0; number <= static_cast<int>(ReadFault::key_needed); ++number) {
+        const auto fault = static_cast<ReadFault>(number);
+        BOOST_TEST((read_fault_named(name_of(fault)) == fault));
     }
-    BOOST_TEST(!feed_refusal_named("busy"));
+    BOOST_TEST(!read_fault_named("busy"));
+}
+
+BOOST_AUTO_TEST_CASE(a_cursor_is_read_only_in_its_own_form) {
+    BOOST_TEST(to_text(Cursor{{0xabc}, {27}, 0xf}) == "0000000000000abc:27:000000000000000f");
+    BOOST_TEST((parse_cursor(":027:") == Cursor{.sequence = {27}}));
+    for (const auto* text :
+         {"", "27", "::", ":1::", "abc:1:", ":-1:", ":1:000000000000000g", ":9223372036854775808:"}) {
+        BOOST_TEST(!parse_cursor(text), text);
+    }
 }
 
 BOOST_AUTO_TEST_CASE(a_feed_message_that_is_cut_or_has_extra_bytes_is_refused) {
-    const auto request = encode(FeedRead{"ledger", 1000, 70'000});
+    const auto request = encode(some_read);
     for (std::size_t length = 0; length < request.size(); ++length) {
         BOOST_TEST(!decode_feed_request(BytesView{request}.first(length)).has_value());
     }
     auto longer = request;
     longer.push_back(std::byte{0});
     BOOST_TEST(decode_feed_request(longer).error().text == "there are bytes after the request");
-    const auto answer = encode(FeedAnswer{FeedOutput{"l", 7, 10, Round{3}, "abc"}});
+    const auto answer = encode(some_portion);
     for (std::size_t length = 0; length < answer.size(); ++length) {
         BOOST_TEST(!decode_feed_answer(BytesView{answer}.first(length)).has_value());
     }
@@ -66,32 +78,34 @@ BOOST_AUTO_TEST_CASE(a_feed_message_that_is_cut_or_has_extra_bytes_is_refused) {
 
 BOOST_AUTO_TEST_CASE(the_refusal_of_a_feed_request_says_what_is_wrong) {
     const auto text_of = [](const Bytes& frame) { return decode_feed_request(frame).error().text; };
-    const auto request = encode(FeedRead{"", 1, 2});
+    const auto request = encode(FeedRequest{FeedRead{}});
     BOOST_TEST(text_of(with_byte(request, 1, 2)) == "version 2 is not supported, only version 1");
-    BOOST_TEST(text_of(with_byte(request, 3, 'l')) == "unknown kind; the only request of the feed is read");
-    BOOST_TEST(text_of(encode(FeedRead{std::string(65, 'x'), 0, 0})) ==
-               "the ledger is a string of length 65; it must be a string of at most 64 bytes, empty for any");
+    BOOST_TEST(text_of(with_byte(request, 3, 'l')) == "unknown kind; the requests of the feed are find and read");
+    BOOST_TEST(text_of(with_byte(request, 8, 'x')) ==
+               "the cursor cannot be read; allowed: a string of the form ledger:sequence:hash");
     BOOST_TEST(text_of(Bytes(257)) == "the request has 257 bytes; the limit is 256");
     BOOST_TEST(text_of(Bytes{}) == "a message of the feed is missing; it must be an array [1, kind, ...]");
 }
 
-BOOST_AUTO_TEST_CASE(output_beyond_its_own_end_is_not_believed) {
-    BOOST_TEST(!decode_feed_answer(encode(FeedAnswer{FeedOutput{"l", 7, 9, Round{3}, "abc"}})).has_value());
-    BOOST_TEST(!decode_feed_answer(encode(FeedAnswer{FeedOutput{"l", 11, 10, Round{3}, ""}})).has_value());
+BOOST_AUTO_TEST_CASE(a_round_without_messages_or_with_more_than_it_has_bytes_is_not_believed) {
+    for (const std::uint64_t count : {0U, 4U}) {
+        BOOST_TEST(!decode_feed_answer(encode(FeedAnswer{Portion{{{{3}, 99, 5, {7}, count, "abc"}}, {}, {}}})));
+    }
 }
 
-BOOST_AUTO_TEST_CASE(random_changes_are_read_or_refused_and_nothing_worse) {
+BOOST_AUTO_TEST_CASE(a_randomly_changed_message_is_refused_or_is_the_same_after_packing_it_again) {
     ANEL_TELL_SEED();
-    std::mt19937_64 random{testing::seed()};
-    const auto request = encode(FeedRead{"ledger", 1000, 70'000});
-    const auto answer = encode(FeedAnswer{FeedOutput{"l", 7, 10, Round{3}, "abc"}});
+    testing::Dice dice{testing::seed()};
+    const auto changed = [&](const Bytes& frame) {
+        return with_byte(frame, dice.roll(frame.size()), static_cast<unsigned>(dice.roll(256)));
+    };
     for (int tries = 0; tries < 20'000; ++tries) {
-        auto changed = with_byte(request, random() % request.size(), static_cast<unsigned>(random() % 256));
-        if (const auto read = decode_feed_request(changed)) BOOST_TEST(read->ledger.size() <= 64U);
-        changed = with_byte(answer, random() % answer.size(), static_cast<unsigned>(random() % 256));
-        const auto read = decode_feed_answer(changed);
-        const auto* output = read ? std::get_if<FeedOutput>(&*read) : nullptr;
-        if (output != nullptr) BOOST_TEST(output->offset + output->bytes.size() <= output->end);
+        if (const auto read = decode_feed_request(changed(encode(some_read)))) {
+            BOOST_REQUIRE(decode_feed_request(encode(*read)).value() == *read);
+        }
+        const auto frame = changed(encode(some_portion));
+        if (const auto read = decode_feed_answer(frame))
+            BOOST_REQUIRE(decode_feed_answer(encode(*read)).value() == *read);
     }
 }
 

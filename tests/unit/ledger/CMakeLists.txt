@@ -7,7 +7,6 @@ add_executable(unit_ledger
   codec_test.cpp
   crash_test.cpp
   disk_faults_test.cpp
-  durable_end_test.cpp
   finished_files_test.cpp
   folder_test.cpp
   freeing_test.cpp
@@ -18,6 +17,7 @@ add_executable(unit_ledger
   power_cut_test.cpp
   outside_test.cpp
   processes_test.cpp
+  reading_test.cpp
   reboot_test.cpp
   rotation_test.cpp
   rotation_names_test.cpp
@@ -27,7 +27,7 @@ add_executable(unit_ledger
   world/volume_record.cpp
   repair_test.cpp
   world/world.cpp)
-target_link_libraries(unit_ledger PRIVATE ring_inspect fail_points Boost::unit_test_framework)
+target_link_libraries(unit_ledger PRIVATE ring_inspect ring_core fail_points Boost::unit_test_framework)
 target_compile_definitions(unit_ledger PRIVATE BOOST_TEST_DYN_LINK)
 anel_test(ledger SANITIZED COMMAND unit_ledger --run_test=!a_crash:!after_a_power_cut:!disk_faults)
 # Each call of a whole life dies, fails or loses its power. A sanitizer would take hours, and sees the same code above.

@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(one_changed_byte_of_output_is_found) {
     const auto report = must_audit(folder);
     BOOST_REQUIRE(report.difference.has_value());
     BOOST_TEST(
-        report.difference->starts_with("output.txt byte 17 is not what round 1 wrote there: stop all nodes and "
+        report.difference->starts_with("byte 17 of the output is not what round 1 wrote there: stop all nodes and "
                                        "run anel repair /"));
 }
 
@@ -94,7 +94,7 @@ BOOST_AUTO_TEST_CASE(the_last_round_may_lack_bytes_but_may_not_have_other_ones) 
         BOOST_TEST(unfinished.last_round_pending);
         put(output, 3, '!');
         const auto edited = must_audit(folder);
-        BOOST_TEST(edited.difference.value_or("").starts_with("output.txt byte 3 is not what round 1 wrote there"));
+        BOOST_TEST(edited.difference.value_or("").starts_with("byte 3 of the output is not what round 1 wrote there"));
         BOOST_TEST(!edited.last_round_pending);
     }
 }
@@ -120,7 +120,7 @@ BOOST_AUTO_TEST_CASE(a_change_in_output_older_than_the_journal_is_named_by_its_m
     auto report = must_audit(folder);
     BOOST_REQUIRE(report.difference.has_value());
     BOOST_TEST(report.difference->starts_with(
-        "output.txt differs somewhere in bytes 1048576 to 2097152 (checksum of the MiB): stop all nodes and"));
+        "the output differs somewhere in bytes 1048576 to 2097152 (checksum of the MiB): stop all nodes and"));
     BOOST_TEST((report.faults == std::vector<ByteRange>{{1048576, 2097152}}));
     put(folder.path() / "output.txt", 1'200'000, 'x');
     put(folder.path() / "output.txt", 2'200'000, '!');  // in the block that is not finished

@@ -70,7 +70,7 @@ private:
         const std::string name = path.filename().string();
         if (name.starts_with("#")) return "unnamed";
         const std::string folder = path.parent_path().filename().string();
-        return folder == "journal" || folder == "checkpoint" ? folder + "/" + name : name;
+        return folder == "journal" || folder == "checkpoint" || folder == "index" ? folder + "/" + name : name;
     }
     std::mutex mutex_;
     Calls calls_;
@@ -139,9 +139,10 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_is_durable_before_what_it_replaces_goes) {
     auto other = must_open(with(folder, files));
     static_cast<void>(files.take());
     must_checkpoint(*other, 3);
-    const Calls expected{"sync journal/2",      "write output.txt", "write output.txt",  "sync output.txt",
-                         "sync journal",        "sync unnamed",     "link checkpoint/3", "sync checkpoint",
-                         "unlink checkpoint/1", "unlink journal/1", "sync journal"};
+    const Calls expected{"sync journal/2",   "write output.txt",  "write output.txt", "sync output.txt",
+                         "sync .anel",       "sync index/1",      "sync index",       "sync journal",
+                         "sync unnamed",     "link checkpoint/3", "sync checkpoint",  "unlink checkpoint/1",
+                         "unlink journal/1", "sync journal"};
     BOOST_TEST(files.take() == expected, boost::test_tools::per_element());
 }
 

@@ -215,7 +215,7 @@ BOOST_AUTO_TEST_CASE(a_repair_accepts_edits_of_output_older_than_the_journal_and
     text.replace(700'000, 6, "edited");
     go_on(folder, 5, text);
     put(folder, 700'000, "again!");
-    BOOST_TEST(audit(folder.path())->difference->starts_with("output.txt differs somewhere in bytes 0 to 1048576"));
+    BOOST_TEST(audit(folder.path())->difference->starts_with("the output differs somewhere in bytes 0 to 1048576"));
     BOOST_TEST((must_repair(folder).changed == std::vector<ByteRange>{{0, 1024 * 1024}}));
     BOOST_TEST(must_repair(folder, RepairMode::adopt).old_ledger.value() == ".anel.old-2");
     must_be_clean(folder);

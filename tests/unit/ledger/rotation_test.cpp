@@ -5,7 +5,6 @@
 
 #include "ring/inspect/audit.hpp"
 #include "ring/inspect/backup.hpp"
-#include "ring/inspect/durable_end.hpp"
 #include "ring/ledger/output/output.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"
@@ -384,30 +383,6 @@ BOOST_AUTO_TEST_CASE(a_backup_has_all_files_and_goes_on_as_a_ledger) {
     copy.checkpoint();
     BOOST_TEST(target.output() == rounds_of(2, 7, 700'000));
     BOOST_TEST(clean_audit(target).removed_files == 1U);
-}
-
-BOOST_AUTO_TEST_CASE(a_reader_sees_the_end_of_the_output_move_on_from_file_to_file) {
-    const Folder folder;
-    Holder holder{rotating(folder, two_rounds())};
-    holder.add();
-    holder.checkpoint();
-    FileSystem files;
-    auto opened = open_to_look(files, folder.path());
-    BOOST_REQUIRE(opened.has_value());
-    DurableEnd end{files, *opened};
-    BOOST_TEST(end.look()->offset == rounds_of(1, 1).size());
-    for (int count = 0; count < 6; ++count) {
-        holder.add();
-    }
-    holder.checkpoint();
-    const auto mark = end.look();
-    BOOST_REQUIRE_MESSAGE(mark.has_value(), why(mark));
-    BOOST_TEST(mark->offset == rounds_of(1, 7).size());
-    Bytes read(mark->offset);
-    BOOST_TEST(opened->output.read(read, 0).value() == read.size());
-    BOOST_TEST(as_text(read) == rounds_of(1, 7));
-    fs::remove(folder.path() / "output.000001.txt");
-    BOOST_TEST(end.look()->begin == rounds_of(1, 2).size());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

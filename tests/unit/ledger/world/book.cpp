@@ -92,6 +92,12 @@ Snapshot Book::snapshot() const {
     return snapshot;
 }
 
+std::string Book::text() const {
+    std::string text;
+    for (std::uint64_t round = 0; round < decided_; ++round) text += tries_[round].back().record.text;
+    return text;
+}
+
 void Book::found(std::string_view output, std::uint64_t rounds, std::uint64_t vouched, std::size_t events) {
     BOOST_REQUIRE_GE(rounds, vouched);
     BOOST_REQUIRE_LE(rounds, tries_.size());

@@ -11,6 +11,7 @@
 
 #include "ring/inspect/audit.hpp"
 #include "ring/ledger/output/output.hpp"
+#include "tests/unit/ledger/world/messages.hpp"
 #include "tests/unit/ledger/world/power_cut.hpp"
 #include "tests/unit/why.hpp"
 
@@ -47,6 +48,7 @@ std::size_t size_of_output(const std::filesystem::path& folder) {
 
 void recover_with(Site& site, std::uint64_t vouched, std::size_t events, const LedgerOptions& options) {
     const std::size_t size_before = size_of_output(site.folder);
+    const auto read_before = read_from(site.folder);
     auto ledger = must_open(options);
     const auto history = ledger->read({0});
     BOOST_REQUIRE_MESSAGE(history.has_value(), why(history));
@@ -54,6 +56,11 @@ void recover_with(Site& site, std::uint64_t vouched, std::size_t events, const L
     const auto grant = must_grant(*ledger, tip.epoch.value);
     const auto output = output_of(site.folder);
     site.book.found(output, tip.round.value, vouched, events);
+    // A reader needs no recovery: it gets what the recovery finds, and the same afterwards.
+    BOOST_REQUIRE_MESSAGE(!read_before.error || tip.round.value == 0,
+                          (read_before.error ? read_before.error->text : ""));
+    BOOST_REQUIRE((read_before.text == site.book.text()));
+    BOOST_REQUIRE((must_read(site.folder) == site.book.text()));
     BOOST_REQUIRE_LE(output.size(), std::max(size_before, output.find_last_not_of(" \n") + 2));
     Sessions sessions;
     if (history->snapshot) {

@@ -1,0 +1,45 @@
+// Writes messages for other programs. `anel read` and `anel export` use the same rows.
+#pragma once
+
+#include <string>
+
+#include "common/format.hpp"
+#include "common/reading/source.hpp"
+
+namespace anel::command {
+
+enum class RowFormat {
+    text,  ///< as the output has it
+    raw,   ///< the payload and a line feed
+    nul,   ///< the payload and NUL
+    json,  ///< an object on a line. For the format `jsonl` that is the line of the output
+    csv,   ///< RFC 4180, with line feeds; the columns are the keys of `json`
+};
+
+/// The first line of a CSV file.
+[[nodiscard]] std::string_view csv_head(OutputFormat format);
+
+class RowWriter {
+public:
+    /// @param cursors_of  only for `json`: each object gets the cursor after its message, in this ledger
+    explicit RowWriter(RowFormat format, std::optional<LedgerId> cursors_of = std::nullopt)
+        : format_{format}, cursors_of_{cursors_of} {}
+
+    /// Whether the rows of a round are its text, so that it need not be parsed.
+    [[nodiscard]] bool is_verbatim(const RoundText& round) const;
+    void append(std::string& rows, const RoundText& round, const ParsedMessage& message);
+    /// Appends all messages of the round.
+    [[nodiscard]] ReadResult<void> append(std::string& rows, const RoundText& round);
+
+private:
+    void append_json(std::string& rows, const RoundText& round, const ParsedMessage& message);
+    void append_csv(std::string& rows, const RoundText& round, const ParsedMessage& message);
+    [[nodiscard]] const std::string& time_of(const RoundText& round);
+
+    RowFormat format_;
+    std::optional<LedgerId> cursors_of_;
+    Round timed_;  ///< the round whose time is in `time_`
+    std::string time_;
+};
+
+}  // namespace anel::command

@@ -1,0 +1,25 @@
+"""Counts how often each payload was sent. Each message counts exactly once, however often this program is killed.
+
+Usage: PYTHONPATH=../python python3 consume.py 127.0.0.1:7000,127.0.0.1:7001 counts.db
+"""
+
+import sqlite3
+import sys
+
+import anel
+
+feeds, file = sys.argv[1:]
+database = sqlite3.connect(file)
+database.executescript("""
+    PRAGMA journal_mode = WAL;
+    CREATE TABLE IF NOT EXISTS counts (payload BLOB PRIMARY KEY, times INTEGER);
+    CREATE TABLE IF NOT EXISTS place AS SELECT 'oldest' AS cursor;
+""")
+[(cursor,)] = database.execute("SELECT cursor FROM place")
+
+with anel.Reader(feeds, start=cursor) as reader:
+    for message in reader:
+        with database:  # one transaction: after a crash both changes are there, or neither is
+            database.execute("INSERT INTO counts VALUES (?, 1) ON CONFLICT DO UPDATE SET times = times + 1",
+                             [message.payload])
+            database.execute("UPDATE place SET cursor = ?", [message.cursor])

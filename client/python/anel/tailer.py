@@ -1,0 +1,225 @@
+"""Decides what a reader asks which feed, and what the answers mean (docs/PROTOCOL.md, part 3). No socket, no clock."""
+
+from __future__ import annotations
+
+import re
+from collections import deque
+from datetime import datetime, timedelta, timezone
+from typing import Any, NamedTuple, Union
+
+import msgpack
+
+from .messages import Message, RoundText
+from .options import Address
+from .outcome import Unreadable
+
+Start = Union[str, int, datetime]  # "oldest", "end" or a cursor; a sequence; a time
+
+VERSION = 1
+HEARTBEAT = 1.0  # s; a live node answers within this time
+PATIENCE_MIN, PATIENCE_MAX = 3 * HEARTBEAT, 60 * HEARTBEAT
+PAUSE = 0.5  # s, after every node has failed
+EMPTY_ANSWERS_MAX = 5  # each takes a heartbeat
+PORTION_BYTES = 256 * 1024
+FINAL = ("malformed", "other_ledger", "other_history", "removed", "damaged")
+
+_EPOCH = datetime.fromtimestamp(0, timezone.utc)
+_MICROSECOND = timedelta(microseconds=1)
+_CURSOR = re.compile(r"([0-9a-f]{16}|):([0-9]{1,18}):([0-9a-f]{16}|)")
+
+
+class Cursor(NamedTuple):
+    """The place after a message, in one history of one ledger. An empty ledger or hash stands for any."""
+
+    ledger: str
+    sequence: int
+    hash: str = ""
+
+    @staticmethod
+    def parse(text: str) -> Cursor:
+        found = _CURSOR.fullmatch(text.lower())
+        if not found:
+            raise ValueError(f"'{text}' is not the cursor of a message")
+        return Cursor(found[1].replace("0" * 16, ""), int(found[2]), found[3])
+
+    def __str__(self) -> str:
+        return f"{self.ledger}:{self.sequence}:{self.hash}"
+
+
+class Place:
+    """Where a reader is. It finds its start, has a node check that cursor, and then reads on from there."""
+
+    def __init__(self, start: Start) -> None:
+        """@raise ValueError, TypeError: this is no start."""
+        self._start = start
+        self._since: datetime | None = None
+        self._cursor: Cursor | None = None  # None: the start is not found yet
+        self._is_checked = False
+        self._empty_answers = 0  # in a row
+        self._wants_oldest = start == "oldest"  # whichever that is, and it has not come yet
+        self._removed: Unreadable | None = None  # to be raised, unless the oldest message is a later one by now
+        self._received: deque[Message] = deque()
+        self._broken: Unreadable | None = None  # the text after `_received` is no messages
+        if isinstance(start, datetime):
+            self._since = max(start.astimezone(timezone.utc), _EPOCH + _MICROSECOND)
+        elif isinstance(start, str):
+            self._cursor = None if start in ("oldest", "end") else Cursor.parse(start)
+        elif not isinstance(start, int):
+            raise TypeError(f"start is {start!r}; allowed: 'oldest', 'end', a sequence, a datetime or a cursor")
+        elif not 1 <= start < 10**18:
+            raise ValueError(f"start is {start}, which is no sequence; the first one is 1")
+
+    def next(self) -> Message | None:
+        """None: a node has to be asked.   @raise Unreadable"""
+        if self._received:
+            return self._received.popleft()
+        if self._broken:
+            raise Unreadable(self._broken.code, self._broken.text, self._broken.resume)
+        return None
+
+    def request(self) -> list[Any]:
+        if self._cursor is None or self._removed:
+            return [VERSION, "find", (self._since - _EPOCH) // _MICROSECOND if self._since else 0, 0, 0]
+        return [VERSION, "read", str(self._cursor), PORTION_BYTES if self._is_checked else 0]
+
+    def take(self, answer: Any) -> bool:
+        """Takes the answer to request().
+
+        @return false: another node may have more, because this one is behind, or has long had nothing new.
+        @raise ValueError, OverflowError: it is no such answer, and nothing has changed.   @raise Unreadable
+        """
+        asked = self.request()[1]
+        match answer:
+            case [1, "extent", str(ledger), _, int(oldest), int(end), int(first), _, _, _] if asked == "find":
+                self._take_extent(ledger, oldest, end, first)
+                return True
+            case [1, "portion", str(after), int(end), list(rounds)] if asked == "read":
+                cursor = Cursor.parse(after)
+                self._take_portion(cursor, [_round_text(one) for one in rounds])
+                self._empty_answers = 0 if rounds else (self._empty_answers + 1) % EMPTY_ANSWERS_MAX
+                return end >= cursor.sequence and bool(rounds or self._empty_answers)
+        raise ValueError("an answer of another kind")
+
+    def refused(self, error: Unreadable) -> None:
+        """No node could help, and one said this. @raise Unreadable: there is no way around it."""
+        if error.code != "removed" or not self._wants_oldest or self._removed:
+            raise error
+        self._removed = error
+
+    def _take_extent(self, ledger: str, oldest: int, end: int, first: int) -> None:
+        if self._cursor is None:
+            if isinstance(self._start, int):
+                first = self._start
+            elif isinstance(self._start, str):
+                first = oldest if self._start == "oldest" else end + 1
+            self._cursor = Cursor.parse(f"{ledger}:{first - 1}:")
+        elif self._removed:
+            removed, self._removed = self._removed, None
+            if oldest <= self._cursor.sequence + 1:
+                raise removed  # the next messages lie in a hole, after older ones that are still there
+            self._cursor = Cursor(self._cursor.ledger, oldest - 1)
+
+    def _take_portion(self, after: Cursor, rounds: list[RoundText]) -> None:
+        assert self._cursor is not None
+        ends = [self._cursor.sequence, *(one.last for one in rounds)]
+        has_gap = ends != [*(one.first - 1 for one in rounds), after.sequence]
+        if has_gap or self._cursor.ledger not in ("", after.ledger):
+            raise ValueError("it does not continue the cursor")
+        received: deque[Message] = deque()
+        broken = None
+        try:
+            for one in rounds:
+                if self._since is None or one.time >= self._since:
+                    received.extend(one.messages(after.ledger))
+        except Unreadable as error:
+            broken = error
+        # Only now, so that Ctrl-C during the parsing cannot move the cursor past messages that nobody was given.
+        self._cursor, self._received, self._broken, self._is_checked = after, received, broken, True
+        self._wants_oldest = self._wants_oldest and not rounds
+
+
+def _round_text(fields: Any) -> RoundText:
+    match fields:
+        case [int(number), int(wall_us), str(digest), int(first), int(count), bytes(text)]:
+            if 0 < count <= len(text):
+                return RoundText(number, _EPOCH + wall_us * _MICROSECOND, digest, first, first + count - 1, text)
+    raise ValueError("no round")
+
+
+class Tailer:
+    """Asks one node at a time, one question at a time. A node that cannot help is left for the next one.
+
+    An error is final only after a whole lap, because another machine may still have the file that this one lacks.
+    """
+
+    def __init__(self, feeds: list[Address], start: Start) -> None:
+        self.place = Place(start)
+        self.trouble = ""
+        self.visit = 0  # grows whenever a node is left; each visit needs a new connection
+        self.pause_until = 0.0  # nothing is asked before this time
+        self._feeds = feeds
+        self._asked_at: float | None = None  # None: no answer is owed
+        self._patience = PATIENCE_MIN  # it grows while no node answers, because links may be slow
+        self._failures = 0  # in this lap
+        self._refusal: Unreadable | None = None  # the first final error of this lap
+
+    @property
+    def address(self) -> Address:
+        return self._feeds[self.visit % len(self._feeds)]
+
+    def ask(self, now: float) -> bytes | None:
+        """The frame to send now; None: the last one has no answer yet."""
+        if self._asked_at is not None:
+            return None
+        self._asked_at = now
+        packed: bytes = msgpack.packb(self.place.request())
+        return packed
+
+    def answered(self, frame: bytes, now: float) -> None:
+        """@raise Unreadable"""
+        assert self._asked_at is not None
+        if now - self._asked_at < PATIENCE_MIN / 2:
+            self._patience = PATIENCE_MIN
+        self._asked_at = None
+        try:
+            match msgpack.unpackb(frame, unicode_errors="replace"):
+                case [1, "reject", str(code), str(text), int(resume)]:
+                    if code in FINAL and not self._refusal:
+                        self._refusal = Unreadable(code, text, resume or None)
+                    why = text
+                case answer:
+                    if not self.place.take(answer) and len(self._feeds) > 1:
+                        self.visit += 1  # this node may be cut off from the others
+                    self._failures, self._refusal, self.trouble = 0, None, ""
+                    return
+        except (ValueError, TypeError, OverflowError, msgpack.UnpackException):
+            why = "it does not answer as a feed does; is this its ANEL_FEED_PORT?"
+        self.failed(why, now)
+
+    def silent(self, now: float) -> float:
+        """Nothing has come. @return how many seconds more to wait for it.   @raise Unreadable"""
+        assert self._asked_at is not None
+        if (left := self._asked_at + self._patience - now) > 0:
+            return left
+        if self._failures + 1 == len(self._feeds):
+            self._patience = min(2 * self._patience, PATIENCE_MAX)
+        self.failed("it does not answer", now)
+        return 0
+
+    def failed(self, why: str, now: float) -> None:
+        """Leaves the present node. @raise Unreadable"""
+        trouble = f"no node answers; the last one: {self.address}: {why}"
+        self.visit += 1
+        self._asked_at = None
+        self._failures = (self._failures + 1) % len(self._feeds)
+        if self._failures:
+            return
+        refusal, self._refusal = self._refusal, None
+        if refusal:
+            self.place.refused(refusal)
+        else:
+            self.trouble, self.pause_until = trouble, now + PAUSE
+
+    def disconnected(self) -> None:
+        """The reader has closed its connection, so the question has to be asked again."""
+        self._asked_at = None

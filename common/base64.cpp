@@ -1,0 +1,50 @@
+#include "common/base64.hpp"
+
+#include <array>
+#include <cstdint>
+
+namespace anel {
+namespace {
+
+constexpr std::string_view base64_digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+/// For each character its value; -1: it is no digit.
+constexpr auto base64_values = [] {
+    std::array<int, 256> values{};
+    values.fill(-1);
+    for (int value = 0; const char digit : base64_digits) values[static_cast<unsigned char>(digit)] = value++;
+    return values;
+}();
+
+}  // namespace
+
+void append_base64(std::string& text, std::string_view bytes) {
+    std::size_t to = text.size();
+    text.resize(to + (bytes.size() + 2) / 3 * 4, '=');
+    std::uint32_t bits = 0;
+    unsigned count = 0;
+    for (const char byte : bytes) {
+        bits = bits << 8U | static_cast<unsigned char>(byte);
+        for (count += 8; count >= 6; count -= 6) text[to++] = base64_digits[bits >> (count - 6) & 63U];
+    }
+    if (count > 0) text[to] = base64_digits[bits << (6 - count) & 63U];
+}
+
+bool append_from_base64(std::string& bytes, std::string_view text) {
+    if (text.size() % 4 != 0) return false;
+    for (int padding = 0; padding < 2 && text.ends_with('='); ++padding) text.remove_suffix(1);
+    std::uint32_t bits = 0;
+    unsigned count = 0;
+    for (const char digit : text) {
+        const int value = base64_values[static_cast<unsigned char>(digit)];
+        if (value < 0) return false;
+        bits = bits << 6U | static_cast<unsigned>(value);
+        count += 6;
+        if (count < 8) continue;
+        count -= 8;
+        bytes += static_cast<char>(bits >> count);
+    }
+    return true;
+}
+
+}  // namespace anel

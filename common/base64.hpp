@@ -1,0 +1,13 @@
+// Base64 with the standard alphabet and padding (RFC 4648, section 4).
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace anel {
+
+void append_base64(std::string& text, std::string_view bytes);
+/// Appends the bytes that `text` stands for. @return false: it is not base64.
+[[nodiscard]] bool append_from_base64(std::string& bytes, std::string_view text);
+
+}  // namespace anel

@@ -1,0 +1,18 @@
+// The two formats of the output. docs/DESIGN.md, section 8, describes them.
+#pragma once
+
+#include <string_view>
+
+namespace anel {
+
+enum class OutputFormat { classic, jsonl };
+
+[[nodiscard]] constexpr const char* name_of(OutputFormat format) {
+    return format == OutputFormat::classic ? "classic" : "jsonl";
+}
+
+/// The line that ends each round with messages in the format `classic`.
+inline constexpr std::string_view classic_separator = "########################################################\n";
+static_assert(classic_separator.size() == 57);
+
+}  // namespace anel

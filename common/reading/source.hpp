@@ -1,0 +1,129 @@
+// What a reader of messages asks, and what it is told. A folder (ring/reading) and a feed (client/feed_source.hpp)
+// answer the same two questions, and a feed gets its answers from a folder. So they mean the same.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/format.hpp"
+#include "common/ids.hpp"
+#include "common/reading/round_text.hpp"
+#include "common/result.hpp"
+
+namespace anel {
+
+/// The place after a message, in one history of one ledger.
+///
+/// For example, a reader has read up to sequence 50. Then a snapshot that ends with 30 is restored, and clients write
+/// 31 to 60 anew. The ledger's name is the same, and so is the number 50. But its round has another hash now.
+struct Cursor {
+    LedgerId ledger{};       ///< 0: any
+    Sequence sequence{};     ///< of the last message before this place; 0: none
+    std::uint64_t hash = 0;  ///< of the round of that message, and by that of all earlier rounds; 0: any
+    friend bool operator==(const Cursor&, const Cursor&) = default;
+};
+/// 16 hexadecimal digits, or none for 0.
+[[nodiscard]] std::string hash_text(std::uint64_t hash);
+[[nodiscard]] std::optional<std::uint64_t> parse_hash(std::string_view text);
+/// `ledger:sequence:hash`. The sequence is decimal, and the others are as hash_text() writes them.
+[[nodiscard]] std::string to_text(const Cursor& cursor);
+[[nodiscard]] std::optional<Cursor> parse_cursor(std::string_view text);
+
+/// Which messages a reader looks for, other than by their sequences.
+struct Search {
+    WallTime since = 0;        ///< the earliest time of a round; 0: any
+    WallTime until = 0;        ///< the latest one; 0: any
+    std::uint64_t offset = 0;  ///< only messages that begin at this byte of the output, or after it
+    [[nodiscard]] bool is_late(WallTime time) const { return until != 0 && time > until; }
+    [[nodiscard]] bool is_early(WallTime time) const { return since != 0 && time < since; }
+    friend bool operator==(const Search&, const Search&) = default;
+};
+
+/// Which messages a ledger has.
+struct Extent {
+    LedgerId ledger;
+    OutputFormat format = OutputFormat::classic;
+    Sequence oldest;  ///< the first message of the oldest file that is there
+    Sequence end;     ///< the last durable message; 0: none
+    /// The first and the last message that the search found, removed or not. If there is none, `end` + 1 and `end`.
+    /// Where a clock went back, some messages between them have other times.
+    Sequence first;
+    Sequence last;
+    std::uint64_t unnumbered_bytes = 0;  ///< text that `anel repair --adopt` accepted, and that has no sequences
+    bool is_copy = false;                ///< one machine's copy of a replicated ledger: others may have more
+    friend bool operator==(const Extent&, const Extent&) = default;
+};
+
+/// The messages after a cursor, without a gap.
+struct Portion {
+    std::vector<RoundText> rounds;  ///< their text is valid until the source is asked again
+    Cursor next;                    ///< after them
+    Sequence end;                   ///< the last durable message
+    friend bool operator==(const Portion&, const Portion&) = default;
+};
+
+enum class ReadFault {
+    // Final: asking again does not help.
+    malformed,      ///< the request cannot be read
+    other_ledger,   ///< the cursor belongs to another ledger
+    other_history,  ///< the cursor belongs to a history that was taken back
+    removed,        ///< the next message was in a file that is not there
+    damaged,        ///< the next message is not as it was written
+    // Another node may help, or this one later.
+    no_ledger,         ///< the folder is missing, or has no ledger
+    unreadable,        ///< the ledger cannot be read
+    unreachable,       ///< no node answers
+    too_many_readers,  ///< too many readers wait at this node, or it has no room for the answer
+    shutting_down,     ///< this node is shutting down
+    key_needed,        ///< readers of this ring need a key
+};
+[[nodiscard]] std::string_view name_of(ReadFault fault);
+[[nodiscard]] std::optional<ReadFault> read_fault_named(std::string_view name);
+[[nodiscard]] constexpr bool is_final(ReadFault fault) { return fault <= ReadFault::damaged; }
+
+/// Why a reader cannot go on.
+struct ReadError {
+    ReadFault fault;
+    std::string text;  ///< one line for people: which sequences are concerned, and why
+    Sequence resume;   ///< after `removed` and `damaged`: the next message that can be read; else 0
+
+    ReadError(ReadFault kind, std::string why, Sequence next = {}) : fault{kind}, text{std::move(why)}, resume{next} {}
+    /// Not explicit, so that errors of the ledger can be passed on.
+    ReadError(Error error)  // NOLINT(google-explicit-constructor)
+        : ReadError{error.code == ErrorCode::folder_unusable ? ReadFault::no_ledger : ReadFault::unreadable,
+                    std::move(error.text)} {}
+    friend bool operator==(const ReadError&, const ReadError&) = default;
+};
+
+template <class T>
+using ReadResult = tl::expected<T, ReadError>;
+
+[[nodiscard]] inline tl::unexpected<ReadError> read_failure(ReadFault fault, std::string text, Sequence resume = {}) {
+    return tl::unexpected<ReadError>{ReadError{fault, std::move(text), resume}};
+}
+
+/// "sequence 5" or "sequences 5 to 9".
+[[nodiscard]] std::string sequences_text(Sequence first, Sequence last);
+/// The error for a round whose text a MessageParser cannot read to its end.
+[[nodiscard]] ReadError not_messages(const RoundText& round);
+
+/// Both calls return none if they have no answer within `wait`, or if a signal came. Then ask the same again.
+class MessageSource {
+public:
+    MessageSource() = default;
+    MessageSource(const MessageSource&) = delete;
+    MessageSource& operator=(const MessageSource&) = delete;
+    virtual ~MessageSource() = default;
+
+    [[nodiscard]] virtual ReadResult<std::optional<Extent>> find(const Search& search,
+                                                                 std::chrono::milliseconds wait) = 0;
+    /// Checks that the ledger contains the cursor, and gives durable messages after it: about `bytes` of their text,
+    /// and at least one message. If there is none, it waits for one, and may return an empty portion. With `bytes` 0 it
+    /// only checks the cursor, and completes it.
+    [[nodiscard]] virtual ReadResult<std::optional<Portion>> read(const Cursor& cursor, std::size_t bytes,
+                                                                  std::chrono::milliseconds wait) = 0;
+};
+
+}  // namespace anel

@@ -1,0 +1,83 @@
+#include "common/reading/tailer.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/try.hpp"
+
+namespace anel {
+namespace {
+
+/// Small enough to stay in the processor's cache between the check of its text and its use.
+constexpr std::size_t portion_bytes = 256 * 1024;
+
+}  // namespace
+
+ReadResult<bool> Tailer::start(std::chrono::milliseconds wait) {
+    if (!extent_) {
+        extent_ = ANEL_TRY(source_.find(selection_.search, wait));
+        if (!extent_) return false;
+        place_in(*extent_);
+    }
+    if (is_started_) return true;
+    const auto checked = ANEL_TRY(source_.read(cursor_, 0, wait));
+    if (checked) cursor_ = checked->next;
+    return is_started_ = checked.has_value();
+}
+
+void Tailer::place_in(const Extent& extent) {
+    const auto& search = selection_.search;
+    last_ = selection_.last;
+    if (!selection_.follow) last_ = std::min(last_.value_or(extent.last), extent.last);
+    const auto before = [&](Sequence first) {
+        return Cursor{extent.ledger, {std::max(first, extent.first).value - 1}, 0};
+    };
+    cursor_ = std::visit(Overloaded{[&](Selection::Oldest) {
+                                        // If all that is asked for was removed, the reader has to be told.
+                                        const bool is_past = search.until != 0 && extent.last < extent.oldest;
+                                        wants_oldest_ = search.since == 0 && search.offset == 0 && !is_past;
+                                        return before(wants_oldest_ ? extent.oldest : extent.first);
+                                    },
+                                    [&](Selection::End) { return before(extent.end.next()); },
+                                    [&](Sequence first) { return before(first); },  //
+                                    [&](const Cursor& cursor) { return cursor; }},
+                         selection_.start);
+}
+
+ReadResult<std::span<const RoundText>> Tailer::next(std::chrono::milliseconds wait) {
+    rounds_.clear();
+    has_caught_up_ = false;
+    if (!ANEL_TRY(start(wait)) || is_done()) return rounds_;
+    if (!removed_) {
+        auto portion = source_.read(cursor_, portion_bytes, wait);
+        if (portion || portion.error().fault != ReadFault::removed || !wants_oldest_) {
+            if (const auto answer = ANEL_TRY(std::move(portion))) take(*answer);
+            return rounds_;
+        }
+        removed_ = portion.error();
+    }
+    // Either the oldest file was removed since the start, or the next messages lie in a hole that has to be told.
+    const auto now = ANEL_TRY(source_.find({}, wait));
+    if (!now) return rounds_;
+    auto removed = *std::exchange(removed_, std::nullopt);
+    if (now->oldest <= cursor_.sequence.next()) return tl::unexpected{std::move(removed)};
+    cursor_ = {cursor_.ledger, {now->oldest.value - 1}, 0};
+    return rounds_;
+}
+
+void Tailer::take(const Portion& portion) {
+    has_caught_up_ = portion.next.sequence >= portion.end;
+    if (portion.rounds.empty()) cursor_ = portion.next;
+    for (const auto& whole : portion.rounds) {
+        const bool is_late = selection_.search.is_late(whole.wall_us);
+        // Before the last message that the search found, a late round comes from a wrong clock.
+        if (is_late && whole.first > extent_->last) last_ = cursor_.sequence;
+        if (is_done()) return;
+        const auto round = last_ ? whole.front(last_->value - cursor_.sequence.value) : whole;
+        cursor_ = {portion.next.ledger, round.last(), round.hash};
+        wants_oldest_ = false;
+        if (!is_late && !selection_.search.is_early(round.wall_us)) rounds_.push_back(round);
+    }
+}
+
+}  // namespace anel

@@ -1,0 +1,60 @@
+// Goes through the messages that a reader has chosen, from any source, and keeps its place.
+#pragma once
+
+#include <span>
+#include <variant>
+
+#include "common/reading/source.hpp"
+
+namespace anel {
+
+struct Selection {
+    /// The first message that `search` finds. Without a lower limit there, the oldest one that is not removed.
+    struct Oldest {};
+    /// After the last message that is durable at the start.
+    struct End {};
+    std::variant<Oldest, End, Sequence, Cursor> start = Oldest{};
+    Search search{};
+    std::optional<Sequence> last{};  ///< no message after this one
+    bool follow = false;             ///< wait for new messages; else end where the ledger ends at the start
+};
+
+class Tailer {
+public:
+    /// @param source  outlives this, and nobody else asks it meanwhile
+    Tailer(MessageSource& source, const Selection& selection) : source_{source}, selection_{selection} {}
+
+    /// Finds the place to begin at, and checks it. next() does that, too. @return false: not within `wait`.
+    [[nodiscard]] ReadResult<bool> start(std::chrono::milliseconds wait);
+    /// The next messages, valid until the next call; none if none came within `wait`. After an error the place is as it
+    /// was.
+    [[nodiscard]] ReadResult<std::span<const RoundText>> next(std::chrono::milliseconds wait);
+    /// Whether all messages of the selection were given.
+    [[nodiscard]] bool is_done() const { return is_started_ && last_ && cursor_.sequence >= *last_; }
+
+    // After the start:
+    /// What the ledger had then.
+    [[nodiscard]] const Extent& extent() const { return *extent_; }
+    /// The place after the messages that were given or passed over.
+    [[nodiscard]] const Cursor& cursor() const { return cursor_; }
+    /// Whether the source has answered the last call, and had nothing more.
+    [[nodiscard]] bool has_caught_up() const { return has_caught_up_; }
+
+private:
+    void place_in(const Extent& extent);
+    /// Moves the cursor over a portion, and keeps what belongs to the selection.
+    void take(const Portion& portion);
+
+    MessageSource& source_;
+    Selection selection_;
+    std::optional<Extent> extent_;
+    bool is_started_ = false;
+    bool wants_oldest_ = false;  ///< whichever that is, and it has not been given yet
+    bool has_caught_up_ = false;
+    std::optional<ReadError> removed_;  ///< kept while the source is asked which message is the oldest now
+    Cursor cursor_;
+    std::optional<Sequence> last_;
+    std::vector<RoundText> rounds_;
+};
+
+}  // namespace anel

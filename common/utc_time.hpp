@@ -1,0 +1,25 @@
+// The ring's time as text.
+#pragma once
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <string>
+
+#include "common/ids.hpp"
+
+namespace anel {
+
+/// In the form of RFC 3339, always in UTC and with six decimals, so that such texts sort as their times do:
+/// "2026-12-26T14:00:03.000250Z".
+[[nodiscard]] inline std::string utc_text(WallTime wall_us) {
+    const std::chrono::sys_time<std::chrono::microseconds> time{std::chrono::microseconds{wall_us}};
+    const auto midnight = std::chrono::floor<std::chrono::days>(time);
+    const std::chrono::year_month_day date{midnight};
+    const std::chrono::hh_mm_ss clock{time - midnight};
+    return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:06}Z", int{date.year()}, unsigned{date.month()},
+                       unsigned{date.day()}, clock.hours().count(), clock.minutes().count(), clock.seconds().count(),
+                       clock.subseconds().count());
+}
+
+}  // namespace anel

@@ -1,0 +1,15 @@
+// How long work tells how far it has come.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string_view>
+
+namespace anel {
+
+/// Called often, with what is being done ("copying"), and how much of it is done.
+using Progress = std::function<void(std::string_view step, std::uint64_t done, std::uint64_t total)>;
+
+inline void no_progress(std::string_view, std::uint64_t, std::uint64_t) {}
+
+}  // namespace anel

@@ -1,0 +1,74 @@
+// All durable rounds of a ledger, by their numbers: those up to a checkpoint from the index, and the later ones from the
+// journal. It only reads, and needs no node.
+//
+// How far the journal is durable is in the words of its segments, which every process on the machine can map. After a
+// restart of the machine the words may be old. Then the valid records count, as they will for the next grant.
+#pragma once
+
+#include <deque>
+#include <memory>
+
+#include "ring/ledger/journal/round_index.hpp"
+#include "ring/reading/opened_ledger.hpp"
+
+namespace anel {
+
+class DurableRounds {
+public:
+    /// @param files  outlives this
+    DurableRounds(FileSystem& files, OpenedLedger opened) : opened_{std::move(opened)}, view_{opened_.view(files)} {}
+    DurableRounds(const DurableRounds&) = delete;
+    DurableRounds& operator=(const DurableRounds&) = delete;
+    ~DurableRounds() = default;
+
+    /// Takes in the rounds that have become durable. `ledger_damaged`, `modified_externally`, `io_failed`.
+    [[nodiscard]] Result<void> look();
+    /// Whether what this object knows may be void, so that the folder has to be opened anew: it was restored or
+    /// adopted, or the journal was trimmed beyond the last look.
+    [[nodiscard]] bool is_stale();
+
+    [[nodiscard]] const OpenedLedger& ledger() const { return opened_; }
+    [[nodiscard]] const Output& output() const { return opened_.output; }
+    [[nodiscard]] Round last_round() const { return last_.round; }
+    [[nodiscard]] Sequence last_sequence() const { return last_.last(); }
+    /// Whether no decided round was waiting for its sync at the last look.
+    [[nodiscard]] bool is_settled() const { return is_settled_; }
+
+    /// The file of the output that has this round, and its last round so far.
+    [[nodiscard]] const OutputFile& file_of(Round round) const;
+    [[nodiscard]] Round last_round_of(const OutputFile& file) const;
+    /// A round before that of this message, as late a one as is known without the index.
+    [[nodiscard]] Round round_before(Sequence sequence) const {
+        return !recent_.empty() && sequence >= recent_.front().first ? last_indexed() : Round{};
+    }
+    /// The first round from `from` to `to` whose entry is intact; none: there is no such round.
+    [[nodiscard]] Result<std::optional<IndexEntry>> first_intact(Round from, Round to);
+    /// The round's text as the journal has it, if the ring may not have written it to the output yet: its holder may
+    /// sleep between the two, and a power cut may have taken all text since the checkpoint. Valid until the next call.
+    [[nodiscard]] Result<std::optional<std::string_view>> unwritten_text(Round round);
+    /// Closes finished files and their index: a removed file takes space for as long as somebody has it open.
+    void close_files();
+
+private:
+    [[nodiscard]] Result<void> begin_at_checkpoint();
+    /// `fenced`: the journal was trimmed meanwhile.
+    [[nodiscard]] Result<void> follow_journal();
+    [[nodiscard]] Result<void> take_slots(Segment& segment, std::uint64_t slots);
+    [[nodiscard]] Result<void> forget_indexed();
+    /// The last round that has to be looked up in the index.
+    [[nodiscard]] Round last_indexed() const { return {last_.round.value - recent_.size()}; }
+
+    OpenedLedger opened_;
+    LedgerView view_;
+    /// The newest segment. After a restart of the machine all since the checkpoint, until a node has made a new one.
+    std::vector<std::unique_ptr<Segment>> segments_;
+    std::deque<IndexEntry> recent_;  ///< from the journal, up to the last durable round
+    std::size_t forget_at_ = 0;      ///< when `recent_` is this long, its older part is left to the index
+    IndexEntry last_{.first = {1}, .rising_from = {}, .round = {}};
+    bool is_settled_ = true;
+    OutputFile index_file_;  ///< the file that was asked for last
+    std::optional<IndexReader> index_;
+    Bytes record_;
+};
+
+}  // namespace anel

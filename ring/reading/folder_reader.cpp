@@ -1,0 +1,226 @@
+#include "ring/reading/folder_reader.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "ring/ledger/check_start.hpp"
+#include "ring/ledger/disk/crc32c.hpp"
+#include "ring/reading/search.hpp"
+
+namespace anel {
+
+ReadResult<void> FolderReader::look() {
+    if (!rounds_ || rounds_->is_stale()) {
+        rounds_.reset();
+        loaded_.clear();
+        latest_.reset();
+        rounds_.emplace(files_, ANEL_TRY(open_to_look(files_, folder_)));
+    }
+    auto looked = rounds_->look();
+    if (!looked) {
+        rounds_.reset();
+        return forward_error(looked);
+    }
+    rounds_->close_files();
+    return {};
+}
+
+ReadResult<Extent> FolderReader::find(const Search& search) {
+    ANEL_TRY(look());
+    const auto& identity = rounds_->ledger().file.identity();
+    const Sequence oldest = std::min(ANEL_TRY(rounds_->output().oldest()).base_sequence, end()).next();
+    auto found = std::optional{SequenceRange{{1}, end()}};
+    if (search.since != 0 || search.until != 0) found = ANEL_TRY(find_by_time(*rounds_, search));
+    if (found && search.offset != 0) found->first = std::max(found->first, ANEL_TRY(find_by_offset(search.offset)));
+    if (search.offset != 0 && (!found || found->first > end())) {
+        // Whoever has such an offset has read another output, or one that was taken back.
+        if (const auto bytes = ANEL_TRY(rounds_->output().size()); search.offset > bytes) {
+            return read_failure(ReadFault::malformed,
+                                fmt::format("offset {} is beyond the {} bytes of the output", search.offset, bytes));
+        }
+    }
+    if (!found || found->first > found->last) found = SequenceRange{end().next(), end()};
+    rounds_->close_files();
+    return Extent{.ledger = identity.id,
+                  .format = identity.format,
+                  .oldest = oldest,
+                  .end = end(),
+                  .first = found->first,
+                  .last = found->last,
+                  .unnumbered_bytes = identity.unnumbered_bytes,
+                  .is_copy = ANEL_TRY(follows_log(rounds_->ledger().folders))};
+}
+
+Result<Sequence> FolderReader::find_by_offset(std::uint64_t offset) {
+    const auto ends_after = [&](const IndexEntry& entry) { return entry.output_end() > offset; };
+    const Round round = ANEL_TRY(first_round_that(*rounds_, {1}, last_round(), ends_after));
+    const Sequence first = ANEL_TRY(sequence_before(*rounds_, round)).next();
+    const auto entry = ANEL_TRY(rounds_->first_intact(round, round));
+    if (!entry || entry->count == 0 || offset <= entry->output_offset) return first;
+    ANEL_TRY(load(*entry, 0));
+    if (loaded_.empty()) return first;
+    return Sequence{entry->first.value + loaded_.front().messages_before(offset - entry->output_offset)};
+}
+
+ReadResult<Portion> FolderReader::read(const Cursor& cursor, std::size_t bytes) {
+    // The cursor may come from another reader of this folder, which has looked later.
+    if (!rounds_ || cursor.sequence > end()) ANEL_TRY(look());
+    auto portion = read_after(cursor, bytes);
+    rounds_->close_files();
+    return portion;
+}
+
+ReadResult<Portion> FolderReader::read_after(const Cursor& cursor, std::size_t bytes) {
+    Portion portion{.rounds = {}, .next = ANEL_TRY(check(cursor)), .end = end()};
+    if (bytes == 0 || cursor.sequence >= end()) return portion;
+    const Sequence wanted = cursor.sequence.next();
+    // A feed gives a large round in parts, and need not read it again for each.
+    if (loaded_.empty() || wanted <= loaded_.back().first || wanted > loaded_.back().last()) {
+        const auto entry = ANEL_TRY(round_of(wanted));
+        if (entry) ANEL_TRY(load(*entry, bytes));
+        if (!entry || loaded_.empty()) return explain(wanted, entry);
+        portion.rounds = loaded_;
+    } else {
+        portion.rounds = {loaded_.back()};
+    }
+    auto& first = portion.rounds.front();
+    first = first.without(wanted.value - first.first.value);
+    portion.next = {portion.next.ledger, portion.rounds.back().last(), portion.rounds.back().hash};
+    return portion;
+}
+
+ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
+    const LedgerId ledger = rounds_->ledger().file.identity().id;
+    const auto at = cursor.sequence.value;
+    if (cursor.ledger != LedgerId{} && cursor.ledger != ledger) {
+        return read_failure(ReadFault::other_ledger,
+                            fmt::format("the reader is at sequence {} of ledger {:016x}, but this is ledger {:016x}, "
+                                        "which ends with {}: it is another ring, or anel repair --adopt began it",
+                                        at, cursor.ledger.value, ledger.value, end().value));
+    }
+    const auto entry = at > 0 && cursor.sequence <= end() ? ANEL_TRY(round_of(cursor.sequence)) : std::nullopt;
+    const Cursor found{ledger, cursor.sequence, entry ? entry->hash : cursor.hash};
+    if (cursor.hash == 0 || (entry && entry->hash == cursor.hash)) return found;
+    constexpr auto restored = "a backup or a snapshot was restored";
+    if (entry) {
+        return read_failure(ReadFault::other_history,
+                            fmt::format("{}: sequence {}, where the reader is, and perhaps earlier ones are other "
+                                        "messages now; the ledger ends with {}",
+                                        restored, at, end().value));
+    }
+    if (cursor.sequence <= end()) {
+        return read_failure(ReadFault::damaged,
+                            fmt::format("the reader's place after sequence {} cannot be checked, because {} lacks it: "
+                                        "put that file back",
+                                        at, index_name(file_of(cursor.sequence).number)),
+                            cursor.sequence.next());
+    }
+    if (ANEL_TRY(follows_log(rounds_->ledger().folders))) return found;  // the other machines may be ahead
+    return read_failure(ReadFault::other_history,
+                        fmt::format("{}: the ledger ends with {}, and no longer has {} that the reader was given",
+                                    restored, end().value, sequences_text(end().next(), cursor.sequence)));
+}
+
+const OutputFile& FolderReader::file_of(Sequence sequence) const {
+    return *std::prev(std::partition_point(series().begin() + 1, series().end(),
+                                           [&](const OutputFile& file) { return file.base_sequence < sequence; }));
+}
+
+Result<std::optional<IndexEntry>> FolderReader::round_of(Sequence sequence) {
+    const auto has_it = [&](const std::optional<IndexEntry>& entry) {
+        return entry && entry->first <= sequence && sequence <= entry->last();
+    };
+    if (has_it(latest_)) return latest_;
+    if (latest_ && latest_->last().next() == sequence) {
+        const auto next = ANEL_TRY(rounds_->first_intact(latest_->round.next(), latest_->round.next()));
+        if (has_it(next)) return next;
+    }
+    const auto& file = file_of(sequence);
+    const Round last = rounds_->last_round_of(file);
+    const Round from = std::max(Round{file.base_round}, rounds_->round_before(sequence)).next();
+    const auto reaches_it = [&](const IndexEntry& entry) { return entry.last() >= sequence; };
+    const Round round = ANEL_TRY(first_round_that(*rounds_, from, last, reaches_it));
+    const auto entry = ANEL_TRY(rounds_->first_intact(round, last));
+    return has_it(entry) ? entry : std::nullopt;
+}
+
+Result<void> FolderReader::load(const IndexEntry& first, std::size_t bytes) {
+    loaded_.clear();
+    entries_.assign(1, first);
+    const Round last = rounds_->last_round_of(rounds_->file_of(first.round));
+    for (Round round = first.round.next(); round <= last; round = round.next()) {
+        if (entries_.back().output_end() - first.output_offset >= bytes) break;
+        const auto entry = ANEL_TRY(rounds_->first_intact(round, round));
+        // A gap is left to the next call, which passes over blanks, and explains anything else.
+        if (!entry || entry->output_offset != entries_.back().output_end()) break;
+        if (entry->first != entries_.back().last().next()) break;
+        if (entry->count > 0) entries_.push_back(*entry);
+    }
+    const std::size_t size = entries_.back().output_end() - first.output_offset;
+    if (text_.size() < size) text_.resize(size);
+    const auto into = std::as_writable_bytes(std::span{text_}).first(size);
+    const std::size_t got = ANEL_TRY(rounds_->output().read(into, first.output_offset));
+    for (const auto& entry : entries_) {
+        const std::size_t at = entry.output_offset - first.output_offset;
+        const auto text = std::string_view{text_}.substr(at, entry.text_bytes);
+        if (at + text.size() > got || crc32c(as_bytes(text)) != entry.text_crc) {
+            const auto kept = ANEL_TRY(rounds_->unwritten_text(entry.round));
+            if (!kept) break;
+            kept->copy(text_.data() + at, text.size());
+        }
+        loaded_.push_back({entry.round, entry.wall_us, entry.hash, entry.first, entry.count, text});
+        latest_ = entry;
+    }
+    return {};
+}
+
+Result<Sequence> FolderReader::next_readable(Sequence after) {
+    auto round = ANEL_TRY(
+        first_round_that(*rounds_, {1}, last_round(), [&](const IndexEntry& entry) { return entry.first > after; }));
+    while (const auto entry = ANEL_TRY(rounds_->first_intact(round, last_round()))) {
+        round = entry->round.next();
+        if (entry->count == 0) continue;
+        ANEL_TRY(load(*entry, 0));
+        if (!loaded_.empty()) return entry->first;
+        // A removed file is another matter, and gets its own line.
+        const auto& file = rounds_->file_of(entry->round);
+        if (ANEL_TRY(rounds_->output().is_removed(file))) return entry->first;
+    }
+    return end().next();
+}
+
+ReadResult<Portion> FolderReader::explain(Sequence sequence, const std::optional<IndexEntry>& entry) {
+    const auto& output = rounds_->output();
+    const auto& file = file_of(sequence);
+    const auto name = file.number < output.newest().number ? finished_name(file.number) : Output::name;
+    const auto refuse = [&](ReadFault fault, Sequence resume, const std::string& why) {
+        return read_failure(
+            fault, fmt::format("{} cannot be read: {}", sequences_text(sequence, {resume.value - 1}), why), resume);
+    };
+    if (ANEL_TRY(output.is_removed(file))) {
+        auto kept = series().begin() + static_cast<std::ptrdiff_t>(file.number);
+        while (ANEL_TRY(output.is_removed(*kept))) ++kept;
+        const auto others = kept->number > file.number + 1 ? " to " + finished_name(kept->number - 1) : "";
+        return refuse(ReadFault::removed, kept->base_sequence.next(),
+                      fmt::format("{}{} is not there; a file that is put back is read again", name, others));
+    }
+    const Sequence resume = ANEL_TRY(next_readable(sequence));
+    if (entry) {
+        return refuse(ReadFault::damaged, resume,
+                      fmt::format("{} was changed or cut after its byte {}; anel repair restores recent text, and a "
+                                  "backup has the rest",
+                                  name, entry->output_offset - file.base));
+    }
+    const auto reaches_it = [&](const IndexEntry& one) { return one.last() >= sequence; };
+    const Round round = ANEL_TRY(first_round_that(*rounds_, {1}, last_round(), reaches_it));
+    if (round <= last_round() && !ANEL_TRY(rounds_->first_intact(round, round))) {
+        return refuse(ReadFault::damaged, resume,
+                      fmt::format("{} is damaged or missing; the text is in {}, and a backup has the index",
+                                  index_name(file.number), name));
+    }
+    return refuse(ReadFault::removed, resume,
+                  fmt::format("anel repair --adopt has accepted their loss; what is left of them is in {}", name));
+}
+
+}  // namespace anel

@@ -1,0 +1,58 @@
+// The reader of messages. `anel read`, `watch`, `export`, `verify` and the feed get all their messages from here.
+//
+// It gives only what is durable, and checks the text of each round against the checksum of its record. Whatever is
+// missing or changed is an error that names the sequences; nothing is passed over. It only reads, so the folder may be
+// mounted read-only, and the ring may be running or not.
+#pragma once
+
+#include "common/reading/source.hpp"
+#include "ring/reading/durable_rounds.hpp"
+
+namespace anel {
+
+/// For one thread. It opens the folder at the first call, and again if the folder was restored or adopted.
+class FolderReader {
+public:
+    explicit FolderReader(std::filesystem::path folder) : folder_{std::move(folder)} {}
+
+    /// Takes in what has become durable.
+    [[nodiscard]] ReadResult<void> look();
+    /// Looks, and then searches.
+    [[nodiscard]] ReadResult<Extent> find(const Search& search);
+    /// As MessageSource::read(), but it does not wait, and gives what was durable at the last look. The portion ends
+    /// with a whole round, however large that is.
+    [[nodiscard]] ReadResult<Portion> read(const Cursor& cursor, std::size_t bytes);
+
+    // As of the last look, which must have succeeded:
+    [[nodiscard]] Sequence end() const { return rounds_->last_sequence(); }
+    [[nodiscard]] Round last_round() const { return rounds_->last_round(); }
+    /// Whether no decided round was waiting for its sync. Then the next news is a write to output.txt.
+    [[nodiscard]] bool is_settled() const { return rounds_->is_settled(); }
+    /// All files of the output that were ever begun, the oldest first.
+    [[nodiscard]] const std::vector<OutputFile>& series() const { return rounds_->output().series(); }
+
+private:
+    [[nodiscard]] ReadResult<Portion> read_after(const Cursor& cursor, std::size_t bytes);
+    /// Checks that the ledger contains the cursor. @return it, with its ledger and hash as far as they are known
+    [[nodiscard]] ReadResult<Cursor> check(const Cursor& cursor);
+    [[nodiscard]] const OutputFile& file_of(Sequence sequence) const;
+    /// The entry of the round with this durable message; none: the index does not have it.
+    [[nodiscard]] Result<std::optional<IndexEntry>> round_of(Sequence sequence);
+    /// Reads into `loaded_` the round `first` and those after it, until they have `bytes` or one of them is not intact.
+    [[nodiscard]] Result<void> load(const IndexEntry& first, std::size_t bytes);
+    /// The error for a message that cannot be read, with all those after it that cannot either.
+    [[nodiscard]] ReadResult<Portion> explain(Sequence sequence, const std::optional<IndexEntry>& entry);
+    [[nodiscard]] Result<Sequence> next_readable(Sequence after);
+    /// The first message that begins at this byte of the output, or after it.
+    [[nodiscard]] Result<Sequence> find_by_offset(std::uint64_t offset);
+
+    std::filesystem::path folder_;
+    FileSystem files_;
+    std::optional<DurableRounds> rounds_;  ///< none: the folder is not open
+    std::vector<IndexEntry> entries_;
+    std::string text_;
+    std::vector<RoundText> loaded_;     ///< their text is in `text_`
+    std::optional<IndexEntry> latest_;  ///< the last round that was loaded; the next call usually continues there
+};
+
+}  // namespace anel

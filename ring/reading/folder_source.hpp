@@ -1,0 +1,31 @@
+// A data folder as a source of messages, for a reader that waits for new ones.
+#pragma once
+
+#include "common/file_watch.hpp"
+#include "ring/reading/folder_reader.hpp"
+
+namespace anel {
+
+/// The time between two looks while a round waits for its sync. Nothing tells a reader when a sync ends.
+inline constexpr std::chrono::milliseconds look_every{5};
+
+class FolderSource final : public MessageSource {
+public:
+    explicit FolderSource(const std::filesystem::path& folder) : folder_{folder}, reader_{folder} {}
+
+    [[nodiscard]] ReadResult<std::optional<Extent>> find(const Search& search, std::chrono::milliseconds wait) override;
+    [[nodiscard]] ReadResult<std::optional<Portion>> read(const Cursor& cursor, std::size_t bytes,
+                                                          std::chrono::milliseconds wait) override;
+    [[nodiscard]] const FolderReader& reader() const { return reader_; }
+
+private:
+    /// Waits until more may be durable.
+    void await_news(std::chrono::milliseconds wait);
+
+    std::filesystem::path folder_;
+    FolderReader reader_;
+    std::optional<FileWatch> writes_;  ///< made for the first wait: a user may have only few of these
+    std::chrono::milliseconds pause_ = look_every;
+};
+
+}  // namespace anel

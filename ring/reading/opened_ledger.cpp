@@ -1,0 +1,31 @@
+#include "ring/reading/opened_ledger.hpp"
+
+#include <fmt/format.h>
+
+#include "ring/ledger/check_start.hpp"
+
+namespace anel {
+
+Result<OpenedLedger> open_to_look(FileSystem& files, const std::filesystem::path& folder) {
+    auto folders = ANEL_TRY(open_folder_to_read(folder));
+    const bool inner = ANEL_TRY(open_inner_folders(folders));
+    auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, false)) : std::nullopt;
+    if (!file) {
+        // A container may have been given only this file, which is enough for tail.
+        if (is_mount(folders.data.get(), Output::name)) {
+            return unusable(fmt::format(
+                "{} is a mount of its own, and a reader needs the ledger too: mount the whole folder {} instead",
+                (folder / Output::name).string(), folder.string()));
+        }
+        ANEL_TRY(check_no_remains(files, folders));
+        return unusable(fmt::format("there is no ledger in {}", folder.string()));
+    }
+    ANEL_TRY(check_inner_folders(folders));
+    const auto boot = ANEL_TRY(this_boot());
+    auto mark = ANEL_TRY(newest_mark(files, folders, file->identity().id));
+    auto output = ANEL_TRY(Output::open(files, folders, false));
+    if (!output) return output_is_missing(folders);
+    return OpenedLedger{std::move(folders), std::move(*file), std::move(mark), std::move(*output), boot};
+}
+
+}  // namespace anel

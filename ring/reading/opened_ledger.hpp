@@ -1,0 +1,21 @@
+// A ledger that is opened for reading only, by readers, audits and backups. The ring may be running.
+#pragma once
+
+#include "ring/ledger/journal/kept_journal.hpp"
+#include "ring/ledger/output/output.hpp"
+
+namespace anel {
+
+struct OpenedLedger {
+    Folders folders;
+    LedgerFile file;
+    std::optional<CheckpointMark> mark;  ///< of the newest checkpoint, from before the output was opened
+    Output output;
+    BootId boot;
+    [[nodiscard]] LedgerView view(FileSystem& files) const { return {files, folders, file, boot}; }
+};
+
+/// `folder_unusable`: there is no ledger. `ledger_damaged`, `modified_externally`: a part of it is missing.
+[[nodiscard]] Result<OpenedLedger> open_to_look(FileSystem& files, const std::filesystem::path& folder);
+
+}  // namespace anel

@@ -1,0 +1,52 @@
+// The reader of the C++ library, driven by reader_test.py. Each line of standard input is a time-out in milliseconds,
+// and is answered by a line of JSON with what next() returned.
+// Usage: driven_reader FEEDS oldest|end|sequence|time|cursor VALUE [KEY_FILE]
+#include <iostream>
+#include <nlohmann/json.hpp>
+
+#include "client/options.hpp"
+#include "client/reader.hpp"
+#include "common/base64.hpp"
+
+namespace {
+
+using namespace anel::client;
+
+std::string in_base64(std::string_view bytes) {
+    std::string text;
+    anel::append_base64(text, bytes);
+    return text;
+}
+
+nlohmann::json next_of(Reader& reader, std::chrono::milliseconds timeout) {
+    const auto next = reader.next(timeout);
+    if (!next) {
+        const auto& [code, text, resume] = next.error();
+        return {{"unreadable", {code, text, resume ? nlohmann::json(resume->value) : nlohmann::json{}}}};
+    }
+    const auto& one = *next;
+    if (!one) return {{"trouble", reader.trouble()}};
+    return {{"trouble", reader.trouble()},
+            {"message",
+             {one->sequence.value, one->round.value, one->wall_us, one->container.value, in_base64(one->payload),
+              one->cursor, in_base64(one->client_id), one->client_sequence.value, one->timestamp}}};
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+    if (argc < 4) return 2;
+    ReaderOptions options{.feeds = parse_nodes(argv[1]).value()};
+    const std::string_view start = argv[2];
+    if (start == "end") options.start = from::End{};
+    if (start == "sequence") options.start = anel::Sequence{std::stoull(argv[3])};
+    if (start == "time") options.start = from::Time{std::stoll(argv[3])};
+    if (start == "cursor") options.start = from::Cursor{argv[3]};
+    if (argc > 4) options.key_file = argv[4];
+    auto reader = Reader::open(options);
+    std::cout << (reader ? "" : reader.error().text) << std::endl;
+    if (!reader) return 2;
+    for (std::int64_t timeout = 0; std::cin >> timeout;) {
+        std::cout << next_of(*reader, std::chrono::milliseconds{timeout}) << std::endl;
+    }
+}

@@ -1,0 +1,68 @@
+"""The three readers of the libraries, all with the face of `anel.Reader`, so that one test can be put to each."""
+
+import asyncio
+import base64
+import json
+import os
+import subprocess
+import sys
+from datetime import datetime, timedelta, timezone
+
+from harness import BINARIES, REPOSITORY
+
+sys.path.insert(0, str(REPOSITORY / "client" / "python"))
+
+import anel  # noqa: E402
+import anel.aio  # noqa: E402
+
+EPOCH = datetime.fromtimestamp(0, timezone.utc)
+MICROSECOND = timedelta(microseconds=1)
+
+
+class AsyncioReader:
+    def __init__(self, feeds, **options):
+        self.reader = anel.aio.Reader(feeds, **options)
+        self.close = self.reader.close
+
+    @property
+    def trouble(self):
+        return self.reader.trouble
+
+    def read(self, timeout):
+        return asyncio.run(self.reader.read(timeout))
+
+
+class CppReader:
+    """Runs driven_reader.cpp."""
+
+    def __init__(self, feeds, start="oldest", key=None):
+        if isinstance(start, datetime):
+            words = ["time", (start - EPOCH) // MICROSECOND]
+        else:
+            words = ["sequence" if isinstance(start, int) else start if start in ("oldest", "end") else "cursor", start]
+        command = [os.path.join(BINARIES, "driven_reader"), feeds, *words, *([key] if key else [])]
+        self.program = subprocess.Popen(map(str, command), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.trouble = ""
+        if why := self.program.stdout.readline().strip():
+            self.close()
+            raise ValueError(why)
+
+    def close(self):
+        self.program.kill()
+        self.program.communicate()
+
+    def read(self, timeout):
+        print(round(timeout * 1000), file=self.program.stdin, flush=True)
+        told = json.loads(self.program.stdout.readline())
+        if "unreadable" in told:
+            raise anel.Unreadable(*told["unreadable"])
+        self.trouble = told["trouble"]
+        if "message" not in told:
+            return None
+        sequence, number, wall_us, container, payload, cursor, client_id, *numbers = told["message"]
+        sender = [base64.b64decode(client_id).decode(errors="surrogateescape"), *numbers] if client_id else []
+        return anel.Message(sequence, number, EPOCH + wall_us * MICROSECOND, container, base64.b64decode(payload),
+                            cursor, *sender)
+
+
+READERS = (anel.Reader, AsyncioReader, CppReader)

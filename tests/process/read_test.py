@@ -1,0 +1,233 @@
+"""The options of `anel read` and `anel watch`, and what scripts need of them. Folder and feed give the same."""
+
+import datetime
+import json
+import os
+import pathlib
+import signal
+import tempfile
+
+from common import PATIENCE, free_ports, main, wait_until
+from parts.load import read_output
+from parts.reading import FORMATS, KnownRing, ReadingTest, json_rows, lines, numbered, run
+
+
+def time_of(row):
+    return datetime.datetime.fromisoformat(row["time"])
+
+
+class Options(ReadingTest):
+    """Sequences 1 to 12 are in two finished files, 13 and 14 in output.txt. No test changes that."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.began = datetime.datetime.now(datetime.UTC)
+        cls.classic, cls.jsonl = cls.rings = [cls.enterClassContext(KnownRing(one)) for one in FORMATS]
+        for ring in cls.rings:
+            ring.fill(2)
+
+    def check(self, options, first, last, command="read"):
+        for ring in self.rings:
+            self.assert_reads(ring, options, numbered(first, last), command)
+
+    def test_without_options_read_prints_the_text_of_all_files(self):
+        for ring in self.rings:
+            self.assertEqual(self.everywhere(ring), (0, read_output(ring), ""))
+
+    def test_a_sequence_or_a_range_chooses_messages_inside_rounds_and_across_files(self):
+        for text, first, last in (("1", 1, 1), ("6", 6, 6), ("14", 14, 14), ("4..13", 4, 13), ("12..", 12, 14),
+                                  ("15..", 1, 0)):
+            self.check(["--sequence", text], first, last)
+        self.check(["--sequence", "2..9"], 2, 9, command="watch")
+
+    def test_a_sequence_that_does_not_exist_yet_is_no_success(self):
+        for text, shown in ("15", []), ("13..20", numbered(13, 14)), ("17..", []):
+            self.assert_fails(self.everywhere(self.classic, "--raw", "--sequence", text), 1,
+                              "ends with sequence 14", shown)
+
+    def test_json_has_the_sequence_the_round_and_the_time_of_the_ring(self):
+        for ring in self.rings:
+            rows = json_rows(self.everywhere(ring, "--json")[1])
+            self.assertEqual([(row["sequence"], row["container"], row["message"].encode()) for row in rows],
+                             [(sequence, 0, text) for sequence, text in enumerate(numbered(1, 14), 1)])
+            rounds = [(row["round"], time_of(row)) for row in rows]
+            self.assertEqual(rounds[::2], rounds[1::2])
+            for numbers in zip(*rounds[::2]):
+                self.assertEqual(list(numbers), sorted(set(numbers)))
+            self.assertTrue(self.began <= rounds[0][1] <= rounds[-1][1] <= datetime.datetime.now(datetime.UTC))
+
+    def test_since_and_until_include_the_round_of_their_very_microsecond(self):
+        tick = datetime.timedelta(microseconds=1)
+        for ring in self.rings:
+            rows = json_rows(self.must("read", ring.data, "--json"))
+            early, late = time_of(rows[2]), time_of(rows[8])
+            for options, first, last in (
+                    (["--since", rows[2]["time"]], 3, 14), (["--since", (early + tick).isoformat()], 5, 14),
+                    (["--until", rows[8]["time"]], 1, 10), (["--until", (late - tick).isoformat()], 1, 8),
+                    (["--since", rows[12]["time"]], 13, 14), (["--until", rows[8]["time"], "-n", 3], 8, 10),
+                    (["--since", rows[2]["time"], "--until", rows[8]["time"], "--sequence", "1..7"], 3, 7)):
+                self.assert_reads(ring, options, numbered(first, last))
+            self.assert_reads(ring, ["--since", rows[2]["time"], "--until", rows[8]["time"]], numbered(3, 10), "watch")
+
+    def test_a_time_may_be_local_have_a_zone_or_count_back_from_now(self):
+        ring = self.classic
+        time = time_of(json_rows(self.must("read", ring.data, "--json"))[6])
+        local = time.astimezone(datetime.timezone(datetime.timedelta(hours=-3)))
+        for text in local.isoformat(), local.strftime("%Y-%m-%d %H:%M:%S.%f"):
+            self.assertEqual(self.must("read", ring.data, "--raw", "--since", text, env={"TZ": "BRT3"}),
+                             lines(numbered(7, 14)))
+        self.check(["--since", "-10h"], 1, 14)
+        self.check(["--until", "-10h"], 1, 0)
+        self.check(["--since", "2020-12-26 14:00"], 1, 14)
+        self.check(["--since", "2200-12-26 14:00"], 1, 0)
+
+    def test_n_gives_the_last_of_the_chosen_messages(self):
+        for count, first in (0, 15), (1, 14), (3, 12), (14, 1), (2**64 - 1, 1):
+            self.check(["-n", count], first, 14)
+        self.check(["-n", 3, "--sequence", "2..7"], 5, 7)
+        self.check(["-n", 9, "--until-end"], 6, 14, command="watch")
+
+    def test_count_and_rounds_end_a_read_and_a_watch_early(self):
+        for command in "read", "watch":
+            self.check(["--from", "start", "--count", 3], 1, 3, command)
+            self.check(["--from", "start", "--count", 0], 1, 0, command)
+            self.check(["--sequence", "4..", "--rounds", 3], 4, 8, command)
+            self.check(["--from", "start", "--rounds", 7], 1, 14, command)  # no round follows the last one
+
+    def test_an_offset_begins_with_the_first_message_at_or_after_that_byte(self):
+        for ring in self.rings:
+            output = read_output(ring)
+            eighth = output.index(self.must("read", ring.data, "--sequence", 8))
+            for offset, first in (0, 1), (eighth, 8), (eighth + 1, 9), (len(output), 15):
+                self.assert_reads(ring, ["--offset", offset], numbered(first, 14))
+            for command in "read", "watch":
+                self.assert_fails(self.everywhere(ring, "--offset", len(output) + 1, command=command), 2,
+                                  f"beyond the {len(output)} bytes")
+
+    def test_a_leading_zero_does_not_make_a_number_octal(self):
+        self.check(["--sequence", "010..012"], 10, 12)
+        self.check(["-n", "010"], 5, 14)
+        self.check(["--count", "010"], 1, 10)
+
+    def test_a_cursor_continues_after_its_message(self):
+        for ring in self.rings:
+            rows = json_rows(self.everywhere(ring, "--json", "--show-cursor")[1])
+            for sequence in 1, 6, 14:
+                self.assert_reads(ring, ["--cursor", rows[sequence - 1]["cursor"]], numbered(sequence + 1, 14))
+            self.assertEqual(json.loads(self.everywhere(ring, "--position", "--json")[1]),
+                             {"oldest": 1, "last": 14, "cursor": rows[-1]["cursor"]})
+
+    def test_runs_with_a_cursor_file_give_each_message_once_from_any_place(self):
+        for ring in self.rings:
+            options = ["--raw", "--count", 3, "--sequence", "2..", "--cursor-file", os.path.join(ring.folder, "cursor")]
+            self.assertEqual(b"".join(self.must("read", where, *options) for where in ring.places() * 3),
+                             lines(numbered(2, 14)))
+
+    def test_client_is_refused_where_lines_have_no_sender(self):
+        self.assert_fails(self.everywhere(self.classic, "--client", "writer"), 2, "classic.*jsonl")
+
+    def test_feeds_are_written_as_for_nodes(self):
+        port = int(self.classic.nodes[0].environment["ANEL_FEED_PORT"])
+        nobody, = free_ports(1)
+        for feeds in ([f"localhost:{port}"], [f"127.0.0.1:{port}..{port}"], [f"127.0.0.1:{nobody},127.0.0.1:{port}"],
+                      [f"127.0.0.1:{nobody}", f"127.0.0.1:{port}"]):
+            self.assertEqual(self.must("read", *feeds, "--raw", "-n", 1), b"message 14\n")
+        self.assert_fails(run("read", f"127.0.0.1:{nobody}"), 4, "no node answers")
+
+    def test_a_folder_that_does_not_exist_is_an_error_for_every_reader(self):
+        missing = os.path.join(self.classic.folder, "missing")
+        for words in ["read", missing], ["watch", missing], ["export", missing, self.classic.rows, "--follow"]:
+            self.assert_fails(run(*words), 2, "missing")
+        self.assert_fails(run("read", self.classic.folder), 2, "no ledger")
+
+    def test_a_wrong_option_gets_one_line(self):
+        for wrong in (["--sequence", "0"], ["--sequence", "5..4"], ["--sequence", "..4"], ["--sequence", "0x10"],
+                      ["--since", "2026-02-30"], ["--since", "-1m", "--until", "-2m"], ["--until", "3"], ["-n", "-1"],
+                      ["--count", "0x10"], ["--cursor", "5"], ["--from", "7"], ["--raw", "--json"],
+                      ["--from", "start", "-n", "2"], ["--cursor-file", os.path.join(self.classic.data, "output.txt")]):
+            self.assert_fails(run("read", self.classic.data, *wrong), 2, wrong[-2])
+
+
+class Scripts(ReadingTest):
+    def setUp(self):
+        self.ring = self.enterContext(KnownRing("jsonl"))
+        self.cursor = pathlib.Path(self.ring.folder, "cursor")
+
+    def write_more_than_a_pipe_holds(self):
+        messages = [b"%d " % number + b"x" * 1000 for number in range(1000)]
+        for first in range(0, len(messages), 200):
+            self.ring.write(messages[first:first + 200])
+        return messages
+
+    def test_client_chooses_by_a_pattern_also_among_the_last_messages(self):
+        for client_id in "orders/1", "mail", "orders/2", "mail", "mail":
+            self.ring.write([client_id.encode()] * 2, client_id)
+        self.assert_reads(self.ring, ["--client", "orders/*"], [b"orders/1"] * 2 + [b"orders/2"] * 2)
+        self.assert_reads(self.ring, ["--client", "orders/*", "-n", 3], [b"orders/1"] + [b"orders/2"] * 2)
+        self.assert_reads(self.ring, ["--client", "mail", "--count", 3], [b"mail"] * 3)
+        self.assert_reads(self.ring, ["--client", "orders"], [])
+
+    def test_watch_begins_at_the_end_follows_into_new_files_and_keeps_its_place_when_it_is_stopped(self):
+        for where in self.ring.places():
+            self.cursor.unlink(missing_ok=True)
+            self.ring.write([b"before"])
+            watch = self.start("watch", where, "--raw", "--cursor-file", self.cursor)
+            wait_until(self.cursor.exists, "it has begun")
+            for message in b"one", b"two":
+                self.ring.write([message])
+                self.assertEqual(watch.stdout.readline(), message + b"\n")
+                self.ring.rotate()
+            watch.send_signal(signal.SIGINT)
+            self.assertEqual((*watch.communicate(timeout=PATIENCE), watch.returncode), (b"", b"", 0))
+            self.ring.write([b"meanwhile"])
+            self.assertEqual(self.must("watch", where, "--raw", "--cursor-file", self.cursor, "--count", 1),
+                             b"meanwhile\n")
+
+    def test_watch_waits_for_the_first_start_of_a_ring_and_for_the_sequence_that_it_names(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-later-"))
+        watch = self.start("watch", folder, "--raw", "--sequence", "2..3")
+        self.assertIn(b"still trying", watch.stderr.readline())
+        with KnownRing(ANEL_DATA=folder) as ring:
+            for message in numbered(1, 4):
+                ring.write([message])
+            self.assertEqual((watch.communicate(timeout=PATIENCE)[0], watch.returncode), (lines(numbered(2, 3)), 0))
+
+    def test_read_ends_where_the_ledger_ended_at_its_start(self):
+        messages = self.write_more_than_a_pipe_holds()
+        readers = [self.start(*words, where, "--raw", bufsize=0) for where in self.ring.places()
+                   for words in (["read"], ["watch", "--from", "start", "--until-end"])]
+        begun = [reader.stdout.read(1) for reader in readers]
+        self.ring.write([b"later"])
+        for reader, first in zip(readers, begun):
+            self.assertTrue(first + reader.communicate(timeout=PATIENCE)[0] == lines(messages))
+            self.assertEqual(reader.returncode, 0)
+
+    def test_a_watch_on_a_quiet_ring_ends_when_its_pipe_is_closed(self):
+        self.ring.write([b"ready"])
+        for watch in [self.start("watch", where, "--raw", "-n", 1) for where in self.ring.places()]:
+            self.assertEqual(watch.stdout.readline(), b"ready\n")
+            watch.stdout.close()
+            self.assertEqual((watch.wait(PATIENCE), watch.stderr.read()), (-signal.SIGPIPE, b""))
+
+    def test_output_that_cannot_be_written_is_no_success_and_does_not_move_the_cursor(self):
+        full = self.enterContext(open("/dev/full", "wb"))
+        for write in lambda: self.ring.write([b"less than a buffer"]), self.write_more_than_a_pipe_holds:
+            write()
+            for words in ["read"], ["watch"], ["watch", "--help"]:
+                self.assertEqual(run(*words, self.ring.data, "--from", "start", "--cursor-file", self.cursor,
+                                     stdout=full),
+                                 (1, None, "anel: standard output cannot be written\n"))
+        self.assertTrue(self.must("read", self.ring.data, "--cursor-file", self.cursor) == read_output(self.ring))
+
+    def test_a_signal_before_the_end_is_no_success(self):
+        self.write_more_than_a_pipe_holds()
+        reader = self.start("read", self.ring.data)
+        reader.stdout.readline()
+        reader.terminate()
+        said = reader.communicate(timeout=PATIENCE)[1]
+        self.assertEqual(reader.returncode, 1)
+        self.assertRegex(said, b"stopped before the end|cannot be written")  # the signal may end a write
+
+
+if __name__ == "__main__":
+    main()

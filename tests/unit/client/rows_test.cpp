@@ -1,0 +1,81 @@
+// What `anel read` and `anel export` print for a message, and the times that they are given.
+#include "client/command/read/rows.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+#include "client/command/read/time_text.hpp"
+#include "common/utc_time.hpp"
+#include "ring/core/output_format.hpp"
+
+using namespace anel;
+using namespace anel::command;
+using namespace std::string_literals;
+
+BOOST_AUTO_TEST_SUITE(rows)
+
+namespace {
+
+constexpr WallTime noon = 1'798'286'400'000'000;  // 2026-12-26, in UTC
+
+/// The rows for round 2, in which container 1 took these messages of "tea", from sequence 7 on.
+std::string rows_of(const std::vector<std::string>& payloads, OutputFormat output, RowFormat format) {
+    const auto time = utc_text(noon + 250);
+    std::string text;
+    for (std::uint64_t at = 0; at < payloads.size(); ++at) {
+        append_message(text, output, {{1}, "tea", {3 + at}, {7 + at}, {2}, {9, payloads[at]}, time});
+    }
+    append_round_end(text, output);
+    std::string rows;
+    BOOST_REQUIRE(RowWriter{format}.append(rows, {{2}, noon + 250, 0, {7}, payloads.size(), text}));
+    return rows;
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(raw_rows_are_the_payloads_in_both_formats) {
+    for (const auto output : {OutputFormat::classic, OutputFormat::jsonl}) {
+        BOOST_TEST(rows_of({"a\\n\n", "", "\xff\0"s}, output, RowFormat::raw) == "a\\n\n\n\n\xff\0\n"s);
+        BOOST_TEST(rows_of({"a\n", ""}, output, RowFormat::nul) == "a\n\0\0"s);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(json_has_the_payload_itself_or_else_its_base64) {
+    BOOST_TEST(
+        rows_of({"C:\\tmp \"x\"", "\xff"}, OutputFormat::classic, RowFormat::json) ==
+        R"({"sequence":7,"round":2,"time":"2026-12-26T12:00:00.000250Z","container":1,"message":"C:\\tmp \"x\""})"
+        "\n"
+        R"({"sequence":8,"round":2,"time":"2026-12-26T12:00:00.000250Z","container":1,"message_base64":"/w=="})"
+        "\n");
+}
+
+BOOST_AUTO_TEST_CASE(csv_quotes_each_text_and_has_a_column_for_base64) {
+    BOOST_TEST(rows_of({"a \"b\",\nc", "", "\xff"}, OutputFormat::classic, RowFormat::csv) ==
+               "7,2,2026-12-26T12:00:00.000250Z,1,\"a \"\"b\"\",\nc\",\n"
+               "8,2,2026-12-26T12:00:00.000250Z,1,\"\",\n"
+               "9,2,2026-12-26T12:00:00.000250Z,1,,/w==\n");
+    BOOST_TEST(rows_of({"x"}, OutputFormat::jsonl, RowFormat::csv) ==
+               "7,2,2026-12-26T12:00:00.000250Z,1,\"tea\",,3,9,\"x\",\n");
+}
+
+BOOST_AUTO_TEST_CASE(a_round_with_other_text_than_messages_is_an_error_that_names_its_sequences) {
+    std::string rows;
+    const auto written = RowWriter{RowFormat::raw}.append(rows, {{2}, noon, 0, {7}, 2, "Container 1 \nMensagem: a\n"});
+    BOOST_REQUIRE(!written);
+    BOOST_TEST(written.error().text.starts_with("sequences 7 to 8 cannot be read"));
+    BOOST_TEST(written.error().resume.value == 9U);
+}
+
+BOOST_AUTO_TEST_CASE(times_are_read_with_their_zone_or_back_from_now) {
+    for (const auto* text : {"2026-12-26T12:00:00Z", "2026-12-26 12:00 UTC", "2026-12-26T09:00:00-03:00",
+                             "2026-12-26t17:30:00.000+0530"}) {
+        BOOST_TEST((parse_time(text, 0) == noon), text);
+    }
+    BOOST_TEST((parse_time(utc_text(noon + 250), 0) == noon + 250));
+    BOOST_TEST((parse_time("-10m", noon) == noon - 600'000'000));
+    BOOST_TEST((parse_time("-99999w", noon) == 1));
+    for (const auto* text : {"", "-", "10m", "-10", "2026-02-30", "2026-12-26 24:00", "14:00", "yesterday"}) {
+        BOOST_TEST(!parse_time(text, noon), text);
+    }
+}
+
+BOOST_AUTO_TEST_SUITE_END()

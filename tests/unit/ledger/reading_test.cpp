@@ -1,0 +1,311 @@
+// What a reader of a folder is given while nodes decide, sleep, rotate and trim, and while people remove, change and
+// restore files.
+#include <boost/test/unit_test.hpp>
+#include <fstream>
+#include <numeric>
+
+#include "ring/core/output_format.hpp"
+#include "ring/inspect/audit.hpp"
+#include "ring/inspect/backup.hpp"
+#include "ring/inspect/repair.hpp"
+#include "tests/unit/common/seed.hpp"
+#include "tests/unit/ledger/world/messages.hpp"
+#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/why.hpp"
+
+using namespace anel;
+using namespace anel::test;
+namespace fs = std::filesystem;
+
+BOOST_AUTO_TEST_SUITE(a_reader)
+
+namespace {
+
+using Sequences = std::vector<std::uint64_t>;
+
+std::string text_up_to(std::uint64_t round) {
+    std::string text;
+    for (std::uint64_t one = 1; one <= round; ++one) text += text_of(one);
+    return text;
+}
+
+Sequences from_to(std::uint64_t first, std::uint64_t last) {
+    Sequences all(last + 1 - first);
+    std::iota(all.begin(), all.end(), first);
+    return all;
+}
+
+/// Writes rounds with any number of messages and any time. A file has about `file_bytes`.
+class Writer {
+public:
+    explicit Writer(const fs::path& folder, std::uint64_t file_bytes = 0) {
+        LedgerOptions options;
+        options.folder = folder;
+        options.rotation.bytes = file_bytes;
+        ledger_ = must_open(options);
+        const auto tip = ledger_->read({0})->tip;
+        segment_ = must_grant(*ledger_, tip.epoch.value).segment;
+        end_ = {tip.round, tip.sequence, tip.wall_us, {}};
+    }
+    void add(std::uint64_t messages, WallTime time = 1000, std::string_view payload = "0123456789") {
+        RoundRecord record{end_.round.next(), end_.sequence.next(), messages, time, {}, {}};
+        for (std::uint64_t one = 0; one < messages; ++one) {
+            append_message(record.text, OutputFormat::classic, {{1}, "", {}, {}, {}, {0, payload}});
+        }
+        if (messages > 0) append_round_end(record.text, OutputFormat::classic);
+        const Sequence last{end_.sequence.value + messages};
+        const Session session{{7}, {1}, {last.value}, last, record.round, time, {}};
+        record.changes = {{"c", session, {}}};
+        if (const auto done = append(*ledger_, segment_, record); !done) {
+            BOOST_REQUIRE_MESSAGE(done.error().code == ErrorCode::output_full, why(done));
+            rotate(time);
+            must_append(*ledger_, segment_, record);
+        }
+        end_ = {record.round, last, time, {{"c", session}}};
+    }
+    void sync() { must_sync(*ledger_, segment_, end_.round.value); }
+    /// Afterwards only the index knows the rounds so far.
+    void trim() {
+        rotate(std::nullopt);
+        sync();
+        ledger_->checkpoint(end_);
+        ledger_->wait_for_checkpoint();
+    }
+
+private:
+    void rotate(std::optional<WallTime> new_file) {
+        segment_ = ledger_->rotate(segment_, end_.round, new_file).value();
+    }
+
+    std::unique_ptr<FileLedger> ledger_;
+    SegmentNumber segment_;
+    Snapshot end_;
+};
+
+/// Five files with three rounds of two messages each. The journal has none of them.
+struct FiveFiles {
+    FiveFiles() {
+        for (WallTime round = 1; round <= 15; ++round) writer.add(2, 1000 * round);
+        writer.trim();
+        BOOST_REQUIRE(fs::exists(file(4)) && !fs::exists(file(5)));
+    }
+    [[nodiscard]] fs::path file(std::uint64_t number) const { return folder.path() / finished_name(number); }
+    [[nodiscard]] Given read(const Selection& selection = {}) const { return read_from(folder.path(), selection); }
+
+    Folder folder;
+    Writer writer{folder.path(), 400};
+};
+
+void change_byte(const fs::path& file, std::streamoff at) {
+    std::fstream{file, std::ios::in | std::ios::out | std::ios::binary}.seekp(at).put('?');
+}
+
+void check_error(const Given& given, ReadFault fault, std::string_view begin, std::uint64_t resume) {
+    BOOST_REQUIRE(given.error);
+    BOOST_TEST(name_of(given.error->fault) == name_of(fault));
+    BOOST_TEST(given.error->text.starts_with(begin), given.error->text);
+    BOOST_TEST(given.error->resume.value == resume);
+}
+
+}  // namespace
+
+// The trap: a reader sees text that a power cut would take back.
+BOOST_AUTO_TEST_CASE(a_message_is_given_once_it_is_durable) {
+    const Folder folder;
+    auto ledger = must_open(options_for(folder));
+    FolderSource source{folder.path()};
+    BOOST_TEST(must_read(source) == "");
+    const auto grant = must_grant(*ledger, 0);
+    must_append(*ledger, grant.segment, make_round(1));
+    must_append(*ledger, grant.segment, make_round(2));
+    BOOST_TEST(must_read(source) == "");
+    must_sync(*ledger, grant.segment, 2);
+    must_append(*ledger, grant.segment, make_round(3));
+    BOOST_TEST(must_read(source) == text_up_to(2));
+}
+
+BOOST_AUTO_TEST_CASE(a_durable_round_that_its_holder_has_not_written_yet_comes_from_the_journal) {
+    const Folder folder;
+    auto ledger = must_open(options_for(folder));
+    const auto grant = must_grant(*ledger, 0);
+    must_append(*ledger, grant.segment, make_round(1));
+    BOOST_REQUIRE(ledger->write_record(grant.segment, make_round(2)).has_value());
+    BOOST_REQUIRE(ledger->decide(grant.segment, {2}).has_value());
+    must_sync(*ledger, grant.segment, 2);
+    BOOST_TEST(folder.output() == text_up_to(1));
+    BOOST_TEST(must_read(folder.path()) == text_up_to(2));
+}
+
+BOOST_AUTO_TEST_CASE(a_reader_follows_the_journal_from_segment_to_segment_and_over_trimmed_ones) {
+    const Folder folder;
+    auto ledger = must_open(options_for(folder));
+    FolderSource early{folder.path()};
+    auto grant = must_grant(*ledger, 0);
+    FolderSource sleeper{folder.path()};
+    BOOST_TEST(must_read(sleeper) == "");
+    for (std::uint64_t round = 1; round <= 4; ++round) {
+        must_append(*ledger, grant.segment, make_round(round));
+        grant = must_grant(*ledger, grant.epoch.value);
+        BOOST_TEST(must_read(early) == text_up_to(round));
+    }
+    must_append(*ledger, grant.segment, make_round(5));
+    must_sync(*ledger, grant.segment, 5);
+    must_checkpoint(*ledger, 5);
+    BOOST_REQUIRE(folder.numbers("journal").front() > 2);
+    BOOST_TEST(must_read(early) == text_up_to(5));
+    BOOST_TEST(must_read(sleeper) == text_up_to(5));
+    BOOST_TEST(must_read(folder.path()) == text_up_to(5));
+}
+
+BOOST_AUTO_TEST_CASE(after_a_restart_of_the_machine_the_journal_gives_what_the_output_has_lost) {
+    const Folder folder;
+    auto options = options_for(folder);
+    options.boot = boot('x');
+    {
+        auto ledger = must_open(options);
+        const auto grant = must_grant(*ledger, 0);
+        for (std::uint64_t round = 1; round <= 3; ++round) {
+            must_append(*ledger, grant.segment, make_round(round));
+            must_sync(*ledger, grant.segment, round);
+            if (round == 1) must_checkpoint(*ledger, 1);
+        }
+    }
+    fs::resize_file(folder.path() / "output.txt", text_up_to(1).size() + 3);
+    FolderSource source{folder.path()};
+    BOOST_TEST(must_read(source) == text_up_to(3));
+    auto ledger = must_open(options_for(folder));
+    const auto grant = must_grant(*ledger, 1);
+    must_append(*ledger, grant.segment, make_round(4));
+    must_sync(*ledger, grant.segment, 4);
+    BOOST_TEST(must_read(source) == text_up_to(4));
+}
+
+BOOST_AUTO_TEST_CASE(a_search_finds_what_a_scan_finds_even_if_clocks_went_back) {
+    ANEL_TELL_SEED();
+    testing::Dice dice{testing::seed()};
+    const Folder folder;
+    Writer writer{folder.path(), 2000};
+    std::vector<WallTime> times;  // of each message
+    WallTime now = 500;
+    for (int round = 1; round <= 150; ++round) {
+        now = dice.once_in(25) ? 1 + static_cast<WallTime>(dice.roll(1000)) : now + static_cast<WallTime>(dice.roll(9));
+        const auto messages = dice.roll(4);
+        writer.add(messages, now);
+        times.insert(times.end(), messages, now);
+        if (round == 50 || round == 120) writer.trim();
+    }
+    writer.sync();
+    FolderSource source{folder.path()};
+    for (int turn = 0; turn < 300; ++turn) {
+        const WallTime since = times[dice.roll(times.size())] - static_cast<WallTime>(dice.roll(2));
+        const Search search{dice.once_in(4) ? 0 : since,
+                            dice.once_in(4) ? 0 : since + 1 + static_cast<WallTime>(dice.roll(60))};
+        Sequences expected;
+        for (std::size_t at = 0; at < times.size(); ++at) {
+            if (!search.is_early(times[at]) && !search.is_late(times[at])) expected.push_back(at + 1);
+        }
+        BOOST_REQUIRE(read_from(source, {.search = search}).sequences == expected);
+        const std::uint64_t first = 1 + dice.roll(times.size());
+        const std::uint64_t last = first + dice.roll(times.size() + 1 - first);
+        BOOST_REQUIRE(read_from(source, {.start = Sequence{first}, .last = Sequence{last}}).sequences ==
+                      from_to(first, last));
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_removed_file_is_named_with_its_sequences_and_read_again_when_it_is_back, FiveFiles) {
+    FolderSource source{folder.path()};
+    BOOST_TEST(must_read(source) == folder.output());
+    const auto text = content_of(file(2));
+    fs::remove(file(2));
+    BOOST_TEST(read_from(source).sequences == from_to(1, 6));
+    check_error(read_from(source), ReadFault::removed, "sequences 7 to 12 cannot be read: output.000002.txt", 13);
+    BOOST_TEST(read({.start = Sequence{13}}).sequences == from_to(13, 30));
+    std::ofstream{file(2)} << text;
+    BOOST_TEST(read_from(source).sequences == from_to(1, 30));
+}
+
+BOOST_FIXTURE_TEST_CASE(removed_old_files_are_an_error_only_for_a_reader_that_asks_for_them, FiveFiles) {
+    const auto cursor = read({.last = Sequence{3}}).cursor;
+    fs::remove(file(1));
+    fs::remove(file(2));
+    BOOST_TEST(must_read(folder.path()) == folder.output());
+    check_error(read({.start = cursor}), ReadFault::removed, "sequences 4 to 12 cannot be read", 13);
+    check_error(read({.start = Sequence{12}}), ReadFault::removed, "sequence 12 cannot be read", 13);
+    check_error(read({.search = {.since = 2000}}), ReadFault::removed, "sequences 3 to 12 cannot be read", 13);
+    check_error(read({.search = {.until = 2000}}), ReadFault::removed, "sequences 1 to 12 cannot be read", 13);
+}
+
+BOOST_FIXTURE_TEST_CASE(changed_or_cut_text_is_named_with_the_sequences_of_its_rounds, FiveFiles) {
+    change_byte(file(1), 160);
+    BOOST_TEST(read().sequences == from_to(1, 2));
+    check_error(read(), ReadFault::damaged, "sequences 3 to 4 cannot be read: output.000001.txt", 5);
+    fs::resize_file(file(2), 150);
+    check_error(read({.start = Sequence{5}}), ReadFault::damaged, "sequences 9 to 12 cannot be read", 13);
+    fs::resize_file(folder.path() / "output.txt", 150);
+    check_error(read({.start = Sequence{13}}), ReadFault::damaged, "sequences 27 to 30 cannot be read: output.txt", 31);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_damaged_index_is_named_by_readers_and_by_the_audit, FiveFiles) {
+    change_byte(folder.path() / index_name(2), 56 + 9);
+    BOOST_TEST(read().sequences == from_to(1, 8));
+    check_error(read(), ReadFault::damaged, "sequences 9 to 10 cannot be read: .anel/index/2", 11);
+    check_error(read({.search = {.since = 5000}}), ReadFault::damaged, "sequences 9 to 10", 11);
+    BOOST_TEST(audit(folder.path())->difference.value_or("").starts_with(".anel/index/2 is damaged"));
+    fs::remove(folder.path() / index_name(2));
+    check_error(read(), ReadFault::damaged, "sequences 7 to 12 cannot be read: .anel/index/2", 13);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_backup_can_be_searched_as_the_original_can, FiveFiles) {
+    const Folder copy;
+    BOOST_REQUIRE(backup(folder.path(), copy.path()));
+    BOOST_TEST(read_from(copy.path(), {.search = {5000, 11'000}}).sequences == from_to(9, 22));
+}
+
+// The trap: the ledger has the same name and the same sequences as before, but other messages.
+BOOST_AUTO_TEST_CASE(a_cursor_from_a_history_that_was_taken_back_is_refused) {
+    const Folder folder;
+    const Folder snapshot;
+    const auto copy_over = [](const fs::path& from, const fs::path& to) {
+        fs::copy(from, to, fs::copy_options::recursive | fs::copy_options::overwrite_existing);
+    };
+    const auto write = [&](std::uint64_t messages, std::string_view payload) {
+        Writer writer{folder.path()};
+        writer.add(messages, 1000, payload);
+        writer.sync();
+    };
+    FolderSource source{folder.path()};
+    write(3, "kept");
+    const auto early = read_from(source).cursor;
+    copy_over(folder.path(), snapshot.path());
+    write(2, "lost");
+    const auto late = read_from(source).cursor;
+    for (const auto* part : {".anel/journal", ".anel/checkpoint"}) fs::remove_all(folder.path() / part);
+    copy_over(snapshot.path(), folder.path());
+    check_error(read_from(source, {.start = late}), ReadFault::other_history, "a backup or a snapshot", 0);
+    write(4, "anew");
+    check_error(read_from(source, {.start = late}), ReadFault::other_history, "a backup or a snapshot", 0);
+    BOOST_TEST(read_from(source, {.start = early}).sequences == from_to(4, 7));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_cursor_of_another_ledger_is_refused, FiveFiles) {
+    const FiveFiles other;
+    check_error(read({.start = other.read().cursor}), ReadFault::other_ledger, "the reader is at sequence 30", 0);
+}
+
+BOOST_AUTO_TEST_CASE(an_adoption_keeps_the_sequences_of_changed_text_and_names_those_that_are_lost) {
+    const Folder copy;
+    {
+        const FiveFiles original;
+        BOOST_REQUIRE(backup(original.folder.path(), copy.path()));
+    }
+    change_byte(copy.path() / finished_name(1), 25);   // in a payload
+    change_byte(copy.path() / finished_name(2), 127);  // where a message begins
+    const auto repaired = repair({.folder = copy.path(), .mode = RepairMode::adopt, .files = nullptr, .boot = {}});
+    BOOST_REQUIRE_MESSAGE(repaired.has_value(), why(repaired));
+    const auto given = read_from(copy.path());
+    BOOST_TEST(given.text.starts_with(content_of(copy.path() / finished_name(1))));
+    check_error(given, ReadFault::removed, "sequences 9 to 10 cannot be read: anel repair --adopt", 11);
+    BOOST_TEST(read_from(copy.path(), {.start = Sequence{11}}).sequences == from_to(11, 30));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
