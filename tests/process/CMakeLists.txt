@@ -1,5 +1,5 @@
 # Real nodes and commands on loopback. Each file says in its first line what it shows.
-foreach(name addresses clients configuration doctor export keys life outside periods read restart send
+foreach(name addresses clients configuration doctor exact export gaps keys life outside periods read restart send
              sequences terminal)
   anel_test(${name} SANITIZED)
 endforeach()
@@ -8,7 +8,7 @@ foreach(name admission feed hostile http)
 endforeach()
 
 # These take long, or need root.
-foreach(name disk fencing full_disk namespaces no_ipv6 real_input rotation)
+foreach(name disk fencing full_disk namespaces no_ipv6 real_input removal rotation slow_reading)
   anel_test(${name} TIER full SANITIZED)
 endforeach()
 foreach(name journal names)

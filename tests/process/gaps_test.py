@@ -1,0 +1,243 @@
+"""No reader leaves a message out in silence. It says in one line which sequences it cannot give and how to go on, and
+ends with 1. The index, by which it finds them, belongs to backup, verify and repair."""
+
+import json
+import os
+import pathlib
+import shutil
+
+from common import PATIENCE, main
+from parts.reading import (FORMATS, KnownRing, ReadingTest, change, exported, json_rows, lines, numbered, payload_of,
+                           run)
+
+
+class Gaps(ReadingTest):
+    def assert_gap(self, ring, first, last, end, why):
+        """Readers stop before the sequences from `first` to `last`, and the way that they name leads to the `end`."""
+        told = rf"sequences {first} to {last} cannot be read: {why}.*use --sequence {last + 1}\.\."
+        for command in "read", "watch":
+            self.assert_fails(self.everywhere(ring, "--raw", "--sequence", "1..", command=command), 1, told,
+                              numbered(1, first - 1))
+        self.assert_reads(ring, ["--sequence", f"{last + 1}.."], numbered(last + 1, end))
+
+    def test_a_damaged_line_stops_readers_and_export_at_its_round(self):
+        for output_format in FORMATS:
+            ring = self.filled(3, output_format)
+            change(ring.file(2), b"message 10", b"massage")
+            self.assert_gap(ring, 9, 10, 20, "output.000002.txt was changed")
+            self.assert_fails(run("export", ring.data, ring.rows), 1,
+                              "sequences 9 to 10 cannot be read.*make an empty file .*/output.000002.jsonl",
+                              [b"output.000001.jsonl: 6 rows"])
+            self.assertEqual(os.listdir(ring.rows), ["output.000001.jsonl"])
+            (ring.rows / "output.000002.jsonl").touch()
+            self.must("export", ring.data, ring.rows)
+            self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(1, 6) + numbered(13, 18))
+            code, out, said = run("verify", ring.data)
+            self.assertEqual(code, 1)
+            self.assertIn("sequences 9 to 10 cannot be read", out.decode() + said)
+            os.truncate(ring.file(2), 20)
+            self.assert_gap(ring, 7, 12, 20, "output.000002.txt was changed or cut")
+
+    def test_damage_in_text_that_the_journal_still_has_is_named_and_repair_mends_it(self):
+        ring = self.filled(0)
+        ring.write(numbered(3, 4))
+        ring.write(numbered(5, 6))
+        ring.stop()
+        change(os.path.join(ring.data, "output.txt"), b"Mensagem: message 3", b"rubbish\n")
+        self.assert_gap(ring, 3, 4, 6, "output.txt was changed")
+        self.must("repair", ring.data)
+        self.assert_reads(ring, [], numbered(1, 6))
+
+    def test_after_repair_has_accepted_changed_text_readers_give_what_still_is_messages_and_name_the_rest(self):
+        for output_format in FORMATS:
+            ring = self.filled(2, output_format)
+            ring.stop()
+            change(ring.file(1), b"message 3", b"massage")
+            change(ring.file(2), b"message 9", b"\n\n")
+            self.must("repair", "--adopt", ring.data)
+            ring.start()
+            self.assert_fails(self.everywhere(ring, "--raw"), 1, r"sequences 9 to 10 .*adopt.*--sequence 11\.\.",
+                              [*numbered(1, 2), b"massage 3", *numbered(4, 8)])
+            self.assert_reads(ring, ["--sequence", "11.."], numbered(11, 14))
+
+    def test_readers_say_that_they_leave_out_text_that_was_there_before_the_ledger(self):
+        ring = self.enterContext(KnownRing())
+        ring.stop()
+        shutil.rmtree(os.path.join(ring.data, ".anel"))
+        pathlib.Path(ring.data, "output.txt").write_bytes(b"older text\n")
+        self.must("repair", "--adopt", ring.data)
+        ring.start()
+        ring.write(numbered(1, 2))
+        ring.rotate()
+        self.assert_fails(self.everywhere(ring, "--raw"), 0, "11 bytes of the output are not shown", numbered(1, 2))
+        self.assert_fails(run("export", ring.data, ring.rows), 0, "left out: 11 bytes",
+                          [b"output.000001.jsonl: 2 rows"])
+
+    def test_a_place_in_a_removed_file_is_an_error_but_the_oldest_message_is_not(self):
+        ring = self.filled(3)
+        third = json_rows(self.must("read", ring.data, "--json", "--show-cursor"))[2]
+        cursor = pathlib.Path(ring.folder, "cursor")
+        self.must("read", ring.data, "--count", 12, "--cursor-file", cursor)
+        for number in 1, 2:
+            ring.file(number).unlink()
+        self.assert_gap(ring, 1, 12, 20, "output.000001.txt to output.000002.txt is not there")
+        for place in (["--cursor", third["cursor"]], ["--since", third["time"]], ["--until", third["time"]],
+                      ["--offset", 0], ["--offset", 30]):
+            self.assert_fails(self.everywhere(ring, *place), 1, r"to 12 cannot be read.*--sequence 13\.\.")
+        for options in [], ["-n", 100], ["--cursor", cursor.read_text().strip()]:
+            self.assert_reads(ring, options, numbered(13, 20))
+        self.assertEqual(self.everywhere(ring, "--position")[1].split()[:2], [b"13", b"20"])
+        self.must("export", ring.data, ring.rows)
+        self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(13, 18))
+
+    def test_a_file_that_is_missing_between_others_stops_readers_and_export_until_it_is_put_back(self):
+        ring = self.filled(3)
+        aside = shutil.move(ring.file(2), ring.folder)
+        self.assert_gap(ring, 7, 12, 20, "output.000002.txt is not there")
+        cursor = os.path.join(ring.folder, "cursor")
+        self.assert_fails(run("read", ring.data, "--raw", "--cursor-file", cursor), 1,
+                          f"sequences 7 to 12 .*remove {cursor} and use", numbered(1, 6))
+        self.assert_fails(run("export", ring.data, ring.rows), 1, "sequences 7 to 12", [b"output.000001.jsonl: 6 rows"])
+        ring.file(1).unlink()  # now the second one is no hole, but this target still needs it
+        self.assert_fails(run("export", ring.data, ring.rows), 1, "sequences 7 to 12")
+        shutil.copy(aside, ring.data)
+        self.assertEqual(self.must("read", ring.feed(0), "--raw", "--cursor-file", cursor), lines(numbered(7, 20)))
+        self.must("export", ring.data, ring.rows)
+        self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(1, 18))
+
+
+class Histories(ReadingTest):
+    def cursor_of(self, ring):
+        return json.loads(self.must("read", ring.data, "--position", "--json"))["cursor"]
+
+    def assert_refused(self, ring, cursor, why):
+        for command in "read", "watch":
+            self.assert_fails(self.everywhere(ring, "--cursor", cursor, command=command), 1, f"{why}.*To go on")
+
+    def test_a_cursor_and_a_target_of_another_ledger_are_refused_though_the_messages_are_the_same(self):
+        ring, other = self.filled(1), self.filled(2)
+        self.assert_refused(other, self.cursor_of(ring), "sequence 8 of ledger .*another ring")
+        self.must("export", ring.data, ring.rows)
+        self.assert_fails(run("export", other.data, ring.rows), 1, "from sequence 1 on.*name a new folder")
+        self.assertEqual(os.listdir(ring.rows), ["output.000001.jsonl"])
+
+    def go_back_in_time(self, ring, restore):
+        """Readers have read sequences 9 and 10. Then `restore` takes those back, and other messages get the numbers."""
+        kept = self.cursor_of(ring)
+        ring.start()
+        ring.write(numbered(9, 10))
+        ring.rotate()
+        taken_back = self.cursor_of(ring)
+        self.must("export", ring.data, ring.rows)
+        watches = [self.start("watch", where, "--raw", "-n", 1) for where in ring.places()]
+        for watch in watches:
+            self.assertEqual(watch.stdout.readline(), b"message 10\n")
+        ring.stop()
+        restore()
+        ring.start()
+        self.assert_refused(ring, taken_back, "(restored|adopt)")
+        self.assert_fails(run("export", ring.data, ring.rows), 1, "from sequence 7 on.*name a new folder")
+        ring.write(numbered(9, 12))
+        ring.rotate()
+        self.assert_refused(ring, taken_back, "sequence 10")
+        self.assert_fails(run("export", ring.data, ring.rows), 1, "from sequence 7 on.*name a new folder")
+        for watch in watches:
+            self.assertEqual((watch.communicate(timeout=PATIENCE)[0], watch.returncode), (b"", 1))
+        self.assert_reads(ring, [], numbered(1, 12))
+        return kept
+
+    def test_a_cursor_and_a_target_are_refused_after_a_backup_was_restored_under_the_same_name(self):
+        ring = self.filled(1)
+        ring.stop()
+        backup = os.path.join(ring.folder, "backup")
+        self.must("backup", ring.data, backup)
+
+        def restore():
+            shutil.rmtree(ring.data)
+            os.rename(backup, ring.data)
+            self.must("repair", "--adopt", ring.data)
+        self.go_back_in_time(ring, restore)
+
+    def test_a_cursor_and_a_target_are_refused_after_a_snapshot_was_restored_and_an_older_cursor_is_not(self):
+        """A snapshot brings back the same files with their old bytes, so the ledger keeps its id."""
+        ring = self.filled(1, "jsonl")
+        ring.stop()
+        files = {}
+        for number, path in enumerate(path for path in pathlib.Path(ring.data).rglob("*") if path.is_file()):
+            files[path] = pathlib.Path(ring.folder, f"snapshot.{number}"), path.read_bytes()
+            os.link(path, files[path][0])
+
+        def restore():
+            for path in list(pathlib.Path(ring.data).rglob("*")):
+                if path.is_file():
+                    path.unlink()
+            for path, (same_file, old_bytes) in files.items():
+                same_file.write_bytes(old_bytes)
+                same_file.rename(path)
+        kept = self.go_back_in_time(ring, restore)
+        self.assert_reads(ring, ["--cursor", kept], numbered(9, 12))
+
+
+class Index(ReadingTest):
+    def assert_verify_names(self, ring, what):
+        code, out, said = run("verify", ring.data)
+        self.assertEqual(code, 1, out)
+        self.assertIn(what, out.decode() + said)
+
+    def test_a_backup_has_the_same_sequences_and_times_before_and_after_its_adoption(self):
+        ring = self.filled(2)
+        rows = self.must("read", ring.data, "--json")
+        with KnownRing() as copy:
+            copy.stop()
+            shutil.rmtree(copy.data)
+            self.must("backup", ring.data, copy.data)
+            self.assertEqual(self.must("read", copy.data, "--json"), rows)
+            self.must("repair", "--adopt", copy.data)
+            self.assertEqual(self.must("read", copy.data, "--json"), rows)
+            copy.start()
+            copy.write(numbered(15, 16))
+            copy.rotate()
+            self.assert_reads(copy, ["--since", json_rows(rows)[8]["time"]], numbered(9, 16))
+            self.must("verify", copy.data)
+
+    def test_a_lost_index_is_named_by_readers_verify_and_backup_and_the_one_of_a_backup_mends_it(self):
+        ring = self.filled(2)
+        backup = pathlib.Path(ring.folder, "backup")
+        self.must("backup", ring.data, backup)
+        ring.index(2).unlink()
+        self.assert_fails(self.everywhere(ring, "--raw"), 1, r"sequences 7 to 12 .*index/2.*--sequence 13\.\.",
+                          numbered(1, 6))
+        self.assert_verify_names(ring, ".anel/index/2 is damaged or missing")
+        self.assertEqual(run("backup", ring.data, os.path.join(ring.folder, "second"))[0], 1)
+        ring.write(numbered(15, 16))
+        shutil.copy(backup / ".anel/index/2", ring.index(2))
+        self.assert_reads(ring, [], numbered(1, 16))
+        self.must("verify", ring.data)
+
+    def test_repair_rewrites_the_index_of_rounds_that_the_journal_has(self):
+        ring = self.enterContext(KnownRing(ANEL_SEGMENT_BYTES="65536"))  # a checkpoint every few rounds
+        messages = []
+        while not ring.index(1).exists() or not os.listdir(os.path.join(ring.data, ".anel", "checkpoint")):
+            messages.append(b"%d" % len(messages))
+            ring.write(messages[-1:])
+        ring.stop()
+        ring.index(1).unlink()
+        self.assert_verify_names(ring, ".anel/index/1")
+        self.assertIn(b"rewritten from the journal: .anel/index/1", self.must("repair", ring.data))
+        self.assert_reads(ring, [], messages)
+        self.must("verify", ring.data)
+
+    def test_after_repair_has_accepted_a_damaged_index_readers_are_still_told_of_the_gap(self):
+        ring = self.filled(2)
+        ring.stop()
+        ring.index(1).write_bytes(b"rubbish" * 1000)
+        self.assertEqual(run("repair", ring.data)[0], 1)
+        self.must("repair", "--adopt", ring.data)
+        ring.start()
+        self.must("verify", ring.data)
+        self.assert_fails(self.everywhere(ring, "--raw"), 1, r"sequences 1 to 6 .*adopt.*--sequence 7\.\.")
+        self.assert_reads(ring, ["--sequence", "7.."], numbered(7, 14))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,180 @@
+"""A finished file that goes away is a removed file, whenever it goes and whoever is looking. One that is put back is
+served again."""
+
+import os
+import pathlib
+import shutil
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+from common import PATIENCE, main, wait_until
+from parts.load import Load
+from parts.readers import RingWithFeeds
+from parts.reading import ReadingTest, exported, held_at_open, lines, numbered, payload_of, run
+
+
+class Removal(ReadingTest):
+    def removed_during(self, ring, words, at, removed):
+        """Runs a command, and removes the oldest files just when it opens file `at`. @return as run()"""
+        with held_at_open(ring.file(at)) as wait_for_it:
+            command = self.start(*words)
+            wait_for_it()
+            for number in range(1, removed + 1):
+                ring.file(number).unlink()
+        out, said = command.communicate(timeout=PATIENCE)
+        return command.returncode, out, said.decode()
+
+    def each_moment(self):
+        """Gives a ring with four finished files, the file to stop at, and the number of files to remove."""
+        ring = self.filled(4)
+        texts = {number: ring.file(number).read_bytes() for number in range(1, 5)}
+        for at in texts:
+            for removed in texts:
+                yield ring, at, removed
+                for number in range(1, removed + 1):
+                    ring.file(number).write_bytes(texts[number])
+
+    def test_verify_is_content_whenever_the_oldest_files_are_removed(self):
+        for ring, at, removed in self.each_moment():
+            result = self.removed_during(ring, ["verify", ring.data], at, removed)
+            self.assertEqual(result[0], 0, (at, removed, result))
+
+    def test_a_backup_is_whole_and_begins_later_whenever_the_oldest_files_are_removed(self):
+        for ring, at, removed in self.each_moment():
+            copy = os.path.join(ring.folder, f"copy.{at}.{removed}")
+            result = self.removed_during(ring, ["backup", ring.data, copy], at, removed)
+            self.assertEqual(result[0], 0, (at, removed, result))
+            self.must("repair", "--adopt", copy)
+            self.must("verify", copy)
+            self.assertIn(self.must("read", copy, "--raw"),
+                          [lines(numbered(6 * gone + 1, 26)) for gone in range(removed + 1)])
+
+    def test_read_and_export_name_the_files_that_are_removed_ahead_of_them(self):
+        for ring, at, removed in self.each_moment():
+            aside = {number: ring.file(number).read_bytes() for number in range(1, removed + 1)}
+            target = os.path.join(ring.folder, f"rows.{at}.{removed}")
+            for words in ["read", ring.data, "--raw"], ["read", ring.feed(0), "--raw"], ["export", ring.data, target]:
+                for number, text in aside.items():
+                    ring.file(number).write_bytes(text)
+                code, out, said = self.removed_during(ring, words, at, removed)
+                given = out if words[0] == "read" else lines(map(payload_of, exported(target)))
+                if removed > at:
+                    self.assert_fails((code, given, said), 1,
+                                      f"sequences {6 * at + 1} to {6 * removed} cannot be read.* is not there",
+                                      numbered(1, 6 * at))
+                else:
+                    self.assertEqual((code, given), (0, lines(numbered(1, 26 if words[0] == "read" else 24))), said)
+
+    def test_a_node_goes_on_when_files_are_removed_just_as_its_checkpoint_reads_them(self):
+        ring = self.filled(3)
+        with held_at_open(ring.file(1)) as wait_for_it:
+            self.must("rotate", "--nodes", ring.addresses())
+            wait_for_it()
+            for number in 1, 2:
+                ring.file(number).unlink()
+            ring.write(numbered(21, 22))
+        ring.rotate()
+        self.assert_reads(ring, [], numbered(13, 22))
+        self.must("verify", ring.data)
+
+    def test_a_node_starts_and_writes_whichever_finished_files_are_missing(self):
+        ring = self.filled(3)
+        end = 20
+        for number in 2, 4, 1, 3:  # one in the middle, the newest, the oldest
+            ring.nodes[0].kill()
+            ring.start()
+            ring.write(numbered(end + 1, end := end + 2))
+            self.must("rotate", "--nodes", ring.addresses())
+            ring.nodes[0].kill()
+            ring.file(number).unlink()
+            ring.start()
+            ring.write(numbered(end + 1, end := end + 2))
+            self.assert_reads(ring, ["-n", 2], numbered(end - 1, end))
+        ring.rotate()
+        self.must("verify", ring.data)
+
+    def test_a_file_that_is_put_back_slowly_harms_nobody_and_is_served_when_it_is_whole(self):
+        ring = self.filled(3)
+        texts = {number: ring.file(number).read_bytes() for number in (2, 1)}
+        for number in texts:
+            ring.file(number).unlink()
+        export = self.start("export", ring.data, ring.rows, "--follow")
+        self.assertEqual(export.stdout.readline(), b"output.000003.jsonl: 6 rows\n")
+        end = 20
+        for number, text in texts.items():
+            with open(ring.file(number), "wb", buffering=0) as copy:
+                for part in b"", text[:100], text[100:-1]:
+                    copy.write(part)
+                    ring.nodes[0].kill()
+                    ring.start()
+                    ring.write(numbered(end + 1, end := end + 2))
+                    ring.rotate()
+                    code, _, said = self.everywhere(ring, "--sequence", 6 * number)
+                    self.assert_fails((code, b"", said), 1, f"{6 * number} cannot be read")
+                copy.write(text[-1:])
+            self.assert_reads(ring, [], numbered(6 * number - 5, end))
+        self.must("verify", ring.data)
+        wait_until(lambda: export.poll() is not None or len(exported(ring.rows)) == end, "all files are exported")
+        self.assertIsNone(export.poll(), export.poll() and export.stderr.read())
+
+    def test_verify_names_a_hole_and_a_backup_with_that_hole_can_be_restored(self):
+        ring = self.filled(3)
+        copy = pathlib.Path(ring.folder, "copy")
+        away = ring.file(2).rename(pathlib.Path(ring.folder, "away"))
+        code, out, said = run("verify", ring.data)
+        self.assert_fails((code, b"", said), 1, "output.000002.txt is missing between others")
+        self.assertNotIn(b"oldest", out)
+        self.must("backup", ring.data, copy)
+        self.must("repair", "--adopt", copy)
+        away.rename(copy / ring.file(2).name)
+        self.must("verify", copy)
+        self.assertEqual(self.must("read", copy), b"".join(path.read_bytes() for path in sorted(copy.glob("output*"))))
+        ring.file(1).unlink()
+        self.assertIn(b"removed: the 2 oldest", self.must("verify", ring.data))
+
+    def test_a_busy_ring_and_all_who_look_at_it_go_on_while_each_file_is_removed_soon_after_its_end(self):
+        ring = RingWithFeeds(3, settings={"ANEL_OUTPUT_BYTES": "5000", "ANEL_OUTPUT_SECONDS_MIN": "0"})
+        with ring, Load(ring, on_demand=True) as load, ThreadPoolExecutor() as pool:
+            ring.wait_healthy()
+            load.start_everywhere([0, 1, 2], filler=200)
+            ending = threading.Event()
+            kept = 0  # how many finished files stay
+
+            def remove_oldest():
+                while not ending.wait(0.003):
+                    for path in sorted(pathlib.Path(ring.data).glob("output.0*.txt"))[:-kept or None]:
+                        path.unlink()
+            remover = pool.submit(remove_oldest)
+            try:
+                for turn, look in enumerate([self.verify, self.back_up, self.read] * 6):
+                    kept = turn // 3 % 3
+                    pushing = pool.submit(load.wait_acks, 60)
+                    while not pushing.done():
+                        look(ring, os.path.join(ring.folder, "target"))
+                    pushing.result()
+            finally:
+                ending.set()
+            remover.result()
+            load.finish()
+            self.assertEqual([node.exit_code for node in ring.nodes], [None] * 3)
+            self.must("verify", ring.data)
+
+    def verify(self, ring, _):
+        self.must("verify", ring.data)
+
+    def back_up(self, ring, target):
+        self.must("backup", ring.data, target)
+        self.must("repair", "--adopt", target)
+        self.must("verify", target)
+        shutil.rmtree(target)
+
+    def read(self, ring, target):
+        for words in ["read", ring.data], ["read", ring.feed(0)], ["export", ring.data, target]:
+            code, _, said = run(*words)
+            if code != 0:  # the next file was removed before it got there
+                self.assert_fails((code, b"", said), 1, "is not there")
+        shutil.rmtree(target)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,83 @@
+"""Readers and time: they show nothing before it is durable, and tell a person how far long work has come."""
+
+import contextlib
+import os
+import pathlib
+import time
+
+from common import PATIENCE, free_ports, is_stopped, main, wait_until
+from parts.http_ring import HttpRing
+from parts.load import arm, read_output
+from parts.reading import KnownRing, ReadingTest, held_at_open
+
+LONG_WORK_S = 2.5
+
+
+def all_of(screen):
+    """What a terminal has shown, once nobody has its other end."""
+    shown = b""
+    with contextlib.suppress(OSError):
+        while part := screen.read(1000):
+            shown += part
+    return shown
+
+
+def waiting_for_leases():
+    """Process ids."""
+    rows = map(str.split, pathlib.Path("/proc/locks").read_text(encoding="ascii").splitlines())
+    return {int(row[5]) for row in rows if row[1:4] == ["->", "LEASE", "BREAKER"]}
+
+
+class Slow(ReadingTest):
+    def test_a_message_in_the_file_is_not_shown_before_its_sync(self):
+        for killed in False, True:
+            ring = self.enterContext(KnownRing())
+            node = ring.nodes[0]
+            arm(ring, 0, "segment.sync=stop@2")  # the first round has the client's hello
+            ring.wait_healthy()
+            watch = self.start("watch", ring.data, "--raw", "--sequence", 1)
+            self.start("send", "--nodes", ring.addresses(), "--retry-for", PATIENCE, "pay")
+            wait_until(lambda: is_stopped(node), "the node is about to sync")
+            self.assertIn(b"pay", read_output(ring))
+            self.assertEqual(self.must("read", ring.data), b"")
+            self.assertIsNone(watch.poll())
+            if killed:
+                arm(ring, 0, "")
+            node.resume()
+            self.assertEqual(watch.communicate(timeout=PATIENCE)[0], b"pay\n")
+
+    def test_a_watch_tries_another_node_when_one_has_long_had_nothing_new(self):
+        """On several machines, that one may be cut off from the others."""
+        ring = HttpRing(2)
+        ports = free_ports(2)
+        for node, port in zip(ring.nodes, ports):
+            node.environment["ANEL_FEED_PORT"] = str(port)
+        with ring:
+            ring.wait_healthy()
+            self.start("watch", *(f"127.0.0.1:{port}" for port in ports))
+            for node in 1, 0:
+                wait_until(lambda: ring.metrics(node)["anel_feed_waiting"] == 1, f"it waits at node {node}")
+
+    def test_long_work_shows_a_progress_line_on_a_terminal_only_and_removes_it(self):
+        ring = self.filled(2)
+        ring.rotate()  # so that export has nothing else to say
+        ring.stop()
+        commands = []
+        with held_at_open(ring.file(2)):
+            for name in "read", "verify", "export", "backup":
+                targets = [[os.path.join(ring.folder, name + end)] if name in ("export", "backup") else []
+                           for end in (".shown", ".piped")]
+                screen, terminal = (self.enterContext(open(end, "rb", buffering=0)) for end in os.openpty())
+                commands.append((name, screen, self.start(name, ring.data, *targets[0], stderr=terminal),
+                                 self.start(name, ring.data, *targets[1])))
+                terminal.close()
+            wait_until(lambda: {shown.pid for _, _, shown, _ in commands} <= waiting_for_leases(),
+                       "all wait for the file")
+            time.sleep(LONG_WORK_S)
+        for name, screen, shown, piped in commands:
+            self.assertRegex(all_of(screen).decode(), rf"\A(\r\x1b\[Kanel {name}: [\w.]+, \d+ %|\r\x1b\[K)+(?<=K)\Z")
+            self.assertEqual((shown.wait(PATIENCE), piped.wait(PATIENCE), piped.stderr.read()), (0, 0, b""))
+
+
+if __name__ == "__main__":
+    main()
