@@ -52,6 +52,21 @@ def disk_share(results, size):
     return Must(f"{size // rows.KIB} KiB: share of the disk's append bandwidth", share, None, None, 50, True, "%")
 
 
+def reading_ratios(figures):
+    """[(what, its value, the most that it may be)] for the figures of one format. They hold on any machine.
+
+    An output of ten times the size leaves room for noise, and for the journal, which is read from its last checkpoint.
+    """
+    tenth = figures["tenth"]
+    growth = {key: figures[key] / tenth[key] for key in tenth}
+    return [("by sequence, % of the time of grep", 100 * figures["by_sequence_ms"] / figures["grep_ms"], 100 / 30),
+            ("by time, % of the time of grep", 100 * figures["by_time_ms"] / figures["grep_ms"], 100 / 30),
+            ("all text, times the time of cat", figures["cat_mb_s"] / figures["text_mb_s"], 2),
+            ("by sequence, times that at a tenth of the size", growth["by_sequence_ms"], 1.5),
+            ("by time, times that at a tenth of the size", growth["by_time_ms"], 1.5),
+            ("memory, MiB more than at a tenth of the size", max(0, figures["reader_mib"] - tenth["reader_mib"]), 8)]
+
+
 def all_musts(results):
     rate = "messages_per_second"
     latency = ("anel-latency", "client_at_node_0"), ("anel-latency", "client_where_the_token_never_rests")

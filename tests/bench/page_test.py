@@ -9,6 +9,7 @@ import xml.dom.minidom
 import musts
 import page
 import pictures
+import reading
 import rows
 import tables
 from results import Results
@@ -57,6 +58,21 @@ class Musts(unittest.TestCase):
         self.assertEqual(self.verdicts(results)["100 B against the plain pipeline"], "FAIL")
         results.put("pipeline-100", [{"messages_per_second": rate} for rate in (1, 3_900_000, 9_000_000)])
         self.assertEqual(self.verdicts(results)["100 B against the plain pipeline"], "PASS")
+
+    def test_a_reader_that_is_slow_or_grows_in_one_format_fails_just_that_row(self):
+        def failing(**changed):
+            small = {"by_sequence_ms": 10, "by_time_ms": 10, "reader_mib": 12}
+            good = {**small, "tenth": small, "gigabytes": 1, "grep_ms": 330, "cat_mb_s": 1000, "text_mb_s": 500,
+                    "raw_mb_s": 350, "json_mb_s": 175, "csv_mb_s": 70}
+            results = made_up(1000)
+            for row, figures in zip(reading.rows(1), (good, good | changed)):
+                results.put(row.name, [figures])
+            return [line.split("|")[1].strip() for line in tables.reading_table(results).split("\n") if "FAIL" in line]
+        self.assertEqual(failing(), [])
+        self.assertEqual(failing(by_time_ms=12), ["by time, % of the time of grep"])
+        self.assertEqual(failing(text_mb_s=499), ["all text, times the time of cat"])
+        self.assertEqual(failing(raw_mb_s=349), ["`anel read --raw`, MB/s"])
+        self.assertEqual(failing(reader_mib=21), ["memory, MiB more than at a tenth of the size"])
 
     def test_a_target_that_was_not_measured_neither_passes_nor_fails(self):
         empty = Results(os.path.join(FOLDER.name, f"{next(NUMBERS)}.json"))

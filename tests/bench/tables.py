@@ -3,6 +3,7 @@
 import re
 
 import musts
+import reading
 import rows
 
 
@@ -139,6 +140,38 @@ def sweep_table(results, prefix, values, what):
     return markdown((what, "msgs/s", "MB/s"), body)
 
 
+# What it is, its key, and the least that it must be on the bench's machine.
+READING = (("the output, GB", "gigabytes", None),
+           ("a message near the end: `grep -m1`, ms", "grep_ms", None),
+           ("`anel read --sequence`, ms", "by_sequence_ms", None),
+           ("`anel read --since`, ms", "by_time_ms", None),
+           ("all of it: `cat`, MB/s", "cat_mb_s", None),
+           ("`anel read`, MB/s", "text_mb_s", None),
+           ("`anel read --raw`, MB/s", "raw_mb_s", 350),
+           ("`anel read --json`, MB/s", "json_mb_s", 175),
+           ("`anel export --format csv`, MB/s", "csv_mb_s", 70),
+           ("memory of a reader, MiB", "reader_mib", None))
+
+
+def reading_table(results):
+    head = ("reading", *(f"`{name}`" for name in reading.FORMATS), "must", "")
+    runs = [run for name in reading.FORMATS for run in results.values(f"read-{name}")]
+    if len(runs) < len(reading.FORMATS):
+        return markdown(head, [("not measured yet", "-", "-", "", "")])
+
+    def judged(what, values, must, holds):
+        return (what, *map(number, values), must, "PASS" if holds else "FAIL")
+    body = []
+    for what, key, least in READING:
+        values = [run[key] for run in runs]
+        body.append(judged(what, values, f"at least {least}", min(values) >= least) if least else
+                    (what, *map(number, values), "", ""))
+    for ratios in zip(*map(musts.reading_ratios, runs)):
+        (what, *_), values, (most, *_) = zip(*ratios)
+        body.append(judged(what, values, f"at most {number(most)}", max(values) <= most))
+    return markdown(head, body)
+
+
 def machine_table(about):
     return markdown(("", ""), list(about.items()))
 
@@ -164,4 +197,5 @@ def all_tables(results):
         "nodes": sweep_table(results, "nodes", rows.NODES, "nodes"),
         "clients": sweep_table(results, "clients", rows.CLIENTS, "clients"),
         "long": long_table(results),
+        "reading": reading_table(results),
     }

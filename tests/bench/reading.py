@@ -1,0 +1,136 @@
+"""How fast messages come back: `anel read` and `anel export` in turn with `grep -m1` and `cat`, on one large output.
+
+All of them find the file in the page cache, and print into a pipe. A speed is in megabytes of the output a second,
+whatever the command prints, and a time includes the start of the process.
+"""
+
+import json
+import os
+import shutil
+import statistics
+import subprocess
+import time
+
+import measure
+from common import Ring
+from rows import Row
+
+FORMATS = ("classic", "jsonl")
+PAYLOAD = b"order %012d of a customer, with as many more words as make a message of one hundred bytes ..."
+LINES_AT_ONCE = 10_000
+PATIENCE = 1200
+LOOK_UPS = 15  # runs of a command that takes milliseconds
+TURNS = 3  # runs of one that reads everything
+
+
+class Output:
+    """The output of a ring that runs. Each message has its own sequence in its payload."""
+
+    def __init__(self, place, ring):
+        self.anel, self.ring = place.program("anel"), ring
+        self.path = os.path.join(ring.data, "output.txt")
+        self.messages = 0
+
+    @property
+    def bytes(self):
+        return os.path.getsize(self.path)
+
+    def grow_to(self, size):
+        with subprocess.Popen([self.anel, "send", "--quiet", "--nodes", self.ring.addresses(), "-"],
+                              stdin=subprocess.PIPE) as send:
+            while self.bytes < size:
+                first, self.messages = self.messages + 1, self.messages + LINES_AT_ONCE
+                send.stdin.write(b"\n".join(PAYLOAD % number for number in range(first, self.messages + 1)) + b"\n")
+        if send.returncode != 0:
+            raise measure.Failed(f"anel send: exit code {send.returncode}")
+        os.sync()
+        seconds_of(["cat", self.path])  # the ring lets old text leave the page cache
+
+    def read(self, *options):
+        return [self.anel, "read", self.ring.data, *map(str, options)]
+
+
+def seconds_of(command, prints=None):
+    """Of one run. @param prints  how many bytes it has to print"""
+    with subprocess.Popen(["wc", "-c"], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as counter:
+        begun = time.monotonic()
+        # No time-out: waiting with one polls, which takes longer than the fastest of these commands.
+        code = subprocess.call(command, stdout=counter.stdin, env={**os.environ, "LC_ALL": "C"})
+        took = time.monotonic() - begun
+        printed = int(counter.communicate()[0])
+    if code != 0 or prints not in (None, printed):
+        raise measure.Failed(f"{' '.join(command)}: exit code {code}, {printed} bytes")
+    return took
+
+
+def in_turn(turns, runs):
+    """{name: the median of its runs}"""
+    taken = [{name: run() for name, run in runs.items()} for _ in range(turns)]
+    return {name: statistics.median(turn[name] for turn in taken) for name in runs}
+
+
+def finding(output):
+    """Milliseconds for one message near the end."""
+    sequence = output.messages - output.messages // 100
+    row = json.loads(measure.run(output.read("--sequence", sequence, "--json"), PATIENCE))
+    if row["message"].encode() != PAYLOAD % sequence:
+        raise measure.Failed(f"sequence {sequence} is {row}")
+    one = len(row["message"]) + 1
+    seconds = in_turn(LOOK_UPS, {
+        "by_sequence": lambda: seconds_of(output.read("--sequence", sequence, "--raw"), one),
+        "by_time": lambda: seconds_of(output.read("--since", row["time"], "--count", 1, "--raw"), one)})
+    seconds |= in_turn(TURNS, {"grep": lambda: seconds_of(["grep", "-m1", f"order {sequence:012}", output.path])})
+    return {f"{name}_ms": 1000 * took for name, took in seconds.items()}
+
+
+def reader_mib(output):
+    """The most memory that a reader of all messages has had. It is a watch, so that it is still there to be asked."""
+    with subprocess.Popen([output.anel, "watch", output.ring.data, "--from", "start", "--json"],
+                          stdout=subprocess.PIPE) as watch:
+        try:
+            left = output.messages
+            while left > 0:
+                text = watch.stdout.read1()
+                if not text:
+                    raise measure.Failed(f"anel watch ended {left} messages early")
+                left -= text.count(b"\n")
+            with open(f"/proc/{watch.pid}/status", encoding="ascii") as file:
+                return next(int(line.split()[1]) for line in file if line.startswith("VmHWM:")) / 1024
+        finally:
+            watch.terminate()
+
+
+def speeds(output):
+    """Finishes output.txt, because only finished files are exported."""
+    size, target = output.bytes, os.path.join(output.ring.folder, "rows")
+    payloads = output.messages * (len(PAYLOAD % 0) + 1)
+    seconds = in_turn(TURNS, {"cat": lambda: seconds_of(["cat", output.path], size),
+                              "text": lambda: seconds_of(output.read(), size),
+                              "raw": lambda: seconds_of(output.read("--raw"), payloads),
+                              "json": lambda: seconds_of(output.read("--json"))})
+
+    def export():
+        shutil.rmtree(target, ignore_errors=True)
+        return seconds_of([output.anel, "export", output.ring.data, target, "--format", "csv"],
+                          len(f"output.000001.csv: {output.messages} rows\n"))
+    measure.run([output.anel, "rotate", "--nodes", output.ring.addresses()], PATIENCE)
+    seconds |= in_turn(TURNS, {"csv": export})
+    return {f"{name}_mb_s": size / took / 1e6 for name, took in seconds.items()}
+
+
+def measured(place, output_format, gigabytes):
+    """All figures of one format. Those under `tenth` were taken when the output had a tenth of its size."""
+    with place.folder() as folder, \
+            Ring(place.binaries, nodes=1, folder=folder, settings={"ANEL_FORMAT": output_format}) as ring:
+        ring.wait_healthy()
+        output = Output(place, ring)
+        output.grow_to(gigabytes * 1e8)
+        tenth = {**finding(output), "reader_mib": reader_mib(output)}
+        output.grow_to(gigabytes * 1e9)
+        return {"gigabytes": output.bytes / 1e9, "tenth": tenth, **finding(output), "reader_mib": reader_mib(output),
+                **speeds(output)}
+
+
+def rows(gigabytes):
+    return [Row(f"read-{name}", "anel", f"reading {gigabytes:g} GB of the format {name}",
+                lambda bench, *_, name=name: [measured(bench.place, name, gigabytes)]) for name in FORMATS]
