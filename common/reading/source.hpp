@@ -47,8 +47,9 @@ struct Extent {
     OutputFormat format = OutputFormat::classic;
     Sequence oldest;  ///< the first message of the oldest file that is there
     Sequence end;     ///< the last durable message; 0: none
-    /// The first and the last message that the search found, removed or not. If there is none, `end` + 1 and `end`.
-    /// Where a clock went back, some messages between them have other times.
+    /// The first and the last message that the search found, removed or not. If there is none, `first` is where
+    /// a search without `until` would begin, or `end` + 1, and `last` is the one before it. Where a clock went back,
+    /// some messages between them have other times.
     Sequence first;
     Sequence last;
     std::uint64_t unnumbered_bytes = 0;  ///< text that `anel repair --adopt` accepted, and that has no sequences

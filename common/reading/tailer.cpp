@@ -29,13 +29,14 @@ void Tailer::place_in(const Extent& extent) {
     const auto& search = selection_.search;
     last_ = selection_.last;
     if (!selection_.follow) last_ = std::min(last_.value_or(extent.last), extent.last);
+    const bool names_start = search.since != 0 || search.offset != 0;
     const auto before = [&](Sequence first) {
-        return Cursor{extent.ledger, {std::max(first, extent.first).value - 1}, 0};
+        return Cursor{extent.ledger, {(names_start ? std::max(first, extent.first) : first).value - 1}, 0};
     };
     cursor_ = std::visit(Overloaded{[&](Selection::Oldest) {
                                         // If all that is asked for was removed, the reader has to be told.
                                         const bool is_past = search.until != 0 && extent.last < extent.oldest;
-                                        wants_oldest_ = search.since == 0 && search.offset == 0 && !is_past;
+                                        wants_oldest_ = !names_start && !is_past;
                                         return before(wants_oldest_ ? extent.oldest : extent.first);
                                     },
                                     [&](Selection::End) { return before(extent.end.next()); },
@@ -76,7 +77,8 @@ void Tailer::take(const Portion& portion) {
         const auto round = last_ ? whole.front(last_->value - cursor_.sequence.value) : whole;
         cursor_ = {portion.next.ledger, round.last(), round.hash};
         wants_oldest_ = false;
-        if (!is_late && !selection_.search.is_early(round.wall_us)) rounds_.push_back(round);
+        if (selection_.without_gaps || (!is_late && !selection_.search.is_early(round.wall_us)))
+            rounds_.push_back(round);
     }
 }
 

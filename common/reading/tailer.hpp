@@ -16,7 +16,10 @@ struct Selection {
     std::variant<Oldest, End, Sequence, Cursor> start = Oldest{};
     Search search{};
     std::optional<Sequence> last{};  ///< no message after this one
-    bool follow = false;             ///< wait for new messages; else end where the ledger ends at the start
+    /// Also give the rounds in between whose times a wrong clock has put outside the search. A reader that keeps its
+    /// cursor would never come back to them.
+    bool without_gaps = false;
+    bool follow = false;  ///< wait for new messages; else end where the ledger ends at the start
 };
 
 class Tailer {

@@ -32,15 +32,19 @@ ReadResult<Extent> FolderReader::find(const Search& search) {
     const Sequence oldest = std::min(ANEL_TRY(rounds_->output().oldest()).base_sequence, end()).next();
     auto found = std::optional{SequenceRange{{1}, end()}};
     if (search.since != 0 || search.until != 0) found = ANEL_TRY(find_by_time(*rounds_, search));
-    if (found && search.offset != 0) found->first = std::max(found->first, ANEL_TRY(find_by_offset(search.offset)));
-    if (search.offset != 0 && (!found || found->first > end())) {
+    if (!found) {
+        const auto later = ANEL_TRY(find_by_time(*rounds_, {.since = search.since}));
+        found = SequenceRange{later ? later->first : end().next(), {}};
+    }
+    if (search.offset != 0) found->first = std::max(found->first, ANEL_TRY(find_by_offset(search.offset)));
+    found->last.value = std::max(found->last.value, found->first.value - 1);
+    if (search.offset != 0 && found->first > end()) {
         // Whoever has such an offset has read another output, or one that was taken back.
         if (const auto bytes = ANEL_TRY(rounds_->output().size()); search.offset > bytes) {
             return read_failure(ReadFault::malformed,
                                 fmt::format("offset {} is beyond the {} bytes of the output", search.offset, bytes));
         }
     }
-    if (!found || found->first > found->last) found = SequenceRange{end().next(), end()};
     rounds_->close_files();
     return Extent{.ledger = identity.id,
                   .format = identity.format,

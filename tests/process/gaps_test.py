@@ -82,7 +82,7 @@ class Gaps(ReadingTest):
             ring.file(number).unlink()
         self.assert_gap(ring, 1, 12, 20, "output.000001.txt to output.000002.txt is not there")
         for place in (["--cursor", third["cursor"]], ["--since", third["time"]], ["--until", third["time"]],
-                      ["--offset", 0], ["--offset", 30]):
+                      ["--until", third["time"], "-n", 1], ["--offset", 0], ["--offset", 30]):
             self.assert_fails(self.everywhere(ring, *place), 1, r"to 12 cannot be read.*--sequence 13\.\.")
         for options in [], ["-n", 100], ["--cursor", cursor.read_text().strip()]:
             self.assert_reads(ring, options, numbered(13, 20))

@@ -192,6 +192,26 @@ class Scripts(ReadingTest):
                 ring.write([message])
             self.assertEqual((watch.communicate(timeout=PATIENCE)[0], watch.returncode), (lines(numbered(2, 3)), 0))
 
+    def test_a_watch_that_waits_for_the_first_start_of_a_ring_shows_its_first_message(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-later-"))
+        watch = self.start("watch", folder, "--raw", "--count", 1)
+        self.assertIn(b"still trying", watch.stderr.readline())
+        watch.send_signal(signal.SIGSTOP)
+        with KnownRing(ANEL_DATA=folder) as ring:
+            ring.write([b"first"])
+            watch.send_signal(signal.SIGCONT)
+            self.assertEqual(watch.communicate(timeout=PATIENCE)[0], b"first\n")
+
+    def test_a_run_that_finds_nothing_to_show_leaves_the_messages_to_the_next_run(self):
+        self.ring.write(numbered(1, 3))
+        for where in self.ring.places():
+            self.cursor.unlink(missing_ok=True)
+            words = ["read", where, "--raw", "--cursor-file", self.cursor]
+            self.assertEqual(run(*words, "--sequence", "20..")[:2], (1, b""))
+            for message in numbered(1, 3):
+                self.assertEqual(self.must(*words, "--until", "-1d"), b"")
+                self.assertEqual(self.must(*words, "--until", "now", "--count", 1), lines([message]))
+
     def test_read_ends_where_the_ledger_ended_at_its_start(self):
         messages = self.write_more_than_a_pipe_holds()
         readers = [self.start(*words, where, "--raw", bufsize=0) for where in self.ring.places()

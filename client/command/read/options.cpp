@@ -78,6 +78,7 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
         selection.search = {.until = selection.search.until};
         options.last_messages.reset();
     }
+    selection.without_gaps = cursor || !options.cursor_file.empty();
     if (flags.until_end) selection.follow = false;
     return {};
 }

@@ -65,6 +65,10 @@ private:
             const bool may_mend = !answer && (answer.error().fault == ReadFault::unreachable ||
                                               (answer.error().fault == ReadFault::no_ledger && !shown_));
             if (!may_mend || !selection_.follow || options_.position) return answer;
+            // All messages of a ring that has not started yet are new.
+            if (answer.error().fault == ReadFault::no_ledger &&
+                std::holds_alternative<Selection::End>(selection_.start))
+                selection_.start = Sequence{1};
             if (!std::exchange(has_warned_, true)) warn(answer.error().text + "; still trying");
             sleep_for(read_slice / 4);
         }
@@ -122,8 +126,9 @@ private:
         Tailer tailer{*options_.source, selection_};
         if (!ANEL_TRY(insist([&] { return tailer.start(read_slice); }))) return {};
         shown_ = tailer.cursor();
-        ANEL_TRY(save_cursor());
         const auto& found = tailer.extent();
+        if (shown_->sequence > found.end) saved_ = shown_;  // a place that does not exist is not worth keeping
+        ANEL_TRY(save_cursor());
         if (found.unnumbered_bytes > 0 && shown_->sequence < found.oldest) {
             warn(
                 fmt::format("{} bytes of the output are not shown: anel repair --adopt accepted them as they were, so "
@@ -149,9 +154,11 @@ private:
         const auto extent = ANEL_TRY(find(selection_.search));
         if (!extent) return {};
         const auto* named = std::get_if<Sequence>(&selection_.start);
-        const bool has_limit = named != nullptr || selection_.search.since != 0 || selection_.search.offset != 0;
+        const auto& search = selection_.search;
+        const bool is_removed = search.until != 0 && extent->last < extent->oldest;
+        const bool has_limit = named != nullptr || search.since != 0 || search.offset != 0 || is_removed;
         const Sequence lowest = has_limit ? std::max(extent->first, named ? *named : Sequence{}) : extent->oldest;
-        const bool all_pass = filter_.passes_all() && selection_.search == Search{};
+        const bool all_pass = filter_.passes_all() && search == Search{};
         Sequence begin = std::max(lowest, std::min(extent->last, selection_.last.value_or(extent->last)).next());
         for (std::uint64_t stretch = count; count > 0 && begin > lowest; stretch *= 2) {
             stretch = std::min(stretch, begin.value - lowest.value);

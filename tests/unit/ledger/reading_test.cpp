@@ -205,6 +205,9 @@ BOOST_AUTO_TEST_CASE(a_search_finds_what_a_scan_finds_even_if_clocks_went_back) 
             if (!search.is_early(times[at]) && !search.is_late(times[at])) expected.push_back(at + 1);
         }
         BOOST_REQUIRE(read_from(source, {.search = search}).sequences == expected);
+        // Two runs that keep their cursor leave nothing out between them.
+        const auto early = read_from(source, {.search = {.until = since}, .without_gaps = true});
+        BOOST_REQUIRE(early.sequences == from_to(1, early.cursor.sequence.value));
         const std::uint64_t first = 1 + dice.roll(times.size());
         const std::uint64_t last = first + dice.roll(times.size() + 1 - first);
         BOOST_REQUIRE(read_from(source, {.start = Sequence{first}, .last = Sequence{last}}).sequences ==
