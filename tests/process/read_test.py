@@ -144,6 +144,7 @@ class Options(ReadingTest):
         for wrong in (["--sequence", "0"], ["--sequence", "5..4"], ["--sequence", "..4"], ["--sequence", "0x10"],
                       ["--since", "2026-02-30"], ["--since", "-1m", "--until", "-2m"], ["--until", "3"], ["-n", "-1"],
                       ["--count", "0x10"], ["--cursor", "5"], ["--from", "7"], ["--raw", "--json"],
+                      ["--client", ""], ["--cursor-file", ""], ["--cursor-file", self.classic.folder],
                       ["--from", "start", "-n", "2"], ["--cursor-file", os.path.join(self.classic.data, "output.txt")]):
             self.assert_fails(run("read", self.classic.data, *wrong), 2, wrong[-2])
 
@@ -234,9 +235,28 @@ class Scripts(ReadingTest):
         for write in lambda: self.ring.write([b"less than a buffer"]), self.write_more_than_a_pipe_holds:
             write()
             for words in ["read"], ["watch"], ["watch", "--help"]:
-                self.assertEqual(run(*words, self.ring.data, "--from", "start", "--cursor-file", self.cursor,
-                                     stdout=full),
-                                 (1, None, "anel: standard output cannot be written\n"))
+                code, _, said = run(*words, self.ring.data, "--from", "start", "--cursor-file", self.cursor, stdout=full)
+                self.assert_fails((code, b"", said), 1, ": standard output cannot be written")
+        self.assertTrue(self.must("read", self.ring.data, "--cursor-file", self.cursor) == read_output(self.ring))
+
+    def test_a_cursor_file_serves_one_reader_at_a_time_also_through_a_link(self):
+        link = pathlib.Path(self.ring.folder, "link")
+        link.symlink_to("cursor")
+        self.ring.write([b"once"])
+        watch = self.start("watch", self.ring.data, "--raw", "--from", "start", "--cursor-file", link)
+        self.assertEqual(watch.stdout.readline(), b"once\n")
+        words = ["read", self.ring.data, "--cursor-file", self.cursor]
+        self.assert_fails(run(*words), 2, "another reader is using it")
+        watch.terminate()
+        self.assertEqual(watch.wait(PATIENCE), 0)
+        self.assertEqual(self.must(*words), b"")
+
+    def test_a_signal_ends_a_watch_whose_pipe_is_full(self):
+        self.write_more_than_a_pipe_holds()
+        watch = self.start("watch", self.ring.data, "--from", "start", "--cursor-file", self.cursor, bufsize=0)
+        watch.stdout.read(1)
+        watch.terminate()
+        self.assertEqual(watch.wait(PATIENCE), 1)
         self.assertTrue(self.must("read", self.ring.data, "--cursor-file", self.cursor) == read_output(self.ring))
 
     def test_a_signal_before_the_end_is_no_success(self):

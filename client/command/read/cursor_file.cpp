@@ -2,6 +2,8 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/file.h>
+#include <unistd.h>
 
 #include <array>
 #include <cerrno>
@@ -10,37 +12,72 @@
 #include "ring/ledger/disk/files.hpp"
 
 namespace anel::command {
+namespace {
 
-Result<std::optional<Cursor>> read_cursor_file(const std::filesystem::path& path) {
-    const auto refuse = [&](std::string_view why) {
-        return failure(ErrorCode::bad_configuration, fmt::format("--cursor-file {}: {}", path.string(), why));
-    };
-    FileSystem files;
-    const auto fd = open_existing(files, AT_FDCWD, path, O_RDONLY);
-    if (!fd) return refuse(fd.error().text);
-    if (!fd->valid()) return std::nullopt;
-    std::array<std::byte, 128> bytes{};
-    const auto got = read_at(fd->get(), bytes, 0, "it");
-    if (!got) return refuse(got.error().text);
-    if (*got == 0) return std::nullopt;
-    auto text = as_text(bytes).substr(0, *got);
-    const auto cursor = parse_cursor(take_until('\n', text));
-    if (!cursor || !text.empty()) return refuse("it has no cursor; name the file of an earlier run, or a new one");
-    return cursor;
+constexpr auto in_use = "another reader is using it";
+
+tl::unexpected<Error> refuse_cursor_file(const std::filesystem::path& path, std::string_view why) {
+    return failure(ErrorCode::bad_configuration, fmt::format("--cursor-file {}: {}", path.string(), why));
 }
 
-Result<void> write_cursor_file(const std::filesystem::path& path, const Cursor& cursor) {
-    FileSystem files;
-    const auto part = path.string() + ".part";
-    const Descriptor fd{::open(part.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666)};
-    if (!fd.valid()) return io_failure("write " + part, errno);
-    ANEL_TRY(write_all(files, fd.get(), {as_bytes(to_text(cursor) + "\n")}, 0, "cursor.write", part));
-    if (::fsync(fd.get()) != 0 || ::rename(part.c_str(), path.c_str()) != 0) {
-        return io_failure("replace " + path.string(), errno);
+/// The end of a chain of symbolic links, which need not exist yet.
+std::filesystem::path target_of(std::filesystem::path path) {
+    constexpr int links_max = 40;
+    std::error_code no_link;
+    for (int links = 0; links < links_max; ++links) {
+        const auto target = std::filesystem::read_symlink(path, no_link);
+        if (no_link) break;
+        path = path.parent_path() / target;
     }
+    return path;
+}
+
+}  // namespace
+
+Result<CursorFile> CursorFile::open(std::filesystem::path path) {
+    constexpr auto no_cursor = "it has no cursor; name the file of an earlier run, or a new one";
+    const auto refuse = [&](std::string_view why) { return refuse_cursor_file(path, why); };
+    if (!path.has_filename()) return refuse("allowed: the name of a file");
+    CursorFile file;
+    file.path_ = target_of(path);
+    FileSystem files;
+    auto fd = open_existing(files, AT_FDCWD, path, O_RDONLY | O_NONBLOCK);
+    if (!fd) return refuse(fd.error().text);
+    if (!fd->valid()) return file;
+    file.locked_ = std::move(*fd);
+    const auto own = ANEL_TRY(status_of(file.locked_.get(), path.string()));
+    if (!own.is_regular) return refuse(no_cursor);
+    if (::flock(file.locked_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return refuse(in_use);
+    // That reader may have replaced the file just now.
+    if (status_at(AT_FDCWD, path.c_str()).value_or(FileStatus{}).inode != own.inode) return refuse(in_use);
+    std::array<std::byte, 128> bytes{};
+    const auto got = read_at(file.locked_.get(), bytes, 0, "it");
+    if (!got) return refuse(got.error().text);
+    if (*got == 0) return file;
+    auto text = as_text(bytes).substr(0, *got);
+    file.found_ = parse_cursor(take_until('\n', text));
+    if (!file.found_ || !text.empty()) return refuse(no_cursor);
+    return file;
+}
+
+Result<void> CursorFile::save(const Cursor& cursor) {
+    FileSystem files;
+    const auto part = name() + ".part";
+    Descriptor fd{::open(part.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666)};
+    if (!fd.valid()) return io_failure("write " + part, errno);
+    // The new file is locked before it gets the name. Of two first runs, only one makes it.
+    const bool is_first = !locked_.valid();
+    const bool is_taken = ::flock(fd.get(), is_first ? LOCK_EX | LOCK_NB : LOCK_EX) != 0 && errno == EWOULDBLOCK;
+    if (is_taken || (is_first && status_at(AT_FDCWD, path_.c_str()))) return refuse_cursor_file(path_, in_use);
+    if (::ftruncate(fd.get(), 0) != 0) return io_failure("write " + part, errno);
+    ANEL_TRY(write_all(files, fd.get(), {as_bytes(to_text(cursor) + "\n")}, 0, "cursor.write", part));
+    if (::fsync(fd.get()) != 0 || ::rename(part.c_str(), path_.c_str()) != 0) {
+        return io_failure("replace " + name(), errno);
+    }
+    locked_ = std::move(fd);
     // Without this, a power cut could take the very first file, and the next run would begin at another place.
-    const Descriptor folder{::open(("." / path).parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    return folder.valid() ? fsync_folder(files, folder.get(), "the folder of " + path.string()) : Result<void>{};
+    const Descriptor folder{::open(("." / path_).parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    return folder.valid() ? fsync_folder(files, folder.get(), "the folder of " + name()) : Result<void>{};
 }
 
 }  // namespace anel::command

@@ -5,7 +5,6 @@
 #include <fmt/ranges.h>
 
 #include "client/command/commands.hpp"
-#include "client/command/read/cursor_file.hpp"
 #include "client/command/read/time_text.hpp"
 #include "client/feed_source.hpp"
 #include "client/options.hpp"
@@ -22,6 +21,8 @@ struct ReadFlags {
     std::optional<std::string> since;
     std::optional<std::string> until;
     std::optional<std::string> cursor;
+    std::optional<std::string> cursor_file;
+    std::optional<std::string> client;
     std::optional<std::uint64_t> offset;
     std::string from;
     std::string key_file;
@@ -71,14 +72,16 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
     auto cursor = flags.cursor ? parse_cursor(*flags.cursor) : std::nullopt;
     if (flags.cursor && !cursor)
         return misuse("--cursor '{}': allowed: what --show-cursor or --position printed", *flags.cursor);
-    if (!options.cursor_file.empty()) cursor = ANEL_TRY(read_cursor_file(options.cursor_file));
+    if (flags.cursor_file) cursor = options.cursor_file.emplace(ANEL_TRY(CursorFile::open(*flags.cursor_file))).found();
+    if (flags.client == "") return misuse("--client '': allowed: a client id, or a pattern such as 'orders/*'");
+    options.client = flags.client.value_or("");
     if (cursor) {
         // The other options said where the first run began. Now they would make it leave messages out.
         selection.start = *cursor;
         selection.search = {.until = selection.search.until};
         options.last_messages.reset();
     }
-    selection.without_gaps = cursor || !options.cursor_file.empty();
+    selection.without_gaps = cursor || options.cursor_file;
     if (flags.until_end) selection.follow = false;
     return {};
 }
@@ -124,8 +127,8 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     command.add("--since", into(flags->since), fmt::format("From this time of the ring on: {}", time_forms), "TIME");
     command.add("--until", into(flags->until), "Up to and including this time of the ring", "TIME");
     command.add("-n", &options.last_messages, "Begin with the last N of the chosen messages", "N");
-    command.add("--client", &options.client, "Only messages of these client ids, such as 'orders/*'; format jsonl only",
-                "PATTERN");
+    command.add("--client", into(flags->client),
+                "Only messages of these client ids, such as 'orders/*'; format jsonl only", "PATTERN");
     command.add("--offset", &flags->offset, "Begin with the first message at or after this byte of the output",
                 "BYTES");
     auto& from = command.add(
@@ -135,7 +138,7 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     from.excludes = {"--sequence", "--since", "-n", "--offset"};
     command.add("--cursor", into(flags->cursor), "Begin after this cursor, whatever the other options say", "CURSOR");
     command
-        .add("--cursor-file", &options.cursor_file,
+        .add("--cursor-file", into(flags->cursor_file),
              "Keep the place in this file. If it is there, go on where the last run ended", "FILE")
         .excludes = {"--cursor"};
     command.add("--count", &options.messages_max, "Stop after this many messages", "N");

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "client/command/read/cursor_file.hpp"
 #include "client/command/read/rows.hpp"
 #include "common/reading/tailer.hpp"
 
@@ -18,8 +19,8 @@ struct ReadOptions {
     std::string client;  ///< a pattern; empty: all
     RowFormat format = RowFormat::text;
     bool show_cursor = false;
-    bool position = false;    ///< only print which messages there are
-    std::string cursor_file;  ///< empty: none
+    bool position = false;  ///< only print which messages there are
+    std::optional<CursorFile> cursor_file;
 };
 
 /// @return the exit code

@@ -1,6 +1,5 @@
 // `anel read` and `anel watch`: print messages from a folder or from the feeds of nodes.
 #include <fmt/format.h>
-#include <poll.h>
 
 #include <csignal>
 #include <deque>
@@ -9,8 +8,8 @@
 #include "client/command/print_json.hpp"
 #include "client/command/progress_line.hpp"
 #include "client/command/read/client_filter.hpp"
-#include "client/command/read/cursor_file.hpp"
 #include "client/command/read/options.hpp"
+#include "client/command/read/standard_output.hpp"
 #include "common/try.hpp"
 #include "ring/daemon/clock.hpp"
 
@@ -27,12 +26,6 @@ constexpr auto copy_patience = 3s;
 /// A sync for each portion would be slow. So after a crash the messages of this much time may be shown again.
 constexpr auto save_cursor_every = 200ms;
 
-/// Whether standard output is a pipe that nobody reads any more.
-bool has_lost_reader() {
-    pollfd output{STDOUT_FILENO, 0, 0};
-    return ::poll(&output, 1, 0) > 0 && (output.revents & (POLLERR | POLLHUP)) != 0;
-}
-
 class Reading {
 public:
     explicit Reading(ReadOptions options)
@@ -44,16 +37,18 @@ public:
         progress_.clear();
         if (const auto saved = save_cursor(); read && !saved) read = tl::unexpected<ReadError>{saved.error()};
         if (!read) return report(read.error());
-        if (is_complete_) return exit_code_;
-        if (has_lost_reader()) std::raise(SIGPIPE);            // as the next write would
-        if (std::ferror(stdout) != 0) return exit_incomplete;  // main() says why
+        if (is_complete_ && !is_cut_) return exit_code_;
+        if (has_lost_reader()) std::raise(SIGPIPE);  // as the next write would
+        if (is_cut_ && !signalled())
+            return fail(options_.command, "standard output cannot be written", exit_incomplete);
         const bool had_no_end = selection_.follow && !selection_.last && !options_.messages_max && !options_.rounds_max;
-        return had_no_end && !options_.position ? exit_success
-                                                : fail(options_.command, "stopped before the end", exit_incomplete);
+        return had_no_end && !options_.position && !is_cut_
+                   ? exit_success
+                   : fail(options_.command, "stopped before the end", exit_incomplete);
     }
 
 private:
-    [[nodiscard]] static bool must_stop() { return signalled() || std::ferror(stdout) != 0 || has_lost_reader(); }
+    [[nodiscard]] bool must_stop() const { return signalled() || is_cut_ || has_lost_reader(); }
 
     /// Asks until there is an answer. A watch also waits for nodes to come back, and for a ring's first start.
     /// @return none: the program has to stop
@@ -204,7 +199,7 @@ private:
             if (!rounds) return {};
             Cursor after = *shown_;
             const bool took_all = ANEL_TRY(print(writer, *rounds, after));
-            if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) return {};
+            if (is_cut_) return {};
             shown_ = took_all ? tailer.cursor() : after;
             // The ledger ends with a whole round.
             if (!took_all || tailer.has_caught_up()) is_inside_round_ = false;
@@ -262,20 +257,21 @@ private:
         return whole.last();
     }
 
-    static void write(std::string_view text) {
-        if (std::ferror(stdout) == 0) std::fwrite(text.data(), 1, text.size(), stdout);
-    }
+    void write(std::string_view text) { is_cut_ = is_cut_ || !write_out(text); }
 
     Result<void> save_cursor() {
-        if (options_.cursor_file.empty() || shown_ == saved_) return {};
+        if (!options_.cursor_file || shown_ == saved_) return {};
         saved_ = shown_;
         save_at_ = steady_now() + save_cursor_every;
-        return write_cursor_file(options_.cursor_file, *shown_);
+        // A power cut must not keep the cursor and lose the messages before it.
+        if (sync_out()) return options_.cursor_file->save(*shown_);
+        is_cut_ = true;
+        return {};
     }
 
     /// Prints the error with the way to go on. @return the exit code
     int report(const ReadError& error) const {
-        const auto forget = options_.cursor_file.empty() ? "" : fmt::format("remove {} and ", options_.cursor_file);
+        const auto forget = options_.cursor_file ? fmt::format("remove {} and ", options_.cursor_file->name()) : "";
         switch (error.fault) {
             case ReadFault::removed:
             case ReadFault::damaged:
@@ -313,6 +309,7 @@ private:
     Round last_round_;
     bool is_inside_round_ = false;  ///< messages of `last_round_` were shown, and a feed may have more of them
     bool has_warned_ = false;       ///< of the present trouble
+    bool is_cut_ = false;           ///< standard output has not taken all that was written
     bool is_complete_ = false;
     int exit_code_ = exit_success;
 };

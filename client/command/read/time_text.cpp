@@ -29,6 +29,7 @@ std::optional<WallTime> parse_date(std::string_view text) {
     const auto number = [&](std::size_t index) { return parse_number<int>(part.str(index)).value_or(0); };
     const std::chrono::year_month_day date = std::chrono::year{number(1)} / number(2) / number(3);
     if (!date.ok() || number(4) > 23 || number(5) > 59 || number(6) > 60) return std::nullopt;
+    if (number(10) > 23 || number(11) > 59) return std::nullopt;
     std::tm fields{};
     fields.tm_year = number(1) - 1900;
     fields.tm_mon = number(2) - 1;

@@ -73,7 +73,8 @@ BOOST_AUTO_TEST_CASE(times_are_read_with_their_zone_or_back_from_now) {
     BOOST_TEST((parse_time(utc_text(noon + 250), 0) == noon + 250));
     BOOST_TEST((parse_time("-10m", noon) == noon - 600'000'000));
     BOOST_TEST((parse_time("-99999w", noon) == 1));
-    for (const auto* text : {"", "-", "10m", "-10", "2026-02-30", "2026-12-26 24:00", "14:00", "yesterday"}) {
+    for (const auto* text :
+         {"", "-", "10m", "-10", "2026-02-30", "2026-12-26 24:00", "2026-12-26 12:00+99:99", "14:00", "yesterday"}) {
         BOOST_TEST(!parse_time(text, noon), text);
     }
 }
