@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "common/reading/round_text.hpp"
 #include "ring/ledger/disk/crc32c.hpp"
 
 namespace anel {
@@ -25,15 +24,6 @@ Result<void> for_each_entry(FileSystem& files, const Folders& folders, const Out
         }
     }
     return {};
-}
-
-bool has_its_messages(const IndexEntry& entry, std::string_view text) {
-    MessageParser parser{{entry.round, entry.wall_us, entry.hash, entry.first, entry.count, text}};
-    while (const auto* message = parser.next()) {
-        // The parser takes a raw line feed in a JSON string, but readers count the lines to find a message.
-        if (message->sender && std::ranges::count(message->text, '\n') != 1) return false;
-    }
-    return text.size() == entry.text_bytes && parser.is_whole();
 }
 
 }  // namespace
@@ -76,8 +66,7 @@ Result<void> adopt_index(FileSystem& files, const Folders& folders, const Output
                                                .round = round});
         const auto text = ANEL_TRY(ahead.get(read, entry.output_offset, entry.text_bytes));
         if (!found || text.size() < entry.text_bytes || crc32c(text) != entry.text_crc) {
-            entry.text_crc = crc32c(text);
-            if (!has_its_messages(entry, as_text(text))) entry.count = entry.text_bytes = entry.text_crc = 0;
+            entry.count = entry.text_bytes = entry.text_crc = 0;
             changed.add(file, entry);
         }
         before = entry;

@@ -20,9 +20,9 @@ struct IndexDamage {
 /// For people.
 [[nodiscard]] std::string describe(const IndexDamage& damage);
 
-/// Makes the index in `folders` agree with the output as it is now, for an adoption. Changed text that still is the
-/// round's messages gets a new checksum. Every other round that cannot be read becomes one without messages, so that
-/// readers find a gap in the sequences, and are told.
+/// Makes the index in `folders` agree with the output as it is now, for an adoption. Each round whose text is changed or
+/// lost becomes one without messages, so that readers find a gap in the sequences, and are told. A sequence never names
+/// other bytes than those that were acked.
 [[nodiscard]] Result<void> adopt_index(FileSystem& files, const Folders& folders, const Output& output, Round last);
 
 }  // namespace anel

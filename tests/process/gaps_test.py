@@ -48,17 +48,15 @@ class Gaps(ReadingTest):
         self.must("repair", ring.data)
         self.assert_reads(ring, [], numbered(1, 6))
 
-    def test_after_repair_has_accepted_changed_text_readers_give_what_still_is_messages_and_name_the_rest(self):
+    def test_after_repair_has_accepted_changed_text_readers_name_its_sequences_and_give_the_rest(self):
         for output_format in FORMATS:
             ring = self.filled(2, output_format)
             ring.stop()
-            change(ring.file(1), b"message 3", b"massage")
-            change(ring.file(2), b"message 9", b"\n\n")
+            change(ring.file(2), b"message 9", b"message 8")
             self.must("repair", "--adopt", ring.data)
             ring.start()
-            self.assert_fails(self.everywhere(ring, "--raw"), 1, r"sequences 9 to 10 .*adopt.*--sequence 11\.\.",
-                              [*numbered(1, 2), b"massage 3", *numbered(4, 8)])
-            self.assert_reads(ring, ["--sequence", "11.."], numbered(11, 14))
+            self.assert_gap(ring, 9, 10, 14, "anel repair --adopt")
+            self.must("verify", ring.data)
 
     def test_readers_say_that_they_leave_out_text_that_was_there_before_the_ledger(self):
         ring = self.enterContext(KnownRing())

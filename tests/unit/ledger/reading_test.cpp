@@ -295,14 +295,13 @@ BOOST_FIXTURE_TEST_CASE(a_cursor_of_another_ledger_is_refused, FiveFiles) {
     check_error(read({.start = other.read().cursor}), ReadFault::other_ledger, "the reader is at sequence 30", 0);
 }
 
-BOOST_AUTO_TEST_CASE(an_adoption_keeps_the_sequences_of_changed_text_and_names_those_that_are_lost) {
+BOOST_AUTO_TEST_CASE(after_an_adoption_no_sequence_names_other_bytes_than_those_that_were_acked) {
     const Folder copy;
     {
         const FiveFiles original;
         BOOST_REQUIRE(backup(original.folder.path(), copy.path()));
     }
-    change_byte(copy.path() / finished_name(1), 25);   // in a payload
-    change_byte(copy.path() / finished_name(2), 127);  // where a message begins
+    change_byte(copy.path() / finished_name(2), 150);  // in a payload
     const auto repaired = repair({.folder = copy.path(), .mode = RepairMode::adopt, .files = nullptr, .boot = {}});
     BOOST_REQUIRE_MESSAGE(repaired.has_value(), why(repaired));
     const auto given = read_from(copy.path());
