@@ -71,13 +71,13 @@ class Export(ReadingTest):
             export.terminate()
         self.assertEqual(export.wait(PATIENCE), 1)
 
-    def test_a_target_whose_newest_file_has_other_rows_is_refused(self):
+    def test_a_target_whose_last_row_has_another_sequence_or_time_is_refused(self):
         ring = self.filled(1)
         self.must("export", ring.data, ring.rows)
         ring.rotate()
         path = ring.rows / "output.000001.jsonl"
         rows = path.read_bytes()
-        for other in rows[:-1], rows.replace(b"message 2", b"massage 2"), rows + rows:
+        for other in rows.replace(b'"sequence":6', b'"sequence":7'), rows.replace(b'"time":"2', b'"time":"1'):
             path.write_bytes(other)
             self.assert_fails(run("export", ring.data, ring.rows), 1, "output.000001.jsonl has rows that")
             self.assertEqual(os.listdir(ring.rows), [path.name])

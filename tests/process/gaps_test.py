@@ -85,7 +85,7 @@ class Gaps(ReadingTest):
         for options in [], ["-n", 100], ["--cursor", cursor.read_text().strip()]:
             self.assert_reads(ring, options, numbered(13, 20))
         self.assertEqual(self.everywhere(ring, "--position")[1].split()[:2], [b"13", b"20"])
-        self.must("export", ring.data, ring.rows)
+        self.assertIn("files were removed: sequences 1 to 12", run("export", ring.data, ring.rows)[2])
         self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(13, 18))
 
     def test_a_file_that_is_missing_between_others_stops_readers_and_export_until_it_is_put_back(self):
@@ -116,6 +116,8 @@ class Histories(ReadingTest):
         ring, other = self.filled(1), self.filled(2)
         self.assert_refused(other, self.cursor_of(ring), "sequence 8 of ledger .*another ring")
         self.must("export", ring.data, ring.rows)
+        self.assert_fails(run("export", other.data, ring.rows), 1, "from sequence 1 on.*name a new folder")
+        other.file(1).unlink()
         self.assert_fails(run("export", other.data, ring.rows), 1, "from sequence 1 on.*name a new folder")
         self.assertEqual(os.listdir(ring.rows), ["output.000001.jsonl"])
 

@@ -41,6 +41,7 @@ public:
         const std::uint64_t exported = ANEL_TRY(target_.newest());
         if (exported != checked_) ANEL_TRY(check_target(exported));
         checked_ = exported;
+        is_new_target_ = exported == 0;
         for (std::uint64_t file = 1; file < series_.size() && !(signalled() && flags_.follow); ++file) {
             if (target_.has(file)) continue;
             // Files that were removed before the first export, or after their own, are not missed.
@@ -61,6 +62,10 @@ public:
     }
 
     void say_what_is_left() const {
+        if (is_new_target_ && extent_.oldest.value > 1) {
+            fmt::print(stderr, "anel export: left out, because their files were removed: {}\n",
+                       sequences_text({1}, {extent_.oldest.value - 1}));
+        }
         const Sequence first = series_.back().base_sequence.next();
         if (first <= extent_.end) {
             fmt::print(stderr, "anel export: left in output.txt until that is finished (anel rotate): {}\n",
@@ -82,19 +87,33 @@ private:
         return true;
     }
 
-    /// Checks that the newest exported file belongs to this history of this ledger, if its text is still there.
+    /// Checks that the last row of the target belongs to this history of this ledger. The index tells that, even if the
+    /// text was removed.
+    /// @param file  the newest one of the target
     ReadResult<void> check_target(std::uint64_t file) {
-        const auto matches = file == 0               ? true
-                             : file < series_.size() ? target_.matches(file, rows_of(file))
-                                                     : ReadResult<bool>{false};
-        progress_.clear();
-        if (matches ? *matches : is_final(matches.error().fault)) return {};
-        if (!matches) return tl::unexpected{matches.error()};
+        const auto has_no_rows = [&] {
+            return file < series_.size() && series_[file].base_sequence == series_[file - 1].base_sequence;
+        };
+        while (file > 0 && (target_.is_empty(file) || has_no_rows())) --file;
+        if (file == 0) return {};
+        const auto name = target_.path_of(file).string();
+        if (file < series_.size()) {
+            const Sequence last = series_[file].base_sequence;
+            const auto entry = ANEL_TRY(reader_.round_of(last));
+            if (!entry) {
+                return read_failure(ReadFault::damaged,
+                                    fmt::format("{} cannot be checked, because {} lacks sequence {}. To go on, put the "
+                                                "index back, or name a new folder",
+                                                name, index_name(file), last.value));
+            }
+            const auto begin = row_begin(flags_.row_format(), last, entry->round, entry->wall_us);
+            if (ANEL_TRY(target_.has_line(file, begin))) return {};
+        }
         const auto first = series_[std::min<std::uint64_t>(file, series_.size()) - 1].base_sequence.next();
         return read_failure(ReadFault::other_history,
                             fmt::format("{} has rows that {} does not have, from sequence {} on or earlier: it is from "
                                         "another ring, or a backup was restored since. To go on, name a new folder",
-                                        target_.path_of(file).string(), flags_.folder, first.value));
+                                        name, flags_.folder, first.value));
     }
 
     [[nodiscard]] RowMaker rows_of(std::uint64_t file) {
@@ -134,6 +153,7 @@ private:
     std::vector<OutputFile> series_;  ///< the last one is not finished
     std::uint64_t checked_ = 0;       ///< the newest exported file, which is known to fit the output
     std::set<std::uint64_t> seen_removed_;
+    bool is_new_target_ = false;
     ProgressLine progress_{"export"};
 };
 

@@ -61,24 +61,24 @@ Result<std::uint64_t> ExportFolder::newest() const {
     return newest;
 }
 
-ReadResult<bool> ExportFolder::matches(std::uint64_t file, const RowMaker& rows) const {
+bool ExportFolder::is_empty(std::uint64_t file) const {
+    return status_at(AT_FDCWD, path_of(file).c_str()).value_or(FileStatus{}).bytes == 0;
+}
+
+Result<bool> ExportFolder::has_line(std::uint64_t file, std::string_view begin) const {
+    constexpr std::uint64_t step = 1024 * 1024;
     const auto path = path_of(file).string();
     const Descriptor fd{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
     if (!fd.valid()) return io_failure("read " + path, errno);
-    const std::uint64_t size = ANEL_TRY(status_of(fd.get(), path)).bytes;
-    if (size == 0) return true;
-    bool same = true;
-    std::uint64_t end = 0;
-    Bytes there;
-    const auto compare = [&](std::string_view text) -> Result<void> {
-        there.resize(text.size());
-        there.resize(ANEL_TRY(read_at(fd.get(), there, end, path)));
-        same = same && as_text(there) == text;
-        end += text.size();
-        return {};
-    };
-    ANEL_TRY(rows(compare));
-    return same && end == size;
+    const auto wanted = fmt::format("\n{}", begin);
+    Bytes part(step + wanted.size());
+    // From the end, because callers ask for the last line.
+    for (std::uint64_t at = ANEL_TRY(status_of(fd.get(), path)).bytes; at > 0;) {
+        at -= std::min(at, step);
+        const auto text = as_text(part).substr(0, ANEL_TRY(read_at(fd.get(), part, at, path)));
+        if (text.find(wanted) != text.npos || (at == 0 && text.starts_with(begin))) return true;
+    }
+    return false;
 }
 
 ReadResult<void> ExportFolder::add(std::uint64_t file, const RowMaker& rows) const {

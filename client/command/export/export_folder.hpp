@@ -24,8 +24,10 @@ public:
     [[nodiscard]] bool has(std::uint64_t file) const;
     /// The highest file that it has; 0: none.
     [[nodiscard]] Result<std::uint64_t> newest() const;
-    /// Whether the exported file has these rows. An empty one stands for any: that is how people leave a file out.
-    [[nodiscard]] ReadResult<bool> matches(std::uint64_t file, const RowMaker& rows) const;
+    /// Whether the exported file is missing or empty. An empty one is how people leave a file out.
+    [[nodiscard]] bool is_empty(std::uint64_t file) const;
+    /// Whether a line of the exported file begins with this text.
+    [[nodiscard]] Result<bool> has_line(std::uint64_t file, std::string_view begin) const;
     /// Writes NAME.part, makes it durable, and then gives it its name. So a program that sees the name reads the whole
     /// file, even after a power cut.
     [[nodiscard]] ReadResult<void> add(std::uint64_t file, const RowMaker& rows) const;

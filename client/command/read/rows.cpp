@@ -40,6 +40,11 @@ std::string_view csv_head(OutputFormat format) {
     return "sequence,round,time,container,client,client_base64,client_sequence,timestamp,message,message_base64\n";
 }
 
+std::string row_begin(RowFormat format, Sequence sequence, Round round, WallTime wall_us) {
+    if (format == RowFormat::csv) return fmt::format("{},{},{},", sequence.value, round.value, utc_text(wall_us));
+    return fmt::format(R"({{"sequence":{},"round":{},"time":"{}",)", sequence.value, round.value, utc_text(wall_us));
+}
+
 bool RowWriter::is_verbatim(const RoundText& round) const {
     return format_ == RowFormat::text || (format_ == RowFormat::json && round.text.starts_with('{') && !cursors_of_);
 }

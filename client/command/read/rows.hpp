@@ -19,6 +19,9 @@ enum class RowFormat {
 /// The first line of a CSV file.
 [[nodiscard]] std::string_view csv_head(OutputFormat format);
 
+/// How the row of a message begins in `json` or `csv`. With the time in it, no other history has the same.
+[[nodiscard]] std::string row_begin(RowFormat format, Sequence sequence, Round round, WallTime wall_us);
+
 class RowWriter {
 public:
     /// @param cursors_of  only for `json`: each object gets the cursor after its message, in this ledger

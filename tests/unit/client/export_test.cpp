@@ -50,12 +50,14 @@ BOOST_AUTO_TEST_CASE(an_export_has_its_name_only_when_it_is_whole) {
     BOOST_TEST(!std::filesystem::exists(places.target() / "output.000002.csv.part"));
 }
 
-BOOST_AUTO_TEST_CASE(an_exported_file_matches_its_own_rows_and_no_others) {
+BOOST_AUTO_TEST_CASE(a_line_of_an_exported_file_is_found_wherever_it_begins) {
     const Places places;
     const auto target = ExportFolder::open(places.target(), RowFormat::json);
-    BOOST_REQUIRE(target && target->add(1, rows("one\n")));
-    BOOST_TEST(target->matches(1, rows("one\n")).value());
-    for (const auto* other : {"two\n", "one", "one\ntwo\n"}) BOOST_TEST(!target->matches(1, rows(other)).value());
+    for (const std::size_t bytes : {0U, 1024U * 1024 - 3, 3U * 1024 * 1024}) {
+        BOOST_REQUIRE(target && target->add(1, rows("one\ntwo," + std::string(bytes, 'x') + "\n")));
+        BOOST_TEST((target->has_line(1, "one").value() && target->has_line(1, "two,").value()));
+        BOOST_TEST(!target->has_line(1, "wo,").value());
+    }
 }
 
 BOOST_AUTO_TEST_CASE(one_process_at_a_time_has_the_folder) {
