@@ -120,7 +120,7 @@ Result<void> CheckpointThread::write(Job& job) {
 Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<CheckpointMark>& previous,
                                       Snapshot snapshot) {
     const Position& at = walk.position;
-    ANEL_TRY(check_tail(walk.sums));
+    ANEL_TRY(check_tail(walk));
     const auto tail = ANEL_TRY(output_.tail_hash(at.output_end));
     const CheckpointMark mark{{.round = at.round,
                                .sequence = at.sequence,
@@ -159,22 +159,34 @@ Result<void> CheckpointThread::check_folder() const {
     return {};
 }
 
-Result<void> CheckpointThread::check_tail(const BlockSums& sums) {
+Result<void> CheckpointThread::check_tail(const Walk& walk) {
     struct Part {
         std::uint64_t begin;
         std::uint64_t end;
         std::uint32_t crc;
     };
+    const auto& sums = walk.sums;
     const std::uint64_t border = sums.offset() / block_bytes * block_bytes;
     std::vector<Part> parts{{border, sums.offset(), sums.partial()}};
     if (!sums.finished().empty()) {
         parts.push_back({border - block_bytes, border, sums.finished().back()});
     }
+    const auto& newest = output_.newest();
+    const auto fresh = std::ranges::find(walk.fronts, newest.number, &SeriesFront::file);
     for (const auto& part : parts) {
-        buffer_.resize(part.end - part.begin);
-        auto got = ANEL_TRY(output_.read(buffer_, part.begin));
-        if (got < buffer_.size() && output_.is_finished(part.begin + got)) continue;
-        if (got < buffer_.size() || crc32c(buffer_) != part.crc) {
+        if (part.end <= newest.base) continue;
+        // A MiB that begins in a finished file is checked from where output.txt begins.
+        std::optional<std::uint32_t> front = 0;
+        if (part.begin < newest.base) {
+            front = fresh != walk.fronts.end()
+                        ? fresh->crc
+                        : ANEL_TRY(read_series_front(view_.files, view_.folders.anel.get(), newest.number));
+        }
+        if (!front) continue;
+        const std::uint64_t begin = std::max(part.begin, newest.base);
+        buffer_.resize(part.end - begin);
+        auto got = ANEL_TRY(output_.read(buffer_, begin));
+        if (got < buffer_.size() || crc32c(buffer_, *front) != part.crc) {
             return modified_externally(
                 "output.txt was changed while the ring ran, somewhere in the {} bytes before byte {}: {}",
                 buffer_.size(), part.end, remedy::repair(view_.folders.path));

@@ -60,9 +60,9 @@ private:
     /// Checks that the folder of checkpoints was not moved or replaced. `modified_externally`.
     [[nodiscard]] Result<void> check_folder() const;
     /// Compares the last one or two MiB of output.txt with the records. A difference is `modified_externally`, because
-    /// after the checkpoint a start would accept the changed text as the ring's own. Text that finished files
-    /// lack is no difference: they may be removed, or be on their way back.
-    [[nodiscard]] Result<void> check_tail(const BlockSums& sums);
+    /// after the checkpoint a start would accept the changed text as the ring's own. Finished files are left to
+    /// readers and audits: whatever happens to old text must not stop new writes.
+    [[nodiscard]] Result<void> check_tail(const Walk& walk);
     [[nodiscard]] Result<void> write(Job& job);
     /// The steps of write() that follow the walk.
     [[nodiscard]] Result<void> finish(const Walk& walk, const std::optional<CheckpointMark>& previous,

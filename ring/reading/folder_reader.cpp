@@ -164,7 +164,10 @@ Result<void> FolderReader::load(const IndexEntry& first, std::size_t bytes) {
     const std::size_t size = entries_.back().output_end() - first.output_offset;
     if (text_.size() < size) text_.resize(size);
     const auto into = std::as_writable_bytes(std::span{text_}).first(size);
-    const std::size_t got = ANEL_TRY(rounds_->output().read(into, first.output_offset));
+    const auto read = rounds_->output().read(into, first.output_offset);
+    // explain() says why a finished file cannot be read.
+    if (!read && !rounds_->output().is_finished(first.output_offset)) return tl::unexpected{read.error()};
+    const std::size_t got = read.value_or(0);
     for (const auto& entry : entries_) {
         const std::size_t at = entry.output_offset - first.output_offset;
         const auto text = std::string_view{text_}.substr(at, entry.text_bytes);
@@ -187,9 +190,9 @@ Result<Sequence> FolderReader::next_readable(Sequence after) {
         if (entry->count == 0) continue;
         ANEL_TRY(load(*entry, 0));
         if (!loaded_.empty()) return entry->first;
-        // A removed file is another matter, and gets its own line.
+        // A file that cannot be opened is another matter, and gets its own line.
         const auto& file = rounds_->file_of(entry->round);
-        if (ANEL_TRY(rounds_->output().is_removed(file))) return entry->first;
+        if (!rounds_->output().size_of(file).value_or(std::nullopt)) return entry->first;
     }
     return end().next();
 }
@@ -208,6 +211,9 @@ ReadResult<Portion> FolderReader::explain(Sequence sequence, const std::optional
         const auto others = kept->number > file.number + 1 ? " to " + finished_name(kept->number - 1) : "";
         return refuse(ReadFault::removed, kept->base_sequence.next(),
                       fmt::format("{}{} is not there; a file that is put back is read again", name, others));
+    }
+    if (const auto size = output.size_of(file); !size && file.number < output.newest().number) {
+        return refuse(ReadFault::damaged, series()[file.number].base_sequence.next(), size.error().text);
     }
     const Sequence resume = ANEL_TRY(next_readable(sequence));
     if (entry) {

@@ -88,6 +88,20 @@ class Gaps(ReadingTest):
         self.assertIn("files were removed: sequences 1 to 12", run("export", ring.data, ring.rows)[2])
         self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(13, 18))
 
+    def test_something_else_in_the_place_of_a_finished_file_is_named_by_readers_and_stops_no_node(self):
+        ring = self.filled(2)
+        ring.file(2).unlink()
+        os.mkfifo(ring.file(2))
+        self.assert_gap(ring, 7, 12, 14, "output.000002.txt is not a plain file")
+        self.assertEqual(run("verify", ring.data)[0], 1)
+        ring.file(2).unlink()
+        shutil.copy(ring.file(1), ring.file(2))
+        ring.stop()
+        ring.start()
+        ring.write(numbered(15, 16))
+        ring.rotate()
+        self.assert_gap(ring, 7, 12, 16, "output.000002.txt was changed")
+
     def test_a_file_that_is_missing_between_others_stops_readers_and_export_until_it_is_put_back(self):
         ring = self.filled(3)
         aside = shutil.move(ring.file(2), ring.folder)

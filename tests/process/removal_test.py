@@ -65,14 +65,13 @@ class Removal(ReadingTest):
                 else:
                     self.assertEqual((code, given), (0, lines(numbered(1, 26 if words[0] == "read" else 24))), said)
 
-    def test_a_node_goes_on_when_files_are_removed_just_as_its_checkpoint_reads_them(self):
+    def test_a_node_writes_checkpoints_while_old_files_are_changed_and_removed(self):
         ring = self.filled(3)
-        with held_at_open(ring.file(1)) as wait_for_it:
-            self.must("rotate", "--nodes", ring.addresses())
-            wait_for_it()
-            for number in 1, 2:
-                ring.file(number).unlink()
-            ring.write(numbered(21, 22))
+        ring.file(1).write_bytes(ring.file(2).read_bytes())
+        ring.rotate()
+        for number in 1, 2:
+            ring.file(number).unlink()
+        ring.write(numbered(21, 22))
         ring.rotate()
         self.assert_reads(ring, [], numbered(13, 22))
         self.must("verify", ring.data)

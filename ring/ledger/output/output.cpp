@@ -1,6 +1,7 @@
 #include "ring/ledger/output/output.hpp"
 
 #include <fcntl.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -34,15 +35,24 @@ std::uint64_t Output::end_of(std::uint64_t file) const {
     return file < series_.size() ? series_[file].base : std::numeric_limits<std::uint64_t>::max();
 }
 
+Result<Descriptor> Output::open_finished(std::uint64_t number) const {
+    const auto file = finished_name(number);
+    const bool is_special = !status_at(data_, file.c_str()).value_or(FileStatus{.is_regular = true}).is_regular;
+    if (!writable_)
+        return is_special ? modified_externally("{} is not a plain file", file)
+                          : open_existing(*files_, data_, file, O_RDONLY);
+    // A file that was put back may belong to another user. What a node cannot read must not stop it, so that is removed.
+    if (is_special || (::faccessat(data_, file.c_str(), R_OK, AT_EACCESS) != 0 && errno == EACCES)) return Descriptor{};
+    auto found = open_existing(*files_, data_, file, O_RDWR);
+    return found ? std::move(found) : open_existing(*files_, data_, file, O_RDONLY);
+}
+
 Result<Output::OpenFile*> Output::opened(std::uint64_t number) const {
     const auto known = open_.find(number);
     if (known != open_.end()) return &known->second;
     // An output may have more files than a process can have open.
     std::erase_if(open_, [&](const auto& one) { return one.first != newest().number && !one.second.vouches; });
-    auto found = open_existing(*files_, data_, finished_name(number), writable_ ? O_RDWR : O_RDONLY);
-    // A file that was put back may belong to another user. That matters only if it has to be written.
-    if (!found && writable_) found = open_existing(*files_, data_, finished_name(number), O_RDONLY);
-    auto fd = ANEL_TRY(std::move(found));
+    auto fd = ANEL_TRY(open_finished(number));
     if (!fd.valid()) return nullptr;
     const auto identity = ANEL_TRY(identity_of(fd.get(), finished_name(number)));
     return &open_.emplace(number, OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}}).first->second;
@@ -168,7 +178,8 @@ Result<std::size_t> Output::read(std::span<std::byte> into, std::uint64_t offset
         const auto wanted = std::min<std::uint64_t>(into.size() - done, end_of(one.number) - at);
         auto found = ANEL_TRY(opened(one.number));
         if (found == nullptr) break;
-        const auto got = ANEL_TRY(read_at(found->fd.get(), into.subspan(done, wanted), at - one.base, name));
+        const auto got = ANEL_TRY(read_at(found->fd.get(), into.subspan(done, wanted), at - one.base,
+                                          one.number < newest().number ? finished_name(one.number) : name));
         done += got;
         if (got < wanted) break;
     }
@@ -217,10 +228,10 @@ Result<bool> Output::hears_of(Round round, std::uint64_t offset) const {
 }
 
 Result<std::uint64_t> Output::tail_hash(std::uint64_t end) const {
+    if (end > 0 && is_finished(end - 1)) return 0;
     Bytes tail(std::min(end - file_before(end).base, tail_bytes));
     auto got = ANEL_TRY(read(tail, end - tail.size()));
     if (got < tail.size()) {
-        if (is_finished(end - 1)) return 0;
         return modified_externally("output.txt is shorter than the {} bytes that are certain", end);
     }
     return XXH3_64bits(tail.data(), tail.size());

@@ -87,8 +87,8 @@ public:
     /// written again first.
     [[nodiscard]] Result<bool> hears_of(Round round, std::uint64_t offset) const;
 
-    /// XXH3 of the last 64 KiB before `end`, as far as they are in one file; 0: a finished file lacks them.
-    /// `modified_externally` if output.txt does.
+    /// XXH3 of the last 64 KiB before `end`, as far as they are in one file; 0: that file is finished.
+    /// `modified_externally` if output.txt lacks them.
     [[nodiscard]] Result<std::uint64_t> tail_hash(std::uint64_t end) const;
 
     /// Checks that output.txt is still this file, and that the output has at least `bytes`. Cheap.
@@ -131,6 +131,7 @@ private:
     /// Reads the series and opens the file that is output.txt now. False: it is missing.
     [[nodiscard]] Result<bool> open_newest();
     [[nodiscard]] std::size_t index_at(std::uint64_t offset) const;
+    [[nodiscard]] Result<Descriptor> open_finished(std::uint64_t number) const;
     /// The file with this number, opened if need be; nullptr: it was removed.
     [[nodiscard]] Result<OpenFile*> opened(std::uint64_t number) const;
     /// The same for a caller that writes, or relies on hearing of failed writes.
