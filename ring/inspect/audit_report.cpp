@@ -9,6 +9,12 @@ namespace anel {
 std::vector<std::string> describe(const AuditReport& report) {
     std::vector<std::string> lines;
     const auto say = [&lines](std::string line) { lines.push_back(std::move(line)); };
+    // An audit ends at the first difference, so its figures would be of a part only.
+    if (report.difference) {
+        lines = report.unreadable;
+        say(fmt::format("DIFFERS: {}", *report.difference));
+        return lines;
+    }
     say(fmt::format("ledger: {} rounds decided, {} messages, {} bytes of output", report.last_round.value,
                     report.last_sequence.value, report.output_bytes));
     if (report.rounds > 0) {
@@ -50,8 +56,7 @@ std::vector<std::string> describe(const AuditReport& report) {
         say(fmt::format("{} bytes follow the last round: written meanwhile, or left by a power cut",
                         report.trailing_bytes));
     }
-    for (const auto& line : report.unreadable) say(line);
-    say(report.difference ? fmt::format("DIFFERS: {}", *report.difference) : "clean: output and ledger agree");
+    say("clean: output and ledger agree");
     return lines;
 }
 
