@@ -30,7 +30,7 @@ public:
     [[nodiscard]] virtual Result<NodeId> take_id(std::optional<NodeId> wanted) = 0;
     /// From now on the other nodes see this one as alive. A second call changes nothing unless an address differs.
     [[nodiscard]] virtual Result<void> sign_on(const Registration& own) = 0;
-    /// The others need not wait for this node any more.
+    /// The others need not wait for this node any more. This is for good: a later sign_on() does nothing.
     virtual void sign_off() = 0;
 
     /// Reads the living nodes again, this one included.

@@ -56,6 +56,7 @@ void Daemon::take_turn() {
             step(std::move(*answer));
         }
     }
+    if (ending_) return;
     if (ready_.nodes && parts_.nodes.take_changes()) step(sign_on_and_read());
     arrived_.clear();
     parts_.transport.receive_from_ring(arrived_);

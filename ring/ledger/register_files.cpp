@@ -112,6 +112,7 @@ bool RegisterFiles::is_in_place() const {
 }
 
 Result<void> RegisterFiles::sign_on(const Registration& own) {
+    if (!self_) return {};  // it has signed off
     if (!is_in_place()) {
         const auto ledger = std::filesystem::path{path_}.parent_path();
         if (::access(ledger.c_str(), F_OK) != 0) {

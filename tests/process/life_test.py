@@ -6,7 +6,7 @@ import subprocess
 import time
 import unittest
 
-from common import BINARIES, IMPATIENT, PATIENCE, Dealer, Ring, main, push_text, wait_until
+from common import BINARIES, IMPATIENT, PATIENCE, Dealer, Ring, is_stopped, main, push_text, wait_until
 
 
 class Life(unittest.TestCase):
@@ -37,6 +37,17 @@ class Life(unittest.TestCase):
             ring.wait_healthy()
             push_text(ring, 1, "with one")
             self.check_output(ring, [b"without one", b"with one"])
+
+    def test_a_node_that_is_told_to_stop_while_the_register_changes_leaves_no_other_id_behind(self):
+        with Ring(BINARIES, nodes=1, settings={"ID": "7"}) as ring:
+            push_text(ring, 0, "it runs")
+            node, register = ring.nodes[0], os.path.join(ring.data, ".anel", "nodes")
+            node.pause()  # so that it hears of both in one turn of its loop
+            wait_until(lambda: is_stopped(node), "the node is stopped")
+            with open(os.path.join(register, "8"), "w", encoding="ascii"):
+                node.signal(signal.SIGTERM)
+            self.assertEqual(node.stop(), 0)
+            self.assertEqual(sorted(os.listdir(register)), ["7", "8", "beat"])
 
     def test_each_node_is_killed_under_load_and_nothing_acked_is_lost(self):
         with Ring(BINARIES, nodes=3) as ring:

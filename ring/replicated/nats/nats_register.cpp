@@ -130,6 +130,7 @@ Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
 
 Result<void> NatsRegister::sign_on(const Registration& own) {
     const std::lock_guard lock{mutex_};
+    if (!self_) return {};  // it has signed off
     if (lost_)
         return failure(ErrorCode::id_taken, fmt::format("id = {}: another living node has it, too", self_->value));
     has_news_ = has_news_ || !(own_ == own);

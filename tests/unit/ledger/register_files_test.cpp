@@ -47,6 +47,17 @@ BOOST_AUTO_TEST_CASE(a_node_takes_the_lowest_id_that_no_living_node_has) {
     BOOST_TEST(Registered(folder, NodeId{63}).id.value == 63);
 }
 
+BOOST_AUTO_TEST_CASE(a_node_that_has_signed_off_does_not_come_back_under_any_id) {
+    const Folder folder;
+    Registered seven{folder, NodeId{7}};
+    Registered eight{folder, NodeId{8}};
+    seven.sign_on();
+    seven.nodes->sign_off();
+    seven.sign_on();
+    BOOST_TEST(eight.nodes->look().empty());
+    BOOST_TEST(!std::filesystem::exists(folder.path() / ".anel" / "nodes" / "0"));
+}
+
 // The trap: two nodes take one id.
 BOOST_AUTO_TEST_CASE(an_id_that_a_living_node_has_is_refused) {
     const Folder folder;
