@@ -59,7 +59,7 @@ Result<void> write_missing_key(FileSystem& files, int folder, const std::string&
 std::string new_token() { return fmt::format("{:016x}{:016x}", random_number(), random_number()); }
 
 Result<Descriptor> open_if_there(int parent, const char* folder, const std::string& what) {
-    const int fd = ::openat(parent, folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int fd = open_at(parent, folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 && errno != ENOENT) return io_failure("open " + what, errno);
     return Descriptor{fd};
 }

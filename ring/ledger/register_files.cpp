@@ -55,9 +55,9 @@ Result<RegisterFiles> RegisterFiles::open(const std::filesystem::path& folder) {
     RegisterFiles all;
     all.path_ = (folder / ".anel" / "nodes").string();
     if (::mkdir(all.path_.c_str(), 0777) != 0 && errno != EEXIST) return cannot_use(all.path_, errno);
-    all.folder_ = Descriptor{::open(all.path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    all.folder_ = Descriptor{open_at(AT_FDCWD, all.path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (!all.folder_.valid()) return cannot_use(all.path_, errno);
-    all.beats_ = Descriptor{::openat(all.folder_.get(), beats_name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
+    all.beats_ = Descriptor{open_at(all.folder_.get(), beats_name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
     if (!all.beats_.valid()) return cannot_use(all.path_ + "/" + beats_name, errno);
     return all;
 }
@@ -66,7 +66,7 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
     const auto until = std::chrono::steady_clock::now() + lock_wait_max;
     for (NodeId node = wanted.value_or(NodeId{0}); node.value < limits::nodes_max;) {
         const auto name = std::to_string(node.value);
-        Descriptor file{::openat(folder_.get(), name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
+        Descriptor file{open_at(folder_.get(), name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
         if (!file.valid()) return cannot_use(fmt::format("{}/{}", path_, name), errno);
         if (take_lock(file.get())) {
             // Erase what the last node with this id wrote.
@@ -144,6 +144,7 @@ std::optional<Registration> RegisterFiles::read(NodeId node) {
     auto& file = files_[node.value];
     if (!file.valid() || !is_locked(file.get())) {
         // Somebody may have removed the file that was open here, and the node that started since has made another one.
+        // This does not wait for a free descriptor: a newcomer that is missed now calls again.
         file =
             Descriptor{::openat(folder_.get(), std::to_string(node.value).c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
         if (!file.valid() || !is_locked(file.get())) return std::nullopt;

@@ -42,14 +42,17 @@ Result<MappedTail> MappedTail::map(int fd, off_t begin, off_t end, std::string_v
 
 void Unmap::operator()(void* at) const { ::munmap(at, bytes); }
 
-int FileSystem::open(int folder, const char* name, int flags, mode_t mode) {
-    // A burst of connections can take all descriptors for a moment, before they are cut. That must not end the node.
+int open_at(int folder, const char* name, int flags, mode_t mode) {
     constexpr int tries_max = 300;
     for (int tries = 1;; ++tries) {
         const int fd = ::openat(folder, name, flags, mode);
-        if (fd >= 0 || errno != EMFILE || tries == tries_max) return fd;
+        if (fd >= 0 || (errno != EMFILE && errno != ENFILE) || tries == tries_max) return fd;
         ::usleep(10'000);
     }
+}
+
+int FileSystem::open(int folder, const char* name, int flags, mode_t mode) {
+    return open_at(folder, name, flags, mode);
 }
 int FileSystem::make_folder(int folder, const char* name, mode_t mode) { return ::mkdirat(folder, name, mode); }
 ssize_t FileSystem::write(int fd, const iovec* pieces, int count, off_t offset) {
@@ -273,7 +276,7 @@ Result<void> fsync_folder(FileSystem& files, int folder, std::string_view what) 
 }
 
 Result<std::vector<std::string>> list_names(int folder, std::string_view what) {
-    const int fd = ::openat(folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int fd = open_at(folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR* listing = fd < 0 ? nullptr : ::fdopendir(fd);
     if (listing == nullptr) return io_failure(fmt::format("list {}", what), errno);
     std::vector<std::string> names;

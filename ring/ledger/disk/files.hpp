@@ -49,6 +49,10 @@ private:
     off_t begin_;
 };
 
+/// As openat, but waits up to three seconds for a free descriptor. A burst of connections can take them all for a moment,
+/// before they are cut. That must not end the node, so the ledger opens with this whatever it cannot do without.
+[[nodiscard]] int open_at(int folder, const char* name, int flags, mode_t mode = 0);
+
 /// The calls that change the volume or make it durable. This class makes them; a test derives from it to record
 /// them, to end the process at any of them, or to let them fail. All report through errno.
 class FileSystem {

@@ -33,7 +33,7 @@ constexpr Unfit unfit[] = {
 };
 
 Result<Descriptor> open_folder(int parent, const char* name) {
-    const int fd = ::openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    const int fd = open_at(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0 && errno != ENOENT) return io_failure(fmt::format("open the folder {}", name), errno);
     return Descriptor{fd};
 }
@@ -87,7 +87,7 @@ bool is_mount(int folder, const std::string& name) {
 Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic) {
     const std::string name = path.string();
     Folders folders{.path = path, .data = {}, .anel = {}, .journal = {}, .checkpoint = {}};
-    const int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int fd = open_at(AT_FDCWD, path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) {
         switch (errno) {
             case ENOENT: return unusable(fmt::format("data folder {} is missing: create it, or name another", name));
@@ -119,7 +119,7 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
 
 Result<Folders> open_folder_to_read(const std::filesystem::path& path) {
     Folders folders{.path = path, .data = {}, .anel = {}, .journal = {}, .checkpoint = {}};
-    folders.data = Descriptor{::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    folders.data = Descriptor{open_at(AT_FDCWD, path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (!folders.data.valid()) {
         return unusable(fmt::format("cannot open folder {}: {}", path.string(), std::strerror(errno)));
     }

@@ -40,7 +40,7 @@ Result<std::uint64_t> bytes_to_read(int fd, std::uint64_t offset, std::uint64_t 
 }  // namespace
 
 Result<BootId> this_boot() {
-    const Descriptor fd{::open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC)};
+    const Descriptor fd{open_at(AT_FDCWD, "/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC)};
     BootId boot{};
     const ssize_t got = fd.valid() ? ::read(fd.get(), boot.data(), boot.size() - 1) : -1;
     if (got < 36) return io_failure("read /proc/sys/kernel/random/boot_id", got < 0 ? errno : EIO);

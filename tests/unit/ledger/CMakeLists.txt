@@ -6,6 +6,7 @@ add_executable(unit_ledger
   checkpoint_test.cpp
   codec_test.cpp
   crash_test.cpp
+  descriptors_test.cpp
   disk_faults_test.cpp
   finished_files_test.cpp
   folder_test.cpp
