@@ -62,6 +62,13 @@ Result<RegisterFiles> RegisterFiles::open(const std::filesystem::path& folder) {
     return all;
 }
 
+Registrations RegisterFiles::living_in(const std::filesystem::path& folder) {
+    std::error_code error;
+    if (!std::filesystem::exists(folder / ".anel" / "nodes", error)) return {};
+    auto nodes = open(folder);
+    return nodes ? nodes->look() : Registrations{};
+}
+
 Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
     const auto until = std::chrono::steady_clock::now() + lock_wait_max;
     for (NodeId node = wanted.value_or(NodeId{0}); node.value < limits::nodes_max;) {

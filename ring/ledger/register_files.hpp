@@ -32,6 +32,8 @@ class RegisterFiles final : public NodeRegister {
 public:
     /// Opens the register of a data folder, or makes it. Its ledger has to be there. `folder_unusable`.
     [[nodiscard]] static Result<RegisterFiles> open(const std::filesystem::path& folder);
+    /// For a program that is no node. It makes no register where there is none.
+    [[nodiscard]] static Registrations living_in(const std::filesystem::path& folder);
 
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
     [[nodiscard]] Result<void> sign_on(const Registration& own) override;

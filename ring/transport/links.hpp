@@ -22,6 +22,8 @@ struct PortRange {
     std::uint16_t last = 0;
     friend bool operator==(const PortRange&, const PortRange&) = default;
 };
+/// The ports for clients that a node tries, in this order, if none is set.
+inline constexpr PortRange usual_client_ports{5000, 5000 + limits::nodes_max - 1};
 
 struct LinkOptions {
     std::string bind_host;  ///< as listening_hosts takes it

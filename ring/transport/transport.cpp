@@ -7,12 +7,6 @@
 #include "common/try.hpp"
 
 namespace anel {
-namespace {
-
-/// The ports for clients that a node tries, in this order, if none is set.
-constexpr PortRange client_ports{5000, 5000 + limits::nodes_max - 1};
-
-}  // namespace
 
 Transport::Transport(zmq::context_t& context, const TransportOptions& options, Endpoint& binding)
     : context_{context},
@@ -36,14 +30,14 @@ Transport::Transport(zmq::context_t& context, const TransportOptions& options, E
 Result<std::unique_ptr<Transport>> Transport::open(zmq::context_t& context, const TransportOptions& options) {
     const bool any = options.client_port == 0;
     auto tried = options;
-    if (any) tried.client_port = client_ports.first;
+    if (any) tried.client_port = usual_client_ports.first;
     for (;; ++tried.client_port) {
         Endpoint binding;
         try {
             return std::make_unique<Transport>(context, tried, binding);
         } catch (const zmq::error_t& error) {
             const bool in_use = error.num() == EADDRINUSE;
-            if (any && in_use && binding.port == tried.client_port && binding.port < client_ports.last) continue;
+            if (any && in_use && binding.port == tried.client_port && binding.port < usual_client_ports.last) continue;
             return cannot_listen("tcp://" + to_text(binding), error);
         }
     }

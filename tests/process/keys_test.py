@@ -67,11 +67,26 @@ class Keys(unittest.TestCase):
                 wait_until(lambda: ring.text(0).startswith("OK"), "everybody is served")
                 wait_until(lambda: ring.log_tail(0).count("anyone who can reach") == 2 * warnings, "it warns again")
 
+    def test_a_first_key_that_would_lock_everybody_out_of_a_node_is_not_made(self):
+        with RingWithKeys(nodes=2) as ring:
+            ring.wait_healthy()
+            port = ring.nodes[1].port + 1000
+            with socket.create_server(("127.0.0.1", port)):
+                refused = ring.anel("key", "new", "alice", "--data", ring.data, cwd=ring.folder)
+            self.assertEqual(refused.returncode, 2, refused)
+            self.assertRegex(refused.stderr, f"node 1 could serve nobody.*127.0.0.1:{port}, is in use")
+            self.assertFalse(os.path.exists(ring.key("alice")))
+            self.assertFalse(ring.status(1)["keys_needed"])
+            ring.anel_key("new", "alice")
+            ring.wait_served("alice")
+
     def test_a_port_for_keys_that_was_taken_is_opened_when_it_is_free(self):
         with RingWithKeys(nodes=1) as ring:
             ring.wait_healthy()
+            ring.stop()
             with socket.create_server(("127.0.0.1", ring.nodes[0].port + 1000)):
                 ring.anel_key("new", "alice")
+                ring.start()
                 wait_until(lambda: "cannot be served here" in ring.log_tail(0), "the node finds the port taken")
                 wait_until(lambda: ring.text(0).startswith("ERR key_needed"), "the node needs keys")
                 self.assertIn("clients with keys cannot be served", ring.status(0)["refuses_because"])

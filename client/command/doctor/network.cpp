@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <filesystem>
 #include <map>
 
 #include "client/command/doctor/checks.hpp"
@@ -21,13 +20,6 @@
 
 namespace anel::command::doctor {
 namespace {
-
-Registrations living_on(const std::string& folder) {
-    std::error_code error;
-    if (!std::filesystem::exists(std::filesystem::path{folder} / ".anel" / "nodes", error)) return {};
-    auto nodes = RegisterFiles::open(folder);
-    return nodes ? nodes->look() : Registrations{};
-}
 
 /// Why this machine cannot connect there; empty: it can. It sends nothing, because a cluster port only listens to
 /// nodes.
@@ -185,7 +177,7 @@ Findings check_ports(const Settings& settings, const Registrations& living) {
 }  // namespace
 
 Findings check_network(const Settings& settings, const std::vector<std::string>& clients, int timeout_ms) {
-    const auto living = living_on(settings.data);
+    const auto living = RegisterFiles::living_in(settings.data);
     auto findings = check_ports(settings, living);
     std::vector<std::string> addresses;
     for (const auto& [node, at] : living) addresses.push_back(at.clients);
