@@ -48,7 +48,7 @@ std::string own_name_of(const Settings& settings) {
 
 /// The numeric address at which others reach this node. In a container its name may become known only a moment after
 /// the start, so this keeps trying for ten seconds.
-Result<std::string> find_own_host(const Settings& settings, const Signals& signals) {
+Result<std::string> find_own_host(const Settings& settings, Signals& signals) {
     const auto name = own_name_of(settings);
     if (name.empty()) return is_any_host(settings.bind) ? address_in_network() : "127.0.0.1";
     const ExitOnSignal meanwhile{signals};

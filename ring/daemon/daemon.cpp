@@ -49,7 +49,10 @@ void Daemon::take_turn() {
                            {parts_.keys_descriptor, &ready_.keys},
                            {parts_.transport.refusals().descriptor(), &ready_.refusals}});
     if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
-    if (ready_.signals && parts_.signals.take()) step(LeaveAsked{});
+    if (const auto signal = ready_.signals ? parts_.signals.take() : ""; !signal.empty()) {
+        spdlog::info("told to stop by {}: finishing the accepted messages", signal);
+        step(LeaveAsked{});
+    }
     if (ready_.answers) {
         for (auto& answer : parts_.answers.take()) {
             if (!answer) return end(answer.error());

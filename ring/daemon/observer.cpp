@@ -51,10 +51,7 @@ void Observer::saw(const Input& input, Moment now) {
                        ++counters_.client_frames;
                        ack_timer_.arrived(arrived, now.steady, histograms_.batch_messages);
                    },
-                   [&](const LeaveAsked&) {
-                       reason_ = "this node leaves";
-                       spdlog::info("told to stop: finishing the accepted messages");
-                   },
+                   [&](const LeaveAsked&) { reason_ = "this node leaves"; },
                    [&](const Granted& granted) {
                        ++counters_.grants;
                        spdlog::debug("granted epoch {}", granted.grant.epoch.value);

@@ -1,5 +1,5 @@
-// Turns SIGTERM and SIGINT into a descriptor that the main loop can poll. This also works for process 1 of a container:
-// the kernel drops a signal for which process 1 has no handler, but keeps one that is blocked.
+// Turns SIGTERM, SIGINT and SIGHUP into a descriptor that the main loop can poll. This also works for process 1 of a
+// container: the kernel drops a signal for which process 1 has no handler, but keeps one that is blocked.
 #pragma once
 
 #include <poll.h>
@@ -9,7 +9,10 @@
 
 #include <array>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
+#include <cstring>
+#include <string>
 #include <thread>
 #include <variant>
 
@@ -27,6 +30,10 @@ public:
         sigemptyset(&wanted);
         sigaddset(&wanted, SIGTERM);
         sigaddset(&wanted, SIGINT);
+        // Under nohup the signal is ignored. Blocking it would undo that.
+        struct sigaction hangup {};
+        sigaction(SIGHUP, nullptr, &hangup);
+        if (hangup.sa_handler != SIG_IGN) sigaddset(&wanted, SIGHUP);
         pthread_sigmask(SIG_BLOCK, &wanted, nullptr);
         std::signal(SIGPIPE, SIG_IGN);
         descriptor_ = Descriptor{signalfd(-1, &wanted, SFD_NONBLOCK | SFD_CLOEXEC)};
@@ -34,12 +41,13 @@ public:
     }
 
     [[nodiscard]] int descriptor() const { return descriptor_.get(); }
-    /// @return whether a signal came since the last call.
-    [[nodiscard]] bool take() {
+    /// @return the name of a signal that came since the last call, for example "SIGTERM"; empty: none came.
+    [[nodiscard]] std::string take() {
         signalfd_siginfo info{};
-        bool came = false;
-        while (read(descriptor_.get(), &info, sizeof info) == sizeof info) came = true;
-        return came;
+        std::string name;
+        while (read(descriptor_.get(), &info, sizeof info) == sizeof info)
+            name = std::string{"SIG"} + sigabbrev_np(static_cast<int>(info.ssi_signo));
+        return name;
     }
 
 private:
@@ -50,12 +58,15 @@ private:
 /// nothing to finish.
 class ExitOnSignal {
 public:
-    explicit ExitOnSignal(const Signals& signals)
-        : thread_{[this, told = signals.descriptor()] {
-              std::array<pollfd, 2> either{pollfd{told, POLLIN, 0}, pollfd{over_.descriptor(), POLLIN, 0}};
+    explicit ExitOnSignal(Signals& signals)
+        : thread_{[this, &signals] {
+              std::array<pollfd, 2> either{pollfd{signals.descriptor(), POLLIN, 0},
+                                           pollfd{over_.descriptor(), POLLIN, 0}};
               while (poll(either.data(), either.size(), -1) < 0) {
               }
-              if (either[0].revents != 0) std::_Exit(0);
+              if (either[0].revents == 0) return;
+              std::fprintf(stderr, "aneld: told to stop by %s while it started\n", signals.take().c_str());
+              std::_Exit(0);
           }} {}
     ExitOnSignal(const ExitOnSignal&) = delete;
     ExitOnSignal& operator=(const ExitOnSignal&) = delete;

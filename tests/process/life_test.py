@@ -38,6 +38,26 @@ class Life(unittest.TestCase):
             push_text(ring, 1, "with one")
             self.check_output(ring, [b"without one", b"with one"])
 
+    def test_each_signal_that_stops_a_node_lets_it_leave_with_0_and_is_named_in_the_log(self):
+        for name in ("SIGHUP", "SIGINT", "SIGTERM"):
+            ring = Ring(BINARIES, nodes=1)
+            ring.nodes[0].command[:0] = ["env", "--default-signal"]  # whatever the test has inherited
+            with self.subTest(name), ring:
+                ring.wait_healthy()
+                ring.nodes[0].signal(signal.Signals[name])
+                self.assertEqual(ring.nodes[0].process.wait(PATIENCE), 0)
+                self.assertRegex(ring.log_tail(0), f"(?s)told to stop by {name}.*left the ring")
+
+    def test_a_node_under_nohup_ignores_sighup(self):
+        ring = Ring(BINARIES, nodes=1)
+        ring.nodes[0].command[:0] = ["nohup"]
+        with ring:
+            ring.wait_healthy()
+            ring.nodes[0].signal(signal.SIGHUP)
+            self.assertEqual(ring.status(0)["state"], "operational")
+            self.assertEqual(ring.stop(), [0])
+            self.assertNotIn("SIGHUP", ring.log_tail(0))
+
     def test_a_node_that_is_told_to_stop_while_the_register_changes_leaves_no_other_id_behind(self):
         with Ring(BINARIES, nodes=1, settings={"ID": "7"}) as ring:
             push_text(ring, 0, "it runs")
