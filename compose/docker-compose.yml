@@ -49,7 +49,7 @@ x-node: &node
   stop_grace_period: 10s
 
 x-node-environment: &node_environment
-  ANEL_PEERS: 0=cluster_sync_1:5100,1=cluster_sync_2:5101,2=cluster_sync_3:5102,3=cluster_sync_4:5103,4=cluster_sync_5:5104
+  ANEL_NODES_EXPECTED: 5
   ANEL_DATA: /shared_data
   # A round waits this long for messages of other nodes. Each client sends one a second, so every round has a line of
   # each.
@@ -93,26 +93,26 @@ services:
 
   cluster_sync_1:
     <<: *node
-    environment: {<<: *node_environment, ID: 0, PORT: 5000, CLUSTER_PORT: 5100}
+    environment: {<<: *node_environment, ID: 0, PORT: 5000, CLUSTER_PORT: 5100, ANEL_ADVERTISE: cluster_sync_1}
     ports:
       - "127.0.0.1:${ANEL_HOST_PORT_1:-5000}:5000"
       - "127.0.0.1:${ANEL_HOST_HTTP_PORT:-8080}:8080"
       - "127.0.0.1:${ANEL_HOST_FEED_PORT:-7000}:7000"
   cluster_sync_2:
     <<: *node
-    environment: {<<: *node_environment, ID: 1, PORT: 5001, CLUSTER_PORT: 5101}
+    environment: {<<: *node_environment, ID: 1, PORT: 5001, CLUSTER_PORT: 5101, ANEL_ADVERTISE: cluster_sync_2}
     ports: ["127.0.0.1:${ANEL_HOST_PORT_2:-5001}:5001"]
   cluster_sync_3:
     <<: *node
-    environment: {<<: *node_environment, ID: 2, PORT: 5002, CLUSTER_PORT: 5102}
+    environment: {<<: *node_environment, ID: 2, PORT: 5002, CLUSTER_PORT: 5102, ANEL_ADVERTISE: cluster_sync_3}
     ports: ["127.0.0.1:${ANEL_HOST_PORT_3:-5002}:5002"]
   cluster_sync_4:
     <<: *node
-    environment: {<<: *node_environment, ID: 3, PORT: 5003, CLUSTER_PORT: 5103}
+    environment: {<<: *node_environment, ID: 3, PORT: 5003, CLUSTER_PORT: 5103, ANEL_ADVERTISE: cluster_sync_4}
     ports: ["127.0.0.1:${ANEL_HOST_PORT_4:-5003}:5003"]
   cluster_sync_5:
     <<: *node
-    environment: {<<: *node_environment, ID: 4, PORT: 5004, CLUSTER_PORT: 5104}
+    environment: {<<: *node_environment, ID: 4, PORT: 5004, CLUSTER_PORT: 5104, ANEL_ADVERTISE: cluster_sync_5}
     ports: ["127.0.0.1:${ANEL_HOST_PORT_5:-5004}:5004"]
 
   # Each client uses its own node first, and another one if that does not answer.

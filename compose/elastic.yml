@@ -3,7 +3,8 @@
 #   docker compose -f compose/elastic.yml up -d --build --scale node=3
 #   docker compose -f compose/elastic.yml up -d --no-build --scale node=9
 #
-# Nodes find each other by the volume that they share. Any number from 1 to 64 works.
+# Nodes find each other by the volume that they share. Any number from 1 to 64 works. So ANEL_NODES_EXPECTED is not set, and
+# no node is ever reported as missing.
 services:
   node:
     image: ${ANEL_IMAGE:-anel:local}

@@ -134,6 +134,7 @@ spec:
           env:
             - name: ANEL_LEDGER
               value: nats://anel-nats-0.anel-nats:4222,anel-nats-1.anel-nats:4222,anel-nats-2.anel-nats:4222/orders
+            - {name: ANEL_NODES_EXPECTED, value: "3"}  # as many as replicas
           ports:
             - {name: clients, containerPort: 5000}
             - {name: keyed-clients, containerPort: 6000}

@@ -40,15 +40,15 @@ services:
   # Each node names the server on its own machine first.
   node_1:
     <<: *node
-    environment: {ANEL_LEDGER: "nats://nats_1:4222,nats_2:4222,nats_3:4222/orders"}
+    environment: {ANEL_LEDGER: "nats://nats_1:4222,nats_2:4222,nats_3:4222/orders", ANEL_NODES_EXPECTED: 3}
     volumes: ["machine_1:/shared_data"]
   node_2:
     <<: *node
-    environment: {ANEL_LEDGER: "nats://nats_2:4222,nats_3:4222,nats_1:4222/orders"}
+    environment: {ANEL_LEDGER: "nats://nats_2:4222,nats_3:4222,nats_1:4222/orders", ANEL_NODES_EXPECTED: 3}
     volumes: ["machine_2:/shared_data"]
   node_3:
     <<: *node
-    environment: {ANEL_LEDGER: "nats://nats_3:4222,nats_1:4222,nats_2:4222/orders"}
+    environment: {ANEL_LEDGER: "nats://nats_3:4222,nats_1:4222,nats_2:4222/orders", ANEL_NODES_EXPECTED: 3}
     volumes: ["machine_3:/shared_data"]
 
 volumes:

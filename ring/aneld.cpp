@@ -41,8 +41,7 @@ void start_log(const Settings& settings) {
 
 /// The name or number by which others know this node; empty: use the address of its machine.
 std::string own_name_of(const Settings& settings) {
-    const auto own = settings.peers.find(settings.node.self);
-    if (own != settings.peers.end()) return own->second.host;
+    if (!settings.advertise.empty()) return settings.advertise;
     return is_numeric_host(settings.bind) && !is_any_host(settings.bind) ? settings.bind : std::string{};
 }
 
@@ -188,9 +187,10 @@ Result<Ending> run(Settings settings) {
     ANEL_TRY(fit_connections(settings));
     const auto own_host = find_own_host(settings, signals);
     if (!own_host) {
-        return Ending{2, fmt::format("peers (ANEL_PEERS), entry {}={}: {}; allowed: a name or address at which "
-                                     "the others can reach this node",
-                                     self.value, to_text(settings.peers.at(self)), own_host.error().text)};
+        return Ending{2,
+                      fmt::format("advertise (ANEL_ADVERTISE): {}; allowed: a name or address at which the others can "
+                                  "reach this node",
+                                  own_host.error().text)};
     }
     FeedFigures feed_figures;
     const ProcessInfo process{settings, Incarnation{random_number()}, moment_now(), sync_us, feed_figures};

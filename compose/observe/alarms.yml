@@ -7,7 +7,7 @@ groups:
         for: 10s
         annotations: {summary: "{{ $labels.instance }} does not take messages"}
       - alert: AnelNodeGone
-        expr: anel_members < anel_configured
+        expr: anel_members < anel_nodes_expected
         for: 1m
         annotations: {summary: "the ring of {{ $labels.instance }} lacks a node"}
       - alert: AnelNotAnswering

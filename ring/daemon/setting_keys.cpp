@@ -143,29 +143,9 @@ bool set_ledger(Settings& settings, string_view text) {
     return address && has_engine(*address);
 }
 
-bool set_peers(Settings& settings, string_view text) {
-    if (text.ends_with(',')) return false;
-    std::map<NodeId, Endpoint> peers;
-    while (!text.empty()) {
-        auto entry = take_until(',', text);
-        NodeId id;
-        if (!set_number(take_until('=', entry), id.value)) return false;
-        const auto endpoint = parse_endpoint(entry);
-        if (!endpoint || id.value >= limits::nodes_max || !peers.emplace(id, *endpoint).second) return false;
-        for (const auto& [other, where] : peers) {
-            if (other != id && where == *endpoint) return false;
-        }
-    }
-    settings.peers = std::move(peers);
-    return true;
-}
-
-std::string show_peers(const Settings& settings) {
-    std::string text;
-    for (const auto& [id, endpoint] : settings.peers) {
-        text += fmt::format("{}{}={}", text.empty() ? "" : ",", id.value, to_text(endpoint));
-    }
-    return text;
+bool set_advertise(Settings& settings, string_view text) {
+    settings.advertise = text;
+    return !is_any_host(settings.advertise) && parse_endpoint(to_text({settings.advertise, 1})).has_value();
 }
 
 bool set_link_ports(Settings& settings, string_view text) {
@@ -226,10 +206,12 @@ const std::vector<Key>& setting_keys() {
         number({"port", "PORT"}, {1, plain_port_max}, at(&S::port),
                "port that clients connect to; by default the first free one from 5000 on"),
         number({"cluster_port", "CLUSTER_PORT"}, {1, port_max}, at(&S::cluster_port),
-               "port that other nodes connect to; by default the one in peers, or any free one"),
-        {"peers", "ANEL_PEERS", "id=host:cluster_port,..., each id from 0 to 63 and each address once",
-         "names of all nodes, including this one; needed only if nodes are to find each other by name", set_peers,
-         show_peers},
+               "port that other nodes connect to; by default any free one"),
+        {"advertise", "ANEL_ADVERTISE", "a host name or a numeric address, without a port",
+         "where other nodes and clients reach this node; by default the address that it listens on", set_advertise,
+         [](const Settings& settings) { return settings.advertise; }},
+        number({"nodes_expected", "ANEL_NODES_EXPECTED"}, {0, limits::nodes_max}, at(&S::nodes_expected),
+               "how many nodes the ring should have; with fewer it works, but is reported as degraded; 0: any number"),
         {"data", "ANEL_DATA", "a folder", "data folder, with output.txt and its journal", set_data, show_data},
         {"ledger", "ANEL_LEDGER", "nats://host:port,host:port,.../name", ledger_help, set_ledger,
          [](const Settings& settings) { return hide_passwords(settings.ledger); }},
@@ -237,7 +219,7 @@ const std::vector<Key>& setting_keys() {
                            {{"classic", OutputFormat::classic}, {"jsonl", OutputFormat::jsonl}},
                            at(node, &NodeConfig::format), "format of output.txt; it cannot be changed later"),
         address({"bind", "ANEL_BIND"}, &S::bind,
-                "address to listen on; by default localhost, or all if peers has another name for this node"),
+                "address to listen on; by default localhost, or all if advertise leads elsewhere"),
         number({"http_port", "ANEL_HTTP_PORT"}, {0, port_max}, at(&S::http_port),
                "port for status page, metrics and health over HTTP; 0: off"),
         address({"http_bind", "ANEL_HTTP_BIND"}, &S::http_bind,

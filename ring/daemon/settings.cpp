@@ -63,23 +63,6 @@ Result<void> check_sizes(const Settings& settings) {
                              settings.memory_bytes, 48 * client.message_bytes));
 }
 
-/// If `peers` names nodes, it says under which name and port the others know this one.
-Result<void> find_in_peers(Settings& settings) {
-    if (settings.peers.empty()) return {};
-    const auto own = settings.id ? settings.peers.find(*settings.id) : settings.peers.end();
-    if (own == settings.peers.end()) {
-        std::string ids;
-        for (const auto& [id, endpoint] : settings.peers) ids += fmt::format("{}{}", ids.empty() ? "" : ", ", id.value);
-        return wrong(fmt::format("id = {}: it is not in peers (ANEL_PEERS); allowed: {}",
-                                 settings.id ? std::to_string(settings.id->value) : "", ids));
-    }
-    if (settings.cluster_port == 0) settings.cluster_port = own->second.port;
-    if (settings.cluster_port == own->second.port) return {};
-    return wrong(
-        fmt::format("cluster_port = {}: it differs from the entry of node {} in peers (ANEL_PEERS); allowed: {}",
-                    settings.cluster_port, settings.id->value, own->second.port));
-}
-
 /// Ports that a node needs for one purpose. If the first one is 0, there are none.
 struct PortUse {
     const char* name;
@@ -206,7 +189,6 @@ Result<Settings> resolve_settings(const std::vector<Source>& sources) {
     }
     compute(settings);
     ANEL_TRY(check_sizes(settings));
-    ANEL_TRY(find_in_peers(settings));
     ANEL_TRY(check_ports(settings));
     return settings;
 }

@@ -20,15 +20,16 @@ namespace anel {
 struct Settings {
     NodeConfig node;                      ///< `self` is known once the node has taken its id
     std::optional<NodeId> id;             ///< none: the lowest one that no living node has
-    std::map<NodeId, Endpoint> peers;     ///< if names are needed; empty: nodes find each other through the folder
+    std::string advertise;                ///< the name or address by which others reach this node; empty: it finds one
+    std::size_t nodes_expected = 0;       ///< a ring with fewer members is degraded; 0: any number is fine
     std::uint16_t port = 0;               ///< 0: the first free one from 5000 on
-    std::uint16_t cluster_port = 0;       ///< 0: the one that `peers` names for this node, or a free one
+    std::uint16_t cluster_port = 0;       ///< 0: any free one
     std::uint16_t http_port = 0;          ///< 0: none
     std::string http_bind = "localhost";  ///< not `bind`: the page shows the output to anybody who can reach it
     std::uint16_t feed_port = 0;          ///< 0: none
     std::string data = "shared_data";
     std::string ledger;  ///< of a ring that spans machines (engine_address.hpp); empty: it is in the data folder
-    std::string bind;    ///< empty: localhost, or every address if `peers` has another name for this node
+    std::string bind;    ///< empty: localhost, or every address if `advertise` leads elsewhere
     PortRange link_ports;
     std::string log_level = "info";
     std::uint64_t memory_bytes = std::uint64_t{384} * 1024 * 1024;  ///< for what clients sent and is not yet written

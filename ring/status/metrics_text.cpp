@@ -78,11 +78,8 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
     out.gauge("taking_pushes", "1 while this node accepts messages from clients.",
               std::uint64_t{node.readiness == Readiness::ready});
     out.gauge("epoch", "The epoch of the present view.", node.view ? node.view->epoch.value : node.tip.epoch.value);
-    const auto members = node.view ? node.view->members.size() : 0;
-    const auto& peers = process.settings.peers;
-    out.gauge("members", "Nodes of the present view.", members);
-    out.gauge("configured", "Nodes that the configuration names; the members if it names none.",
-              peers.empty() ? members : peers.size());
+    out.gauge("members", "Nodes of the present view.", node.view ? node.view->members.size() : 0);
+    out.gauge("nodes_expected", "How many nodes the ring should have; 0: any number.", process.settings.nodes_expected);
     out.gauge("holder", "1 while this node holds the token.", std::uint64_t{node.holder});
     out.gauge("round", "The last decided round that this node knows.", node.tip.round.value);
     out.gauge("durable_round", "Every round up to this one is known to be durable.", node.durable.value);

@@ -53,9 +53,6 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
     if (node.view) {
         for (const auto& member : node.view->members) members.push_back(member.id.value);
     }
-    auto configured = nlohmann::ordered_json::array();
-    for (const auto& [id, endpoint] : process.settings.peers) configured.push_back(id.value);
-    if (configured.empty()) configured = members;
     const auto why = refuses_because(node.readiness);
     nlohmann::ordered_json json{
         {"node", config.self.value},
@@ -67,7 +64,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"epoch", node.tip.epoch.value},
         {"coordinator", nullptr},
         {"members", members},
-        {"configured", configured},
+        {"nodes_expected", process.settings.nodes_expected},
         {"segment", node.tip.segment.value},
         {"round", node.tip.round.value},
         {"sequence", node.tip.sequence.value},

@@ -1,5 +1,6 @@
 #include "ring/status/ring_picture.hpp"
 
+#include <algorithm>
 #include <numeric>
 #include <span>
 
@@ -76,6 +77,17 @@ void RingPicture::keep_views(const Json& views) {
     while (views_.size() > views_shown) views_.erase(views_.begin());
 }
 
+void RingPicture::add_missing(Json& nodes) const {
+    for (auto view = views_.rbegin(); view != views_.rend(); ++view) {
+        for (const auto& id : view->second.value("members", Json::array())) {
+            const auto place =
+                std::find_if(nodes.begin(), nodes.end(), [&](const Json& node) { return node.at("id") >= id; });
+            const bool is_shown = place != nodes.end() && place->at("id") == id;
+            if (!is_shown && nodes.size() < nodes_expected_) nodes.insert(place, Json{{"id", id}, {"answers", false}});
+        }
+    }
+}
+
 RingPicture::Buckets RingPicture::grown(const Basis& basis, const std::string& histogram) const {
     Buckets sum{};
     for (const auto& [id, node] : basis.nodes) {
@@ -119,6 +131,8 @@ RingPicture::Drawn RingPicture::draw(const std::map<NodeId, std::string>& docume
             picture["nodes"].push_back({{"id", id.value}, {"answers", false}});
         }
     }
+    add_missing(picture["nodes"]);
+    picture["nodes_expected"] = nodes_expected_;
     // The number of messages must not go back if the only node that knows the last ones is silent now.
     if (before_) basis.sequence = std::max(basis.sequence, before_->sequence);
     const auto point = point_of(basis, pending, now);

@@ -18,7 +18,7 @@ namespace anel {
 
 class RingPicture {
 public:
-    explicit RingPicture(NodeId self) : self_{self} {}
+    RingPicture(NodeId self, std::size_t nodes_expected) : self_{self}, nodes_expected_{nodes_expected} {}
 
     struct Drawn {
         std::string picture;  ///< one line of JSON
@@ -47,11 +47,14 @@ private:
     };
     void draw_node(NodeId id, const Json& document, Basis& basis, Json& picture);
     void keep_views(const Json& views);
+    /// While the ring has fewer nodes than expected, adds those as silent that were members last.
+    void add_missing(Json& nodes) const;
     /// What was added to a histogram since the last picture, on all nodes together.
     [[nodiscard]] Buckets grown(const Basis& basis, const std::string& histogram) const;
     [[nodiscard]] Json point_of(const Basis& basis, std::uint64_t pending, Moment now) const;
 
     NodeId self_;
+    std::size_t nodes_expected_;
     std::optional<Basis> before_;
     std::map<std::uint64_t, Json> views_;  ///< by epoch
 };

@@ -66,7 +66,7 @@ HttpAnswer StatusPage::answer(std::string_view path) {
 void StatusPage::draw_pictures(zmq::context_t& context, const KeyPair& key) {
     const auto& settings = process_.settings;
     const auto self = settings.node.self;
-    RingPicture picture{self};
+    RingPicture picture{self, settings.nodes_expected};
     const auto output = settings.data + "/output.txt";
     while (pictures_.wait_for_viewer()) {
         picture.forget_rates();
@@ -78,7 +78,6 @@ void StatusPage::draw_pictures(zmq::context_t& context, const KeyPair& key) {
             auto documents = asker.ask(others, answer_timeout);
             const auto own = ask_loop();
             documents[self] = own ? figures_json(*own, process_) : "";
-            for (const auto& [id, endpoint] : settings.peers) documents[id];  // a missing node is shown as silent
             auto drawn = picture.draw(documents, read_output_tail(output, lines_shown), moment_now());
             pictures_.publish(drawn.picture, std::move(drawn.point));
         } while (pictures_.wait_for_turn(interval));

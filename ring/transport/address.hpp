@@ -1,4 +1,4 @@
-// The addresses of a node: where it listens, and which ones it accepts from settings and peers.
+// The addresses of a node: where it listens, and which ones it accepts from settings and other nodes.
 #pragma once
 
 #include <sys/socket.h>

@@ -77,13 +77,12 @@ class NetworkRing(Ring):
         super().__init__(binaries, nodes, folder, {"ANEL_LINK_PORTS": f"{first}-{last}", **(settings or {})})
         # One control port for all, so that a node finds another one listening where it looks for a third.
         port = self.nodes[0].environment["CLUSTER_PORT"]
-        peers = ",".join(f"{node.id}=node{node.id}:{port}" for node in self.nodes)
         self.all = range(nodes)
         self.inner = {}
         for node in self.all:
             self.move(node, f"10.77.0.{10 + node}")
         for node in self.nodes:
-            node.environment.update(ANEL_PEERS=peers, CLUSTER_PORT=port)
+            node.environment.update(ANEL_ADVERTISE=f"node{node.id}", CLUSTER_PORT=port)
             node.command = ["nsenter", f"--net=/run/netns/node{node.id}", *node.command]
         self.heal()
 

@@ -35,6 +35,11 @@ class Compose(unittest.TestCase):
                 if "cap_add" in service:
                     self.assertEqual(service.get("network_mode"), "none")
 
+    def test_each_node_of_a_ring_of_fixed_size_knows_how_many_there_are(self):
+        for name, prefix in (("docker-compose.yml", "cluster_sync_"), ("three-machines.yml", "node_")):
+            nodes = [service for key, service in documents(name)[0]["services"].items() if key.startswith(prefix)]
+            self.assertEqual({node["environment"].get("ANEL_NODES_EXPECTED") for node in nodes}, {len(nodes)}, name)
+
     def test_the_feed_can_be_read_with_a_key(self):
         services = documents("docker-compose.secure.yml")[0]["services"]
         readers = documents("share/readers.secure.yml")[0]["services"]
@@ -54,6 +59,10 @@ class Kubernetes(unittest.TestCase):
 
     def test_the_system_calls_of_a_node_are_filtered(self):
         self.assertEqual(self.pod["securityContext"].get("seccompProfile"), {"type": "RuntimeDefault"})
+
+    def test_each_node_knows_how_many_there_are(self):
+        replicas = self.specs["StatefulSet", "anel"]["replicas"]
+        self.assertIn({"name": "ANEL_NODES_EXPECTED", "value": str(replicas)}, self.pod["containers"][0]["env"])
 
     def test_the_memory_of_a_node_is_bounded(self):
         self.assertIn("memory", self.pod["containers"][0]["resources"]["limits"])

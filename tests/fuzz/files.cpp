@@ -256,7 +256,7 @@ std::vector<Bytes> settings() {
     const auto usual = resolve_settings({});
     require(usual.has_value(), "the defaults fit together");
     return inputs({as_toml(*usual),
-                   "id = 1\npeers = \"0=a:6000,1=[::1]:6001\"\nport = 6000\nhttp_port = 6002\nledger = "
+                   "id = 1\nadvertise = \"::1\"\nport = 6000\nhttp_port = 6002\nledger = "
                    "\"nats://a:4222/orders\"\n"});
 }
 

@@ -286,14 +286,13 @@ class Ring:
 
 
 class HttpRing(Ring):
-    """A ring whose nodes have HTTP ports, and are told who belongs to it, so that they miss whoever ends."""
+    """A ring whose nodes have HTTP ports, and know how many they are, so that they miss whoever ends."""
 
     def __init__(self, binaries, nodes=5, folder=None, settings=None):
         super().__init__(binaries, nodes, folder, settings)
         self.http = free_ports(nodes)
-        peers = ",".join(f"{node.id}=127.0.0.1:{node.environment['CLUSTER_PORT']}" for node in self.nodes)
         for node, port in zip(self.nodes, self.http):
-            node.environment.update(ANEL_HTTP_PORT=str(port), ANEL_PEERS=peers)
+            node.environment.update(ANEL_HTTP_PORT=str(port), ANEL_NODES_EXPECTED=str(nodes))
 
     def get(self, path, node=0, method="GET", headers=None):
         """(status, headers, body) of an answer, whatever its status."""

@@ -169,7 +169,7 @@ class Observe(unittest.TestCase):
         series = {
             'anel_taking_pushes{instance="a"}': "1x5 0x60",
             'anel_members{instance="a"}': "5x5 4x60",
-            'anel_configured{instance="a"}': "5x66",
+            'anel_nodes_expected{instance="a"}': "5x66",
             'up{job="anel",instance="a"}': "1x5 0x60",
             'anel_round{instance="a"}': "1+1x66",
             'anel_durable_round{instance="a"}': "1+1x5 6x60",

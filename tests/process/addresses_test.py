@@ -59,7 +59,7 @@ class Addresses(unittest.TestCase):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             ring.stop()
-            ring.nodes[1].environment["ANEL_PEERS"] = f"1=[::1]:{ring.nodes[1].environment['CLUSTER_PORT']}"
+            ring.nodes[1].environment["ANEL_ADVERTISE"] = "::1"
             ring.start()
             ring.wait_healthy()
 

@@ -55,9 +55,10 @@ class Configuration(unittest.TestCase):
         def told_to_stop():
             signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
             os.kill(os.getpid(), signal.SIGTERM)  # it stays pending until the node looks
-        result = subprocess.run([ANELD, "--data", self.folder.name, "--id", "0", "--peers", "0=nobody.invalid:7000"],
+        result = subprocess.run([ANELD, "--data", self.folder.name, "--id", "0", "--advertise", "nobody.invalid"],
                                 preexec_fn=told_to_stop, capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertIn("told to stop by SIGTERM", result.stderr)
 
     def test_a_flag_overrides_the_environment_and_the_environment_overrides_the_file(self):
         path = os.path.join(self.folder.name, "aneld.toml")
@@ -92,9 +93,6 @@ class Configuration(unittest.TestCase):
                 result = self.run_aneld(*arguments)
                 self.assertNotIn("secret", result.stderr)
                 self.assert_refused(result, 2, "***@a:1")
-
-    def test_an_id_that_the_peers_do_not_name_is_refused(self):
-        self.assert_refused(self.run_aneld(ID="3", ANEL_PEERS="0=a:1,1=b:1"), 2, "id = 3", "0, 1")
 
     def test_the_node_prints_its_help_and_its_version(self):
         result = self.run_aneld("--help")

@@ -81,14 +81,14 @@ class Doctor(unittest.TestCase):
         self.assert_finding(found["client port"], "fail", "Address already in use", "ss -ltnp")
         self.assertEqual(code, 3)
 
-    def test_doctor_warns_of_a_named_node_that_does_not_run_on_this_folder(self):
-        code, found, _ = self.ask(ANEL_PEERS=f"0=127.0.0.1:{self.ports[1]},1=127.0.0.1:{self.ports[2]}")
-        self.assert_finding(found["node 1"], "warn", "no such node is running", "another data folder")
+    def test_doctor_warns_if_fewer_nodes_run_on_this_folder_than_expected(self):
+        code, found, _ = self.ask(ANEL_NODES_EXPECTED="2")
+        self.assert_finding(found["nodes"], "warn", "0 of 2 running", "another data folder")
         self.assertEqual(code, 1)
 
-    def test_doctor_fails_on_a_peer_name_that_does_not_resolve(self):
-        _, found, _ = self.ask("--timeout-ms", "300", ANEL_PEERS=f"0=127.0.0.1:{self.ports[1]},1=no-such.invalid:6001")
-        self.assert_finding(found["node 1"], "fail", "no-such.invalid", "ANEL_PEERS")
+    def test_doctor_fails_on_an_advertised_name_that_does_not_resolve(self):
+        _, found, _ = self.ask(ANEL_ADVERTISE="no-such.invalid")
+        self.assert_finding(found["own name"], "fail", "no-such.invalid", "ANEL_ADVERTISE")
 
     def test_doctor_fails_on_a_folder_that_is_missing_or_does_not_belong_to_the_ring(self):
         code, found, _ = self.ask(os.path.join(self.folder.name, "gone"))

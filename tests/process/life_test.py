@@ -6,7 +6,7 @@ import subprocess
 import time
 import unittest
 
-from common import BINARIES, IMPATIENT, PATIENCE, Dealer, Ring, is_stopped, main, push_text, wait_until
+from common import BINARIES, IMPATIENT, PATIENCE, PATIENCE_MS, Dealer, HttpRing, Ring, is_stopped, main, push_text, wait_until
 
 
 class Life(unittest.TestCase):
@@ -156,6 +156,18 @@ class Life(unittest.TestCase):
             push_text(ring, 1, "awake")
             self.check_output(ring, [b"while they sleep", b"awake"])
 
+    def test_a_ring_that_has_lost_two_of_three_nodes_is_degraded_and_its_last_node_is_ready(self):
+        with HttpRing(BINARIES, nodes=3) as ring:
+            ask = ("status", "--timeout-ms", str(PATIENCE_MS), "--nodes", f"127.0.0.1:{ring.nodes[0].port}")
+            ring.wait_healthy()
+            self.assertIn("ring: healthy", ring.anel(*ask).stdout)
+            for node in ring.nodes[1:]:
+                node.kill()
+            ring.wait_healthy([0])
+            self.assertIn("ring: degraded", ring.anel(*ask).stdout)
+            self.assertEqual([ring.metrics()[name] for name in ("anel_members", "anel_nodes_expected")], [1, 3])
+            self.assertEqual(ring.anel(*ask, "--healthy").returncode, 0)
+
     def test_nodes_without_an_id_take_the_free_ones(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
@@ -210,7 +222,7 @@ class Life(unittest.TestCase):
         self.assertEqual(
             set(status),
             {"node", "incarnation", "version", "state", "taking_pushes", "refuses_because", "epoch", "coordinator", "members",
-             "configured", "segment", "round", "sequence", "durable_round", "holder", "parked", "pending_messages",
+             "nodes_expected", "segment", "round", "sequence", "durable_round", "holder", "parked", "pending_messages",
              "pending_bytes", "sessions", "clients", "connections", "connections_max", "memory_bytes",
              "memory_bytes_max", "keys_needed", "open_to_network", "uptime_ms", "token_timeout_ms", "overdue_after_ms",
              "timing", "format", "data", "http_port"})

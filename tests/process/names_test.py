@@ -19,9 +19,8 @@ class NamedRing(Ring):
         super().__init__(BINARIES, nodes)
         self.moves = 0
         self.at = {}
-        peers = ",".join(f"{node.id}=node{node.id}.test:{node.environment['CLUSTER_PORT']}" for node in self.nodes)
         for node in self.nodes:
-            node.environment["ANEL_PEERS"] = peers
+            node.environment["ANEL_ADVERTISE"] = f"node{node.id}.test"
             self.move(node.id)
 
     def move(self, node):

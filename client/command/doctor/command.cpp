@@ -82,7 +82,8 @@ Command doctor_command() {
     pass_on("--port", "Its client port (PORT)", "PORT");
     pass_on("--cluster-port", "Its port for other nodes (CLUSTER_PORT)", "PORT");
     pass_on("--http-port", "Its port for the status page (ANEL_HTTP_PORT)", "PORT");
-    pass_on("--peers", "Names of all nodes, id=host:cluster_port,... (ANEL_PEERS)", "LIST");
+    pass_on("--advertise", "Where others reach it (ANEL_ADVERTISE)", "HOST");
+    pass_on("--nodes-expected", "How many nodes the ring should have (ANEL_NODES_EXPECTED)", "N");
     command
         .add("--nodes", &options->nodes,
              "Client ports that must answer, as a comma-separated list of host:port (default: none)", "LIST")

@@ -54,16 +54,17 @@ Finding judge_living(NodeId node, const Registration& at, const NodeAnswer& answ
             fmt::format("{}, version {}", field_of(*answer.status, "state"), field_of(*answer.status, "version"))};
 }
 
-/// A node that `peers` names and that does not live on this data folder.
-Finding judge_missing(NodeId node, const Endpoint& endpoint, const std::string& folder) {
-    const auto what = fmt::format("node {}", node.value);
-    if (const auto host = resolve_host(endpoint.host); !host) {
-        return {Level::fail, what, to_text(endpoint),
-                host.error().text + ": correct peers (ANEL_PEERS), or make the name resolvable"};
+/// Checks that as many nodes run on this data folder as should.
+Finding judge_number(const Settings& settings, std::size_t running) {
+    const auto expected = settings.nodes_expected;
+    if (expected == 0) {
+        return {Level::ok, "nodes", settings.data,
+                fmt::format("{} running; set ANEL_NODES_EXPECTED to be told when one is missing", running)};
     }
-    return {
-        Level::warn, what, to_text(endpoint),
-        fmt::format("no such node is running on {}: start it; if it is running, it has another data folder", folder)};
+    const auto text = fmt::format("{} of {} running", running, expected);
+    if (running >= expected) return {Level::ok, "nodes", settings.data, text};
+    return {Level::warn, "nodes", settings.data,
+            text + ": start the others; if they run, they have another data folder"};
 }
 
 Finding judge_client_port(const NodeAnswer& answer) {
@@ -99,9 +100,7 @@ constexpr unsigned link_ports_min = 8;
 
 /// The address by which others know this node. It matters only where `bind` does not say where the node listens.
 Result<std::string> own_host_of(const Settings& settings) {
-    const auto own = settings.id ? settings.peers.find(*settings.id) : settings.peers.end();
-    if (own != settings.peers.end()) return resolve_host(own->second.host);
-    return "127.0.0.1";
+    return settings.advertise.empty() ? "127.0.0.1" : resolve_host(settings.advertise);
 }
 
 /// The living node that would have this node's ports if it runs already.
@@ -140,8 +139,8 @@ std::optional<Finding> judge_keys(const std::string& data, const std::string& li
 Findings check_ports(const Settings& settings, const Registrations& living) {
     const auto host = own_host_of(settings);
     if (!host) {
-        return {{Level::fail, "own name", to_text(settings.peers.at(*settings.id)),
-                 host.error().text + ": correct this node's entry in peers (ANEL_PEERS), or make the name resolvable"}};
+        return {{Level::fail, "own name", settings.advertise,
+                 host.error().text + ": correct ANEL_ADVERTISE, or make the name resolvable"}};
     }
     Findings findings;
     const auto running = running_of(settings, living);
@@ -188,11 +187,8 @@ Findings check_network(const Settings& settings, const std::vector<std::string>&
         findings.push_back(judge_living(node, at, answer, timeout_ms));
         if (answer.status) versions[field_of(*answer.status, "version")].push_back(node.value);
     }
-    for (const auto& [node, endpoint] : settings.peers) {
-        if (node != settings.id && !living.contains(node)) {
-            findings.push_back(judge_missing(node, endpoint, settings.data));
-        }
-    }
+    // On several machines the folder knows nothing of the other nodes.
+    if (settings.ledger.empty()) findings.push_back(judge_number(settings, living.size()));
     if (!living.empty()) findings.push_back(judge_versions(versions));
     for (const auto& answer : ask_all(clients, timeout_ms)) {
         findings.push_back(judge_client_port(answer));

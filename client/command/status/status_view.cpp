@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "common/lines.hpp"
+
 namespace anel::command {
 
 std::string field_of(const nlohmann::json& status, const char* key) {
@@ -43,7 +45,8 @@ Health health_of(const std::vector<NodeAnswer>& answers) {
         if (!answer.status) continue;
         answered = true;
         if (is_operational(*answer.status)) ring = true;
-        if (size_of(*answer.status, "members") < size_of(*answer.status, "configured")) complete = false;
+        const auto expected = parse_number(field_of(*answer.status, "nodes_expected")).value_or(0);
+        if (size_of(*answer.status, "members") < expected) complete = false;
     }
     if (!answered) return Health::no_answer;
     if (!ring) return Health::no_ring;

@@ -15,7 +15,7 @@ struct NodeAnswer {
 };
 
 enum class Health {
-    healthy,    ///< every asked node is in a view, takes pushes, and no configured node is missing
+    healthy,    ///< every asked node takes pushes, and its view has as many members as it expects
     degraded,   ///< the ring works, but a node is missing
     no_ring,    ///< nodes answer, but none is in a view
     no_answer,  ///< no node answers

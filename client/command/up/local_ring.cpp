@@ -64,7 +64,8 @@ std::string LocalRing::start_node(std::uint64_t node) {
         {"ID", std::to_string(node)},
         {"PORT", std::to_string(options_.base_port + node)},
         {"CLUSTER_PORT", ""},  // any free one, whatever the environment of this program says
-        {"ANEL_PEERS", ""},
+        {"ANEL_ADVERTISE", ""},
+        {"ANEL_NODES_EXPECTED", std::to_string(options_.nodes)},
         {"ANEL_DATA", options_.data.string()},
         {"ANEL_HTTP_PORT", std::to_string(options_.http_base_port == 0 ? 0 : options_.http_base_port + node)},
         {"ANEL_LINGER_MS", std::to_string(options_.linger_ms)}};

@@ -77,6 +77,7 @@ function ringOf(picture) {
   const token = picture.token && newest && picture.token.epoch === newest.status.epoch ? picture.token : null;
   return {
     all, members, alive, token,
+    expected: Math.max(all.length, picture.nodes_expected),
     epoch: newest ? newest.status.epoch : null,
     gone: all.filter((id) => !alive.includes(id)),
     holder: holder ? holder.id : null,
@@ -86,7 +87,7 @@ function ringOf(picture) {
 }
 function healthOf(ring) {
   if (ring.members.length === 0) return ["bad", "no ring"];
-  if (ring.gone.length > 0) return ["warn", ring.alive.length + " of " + ring.all.length + " nodes"];
+  if (ring.alive.length < ring.expected) return ["warn", ring.alive.length + " of " + ring.expected + " nodes"];
   return ring.serving ? ["good", "healthy"] : ["warn", "not serving"];
 }
 

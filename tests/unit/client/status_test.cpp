@@ -10,8 +10,7 @@ BOOST_AUTO_TEST_SUITE(status)
 namespace {
 
 NodeAnswer node(const char* state, bool taking, std::vector<int> members) {
-    return {
-        "a:1", json{{"state", state}, {"taking_pushes", taking}, {"members", members}, {"configured", {0, 1, 2}}}, {}};
+    return {"a:1", json{{"state", state}, {"taking_pushes", taking}, {"members", members}, {"nodes_expected", 3}}, {}};
 }
 NodeAnswer silent() { return {"b:2", std::nullopt, "no answer"}; }
 

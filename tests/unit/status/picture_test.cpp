@@ -23,7 +23,7 @@ Json document(std::uint64_t id) {
 }
 
 struct Drawing {
-    RingPicture picture{NodeId{0}};
+    RingPicture picture{NodeId{0}, 0};
     Json zero = document(0);
     Json one = document(1);
     std::int64_t seconds = 0;
@@ -91,6 +91,23 @@ BOOST_AUTO_TEST_CASE(views_are_gathered_and_the_first_to_notice_tells_why) {
     BOOST_REQUIRE(views.size() == 2U);
     BOOST_TEST(views[0]["why"] == "saw");
     BOOST_TEST(views[1]["why"] == "saw");
+}
+
+BOOST_AUTO_TEST_CASE(a_ring_with_too_few_nodes_shows_those_that_were_members_last_as_silent) {
+    const auto view = [](std::uint64_t epoch, std::vector<int> members) {
+        return Json{{"epoch", epoch}, {"members", members}, {"wall_ms", 0}};
+    };
+    zero["views"] = Json{view(1, {0, 5, 9}), view(2, {0, 7, 9}), view(3, {0, 9})};
+    const auto shown = [&](std::size_t expected) {
+        picture = RingPicture{NodeId{0}, expected};
+        const auto drawn = draw({{NodeId{0}, zero.dump()}, {NodeId{9}, one.dump()}});
+        std::string ids;
+        for (const auto& node : drawn["nodes"]) ids += node["id"].dump() + (node["answers"] == true ? " " : "? ");
+        return ids;
+    };
+    BOOST_TEST(shown(0) == "0 9 ");
+    BOOST_TEST(shown(3) == "0 7? 9 ");
+    BOOST_TEST(shown(5) == "0 5? 7? 9 ");
 }
 
 BOOST_AUTO_TEST_CASE(the_newest_token_is_shown) {

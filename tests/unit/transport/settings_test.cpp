@@ -51,22 +51,10 @@ BOOST_AUTO_TEST_CASE(a_wrong_value_of_any_key_names_key_value_source_and_what_is
     }
 }
 
-BOOST_AUTO_TEST_CASE(peers_are_checked_entry_by_entry) {
-    const auto good = [](const char* peers) { return error_of({{"flag", {{"peers", peers}, {"id", "0"}}}}).empty(); };
-    BOOST_TEST(good("0=a:1"));
-    BOOST_TEST(good("0=host-a.net_x:6000,1=10.0.0.1:6000,63=[::1]:6000"));
-    BOOST_TEST(!good("0=a:1,"));
-    BOOST_TEST(!good("0=a:1,,1=b:1"));
-    BOOST_TEST(!good("0=a:1,0=b:1"));
-    BOOST_TEST(!good("0=a:1,1=a:1"));
-    BOOST_TEST(!good("64=a:1"));
-    BOOST_TEST(!good("0=a:0"));
-    BOOST_TEST(!good("0=a:65536"));
-    BOOST_TEST(!good("0=a"));
-    BOOST_TEST(!good("0=:1"));
-    BOOST_TEST(!good("0=a b:1"));
-    BOOST_TEST(!good("0=[a]:1"));
-    BOOST_TEST(!good("a:1"));
+BOOST_AUTO_TEST_CASE(a_node_advertises_one_name_or_address_without_a_port) {
+    const auto good = [](const char* host) { return error_of({{"flag", {{"advertise", host}}}}).empty(); };
+    for (const auto* host : {"a", "host-a.net_x", "10.0.0.1", "::1"}) BOOST_TEST(good(host), host);
+    for (const auto* host : {"", "a:1", "a b", "a,b", "[::1]", "*", "0.0.0.0", "::"}) BOOST_TEST(!good(host), host);
 }
 
 BOOST_AUTO_TEST_CASE(values_that_do_not_go_together_are_refused) {
@@ -74,9 +62,6 @@ BOOST_AUTO_TEST_CASE(values_that_do_not_go_together_are_refused) {
         const auto text = error_of({{"flag", std::move(values)}});
         return text.find(word) != std::string::npos && text.find("allowed") != std::string::npos;
     };
-    BOOST_TEST(refused({{"id", "2"}, {"peers", "0=a:1,1=b:1"}}, "0, 1"));
-    BOOST_TEST(refused({{"peers", "0=a:1,1=b:1"}}, "id = : it is not in peers (ANEL_PEERS); allowed: 0, 1"));
-    BOOST_TEST(refused({{"id", "0"}, {"peers", "0=a:1"}, {"cluster_port", "2"}}, "cluster_port"));
     const Values ports{{"port", "5000"}, {"cluster_port", "5100"}, {"http_port", "8080"}};
     const auto with = [&](const char* key, const char* port) {
         auto values = ports;
@@ -225,7 +210,7 @@ BOOST_AUTO_TEST_CASE(values_in_a_file_are_written_as_in_toml) {
 
 BOOST_AUTO_TEST_CASE(the_printed_configuration_reads_back) {
     const auto settings = resolve_settings({{"flag",
-                                             {{"peers", "0=a:1,1=b:1"},
+                                             {{"advertise", "a"},
                                               {"id", "1"},
                                               {"link_ports", "7000-7010"},
                                               {"bind", "*"},
