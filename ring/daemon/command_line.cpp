@@ -37,16 +37,13 @@ Result<CommandLine> read_command_line(std::vector<std::string> arguments) {
     app.add_option("--config", file, "A TOML file of settings (ANEL_CONFIG)")->type_name("FILE");
     app.add_flag("--print-config", print_config, "Print all settings as such a file and exit");
     Values flags;
-    const auto add = [&](const std::string& name, const std::string& help, const char* group) {
-        app.add_option_function<std::string>(
-               flag_of(name), [&flags, name](const std::string& value) { flags[name] = value; }, help)
-            ->type_name("")
-            ->group(group);
-    };
     for (const auto& key : setting_keys()) {
-        add(key.name, fmt::format("{}: {} ({})", key.help, key.allowed, key.environment), "Settings");
+        app.add_option_function<std::string>(
+               flag_of(key.name), [&flags, &key](const std::string& value) { flags[key.name] = value; },
+               fmt::format("{}: {} ({})", key.help, key.allowed, key.environment))
+            ->type_name("")
+            ->group("Settings");
     }
-    for (const auto& key : removed_keys()) add(key.name, "", "");  // --help shows no option without a group
     try {
         std::reverse(arguments.begin(), arguments.end());  // CLI11 takes a vector in reverse order
         app.parse(std::move(arguments));

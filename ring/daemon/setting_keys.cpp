@@ -1,8 +1,7 @@
-// The table of everything that can be set, and of the settings that were removed.
+// The table of everything that can be set.
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
 #include "common/certificate.hpp"
 #include "common/lines.hpp"
@@ -159,30 +158,6 @@ std::string show_link_ports(const Settings& settings) {
     return range.first == 0 ? "0" : fmt::format("{}-{}", range.first, range.last);
 }
 
-constexpr auto follows_from_message_bytes = "it follows from message_bytes";
-constexpr auto follows_from_memory_bytes = "it follows from memory_bytes";
-constexpr auto follows_from_segment_bytes = "it follows from segment_bytes";
-constexpr auto is_fixed = "its value is fixed now, so leave it out";
-
-constexpr std::array removed{
-    RemovedKey{"batch_bytes", "ANEL_BATCH_BYTES", follows_from_message_bytes},
-    RemovedKey{"window_bytes", "ANEL_WINDOW_BYTES", follows_from_message_bytes},
-    RemovedKey{"pending_bytes", "ANEL_PENDING_BYTES", follows_from_memory_bytes},
-    RemovedKey{"unread_bytes", "ANEL_UNREAD_BYTES", follows_from_memory_bytes},
-    RemovedKey{"connections", "ANEL_CONNECTIONS", follows_from_memory_bytes},
-    RemovedKey{"clients", "ANEL_CLIENTS", follows_from_memory_bytes},
-    RemovedKey{"checkpoint_bytes", "ANEL_CHECKPOINT_BYTES", follows_from_segment_bytes},
-    RemovedKey{"checkpoint_rounds", "ANEL_CHECKPOINT_ROUNDS", follows_from_segment_bytes},
-    RemovedKey{"leave_patience_ms", "ANEL_LEAVE_PATIENCE_MS", "it follows from token_timeout_ms"},
-    RemovedKey{"output_rounds", "ANEL_OUTPUT_ROUNDS", "set output_bytes or output_seconds"},
-    RemovedKey{"adopt", "ANEL_ADOPT", "run anel repair --adopt on the data folder once"},
-    RemovedKey{"bid_bytes", "ANEL_BID_BYTES", is_fixed},
-    RemovedKey{"token_bytes", "ANEL_TOKEN_BYTES", is_fixed},
-    RemovedKey{"place_bids_from", "ANEL_PLACE_BIDS_FROM", is_fixed},
-    RemovedKey{"session_idle_s", "ANEL_SESSION_IDLE_S", is_fixed},
-    RemovedKey{"status_viewers_max", "ANEL_STATUS_VIEWERS_MAX", is_fixed},
-};
-
 }  // namespace
 
 std::string flag_of(string_view name) {
@@ -190,8 +165,6 @@ std::string flag_of(string_view name) {
     std::replace(text.begin(), text.end(), '_', '-');
     return text;
 }
-
-std::span<const RemovedKey> removed_keys() { return removed; }
 
 const std::vector<Key>& setting_keys() {
     using S = Settings;

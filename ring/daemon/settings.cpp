@@ -152,15 +152,13 @@ Result<void> read_line(std::string_view line, Values& values) {
 
     const auto& keys = setting_keys();
     const auto known = std::ranges::find(keys, key, &Key::name);
-    const bool is_removed = std::ranges::any_of(removed_keys(), [&](const RemovedKey& one) { return one.name == key; });
-    if (known == keys.end() && !is_removed) {  // resolve_settings() says what to do instead of a removed one
+    if (known == keys.end()) {
         std::string names;
         for (const auto& one : keys) names += (names.empty() ? "" : ", ") + one.name;
         return wrong(fmt::format("{} is not a setting; allowed: {}", key, names));
     }
-    if (!value && known != keys.end())
-        return wrong(fmt::format("{} = {}: invalid; allowed: {}", key, to_show(*known, text), known->allowed));
-    if (!values.emplace(key, value.value_or("")).second) return wrong(fmt::format("{} is set twice", key));
+    if (!value) return wrong(fmt::format("{} = {}: invalid; allowed: {}", key, to_show(*known, text), known->allowed));
+    if (!values.emplace(key, *value).second) return wrong(fmt::format("{} is set twice", key));
     return {};
 }
 
@@ -168,14 +166,6 @@ Result<void> read_line(std::string_view line, Values& values) {
 
 Result<Settings> resolve_settings(const std::vector<Source>& sources) {
     Settings settings;
-    for (const auto& source : sources) {
-        for (const auto& key : removed_keys()) {
-            const auto value = source.values.find(key.name);
-            if (value == source.values.end()) continue;
-            return wrong(fmt::format("{} = \"{}\" (from {}): this setting was removed; {}", key.name, value->second,
-                                     source.name, key.instead));
-        }
-    }
     for (const auto& key : setting_keys()) {
         for (const auto& source : sources) {
             const auto value = source.values.find(key.name);
@@ -201,12 +191,10 @@ std::string bind_host_of(const Settings& settings, const std::string& own_host) 
 
 Values values_of_environment() {
     Values values;
-    const auto look = [&values](const std::string& name, const std::string& variable) {
-        const char* value = std::getenv(variable.c_str());
-        if (value != nullptr && *value != '\0') values[name] = value;
-    };
-    for (const auto& key : setting_keys()) look(key.name, key.environment);
-    for (const auto& key : removed_keys()) look(key.name, key.environment);
+    for (const auto& key : setting_keys()) {
+        const char* value = std::getenv(key.environment.c_str());
+        if (value != nullptr && *value != '\0') values[key.name] = value;
+    }
     return values;
 }
 

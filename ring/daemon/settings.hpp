@@ -5,7 +5,6 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -54,14 +53,6 @@ struct Key {
 };
 [[nodiscard]] const std::vector<Key>& setting_keys();
 
-/// A setting that earlier versions had. A node that is given one does not start, because it would ignore the value.
-struct RemovedKey {
-    const char* name;
-    const char* environment;
-    const char* instead;  ///< what to do now
-};
-[[nodiscard]] std::span<const RemovedKey> removed_keys();
-
 /// "--token-timeout-ms" for "token_timeout_ms".
 [[nodiscard]] std::string flag_of(std::string_view name);
 
@@ -77,7 +68,7 @@ struct Source {
 /// together.
 [[nodiscard]] Result<Settings> resolve_settings(const std::vector<Source>& sources);
 
-/// The environment variables of the keys, also of removed ones. An empty variable counts as not set.
+/// The environment variables of the keys. An empty variable counts as not set.
 [[nodiscard]] Values values_of_environment();
 /// A file of lines "key = value" as in TOML. Values are strings, whole numbers, true and false. Unknown keys are
 /// refused.

@@ -1,8 +1,5 @@
 // Settings: what wins, and what a wrong value is answered with.
-#include <fmt/format.h>
-
 #include <boost/test/unit_test.hpp>
-#include <cstdlib>
 
 #include "ring/daemon/command_line.hpp"
 #include "tests/unit/why.hpp"
@@ -137,25 +134,6 @@ BOOST_AUTO_TEST_CASE(sizes_fit_each_other_whatever_is_set) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_removed_setting_is_refused_wherever_it_is_given_and_the_line_says_what_replaces_it) {
-    for (const auto& key : removed_keys()) {
-        const auto expected =
-            fmt::format("{} = \"5\" (from flag): this setting was removed; {}", key.name, key.instead);
-        const auto by_flag = read_command_line({flag_of(key.name), "5"});
-        BOOST_REQUIRE(!by_flag);
-        BOOST_TEST((by_flag.error().code == ErrorCode::bad_configuration));
-        BOOST_TEST(by_flag.error().text == expected);
-        const auto in_file = values_of_toml(fmt::format("{} = 5\n", key.name), "x");
-        BOOST_REQUIRE(in_file);
-        BOOST_TEST(error_of({{"flag", *in_file}}) == expected);
-        setenv(key.environment, "5", 1);
-        BOOST_TEST(error_of({{"flag", values_of_environment()}}) == expected);
-        unsetenv(key.environment);
-    }
-    BOOST_TEST(!read_command_line({"--help"})->print.empty());
-    BOOST_TEST(read_command_line({"--help"})->print.find("batch") == std::string::npos);
-}
-
 BOOST_AUTO_TEST_CASE(all_times_follow_from_the_token_time_out) {
     using std::chrono::milliseconds;
     const auto timing_of = [](Values values) { return resolve_settings({{"flag", std::move(values)}})->node.timing; };
@@ -184,9 +162,9 @@ BOOST_AUTO_TEST_CASE(times_that_make_no_sense_are_refused) {
 }
 
 BOOST_AUTO_TEST_CASE(a_file_may_hold_plain_keys_of_the_table_and_nothing_else) {
-    const auto values = values_of_toml("id = 3\nformat = \"jsonl\"\nadopt = true\n", "x");
+    const auto values = values_of_toml("id = 3\nformat = \"jsonl\"\n", "x");
     BOOST_REQUIRE(values);
-    BOOST_TEST((*values == Values{{"id", "3"}, {"format", "jsonl"}, {"adopt", "true"}}));
+    BOOST_TEST((*values == Values{{"id", "3"}, {"format", "jsonl"}}));
     const auto refused = [](const char* text, const char* word) {
         const auto read = values_of_toml(text, "x");
         return !read && read.error().text.find(word) != std::string::npos;
