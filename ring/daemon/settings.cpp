@@ -1,14 +1,14 @@
 #include "ring/daemon/settings.hpp"
 
 #include <fmt/format.h>
+#include <toml++/toml.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
-#include <nlohmann/json.hpp>
-#include <optional>
+#include <sstream>
 
 #include "common/certificate.hpp"
 #include "common/lines.hpp"
@@ -100,40 +100,12 @@ Result<void> check_ports(const Settings& settings) {
     return {};
 }
 
-bool is_digits(std::string_view text) { return !text.empty() && text.find_first_not_of("0123456789") == text.npos; }
-
-std::string quoted(const std::string& value) {
-    if (is_digits(value) || value == "true" || value == "false") return value;
-    std::string text = "\"";
-    for (const char letter : value) {
-        if (letter == '"' || letter == '\\') text += '\\';
-        text += letter;
-    }
-    return text + '"';
-}
-
-/// The value in the rest of a line of TOML, as it would be on the command line: for `"/my data"  # a comment` it is
-/// `/my data`. Strings, whole numbers, true and false are all that settings need. @return none for anything else
-std::optional<std::string> value_of(std::string_view text) {
-    const char first = text.empty() ? '#' : text.front();
-    const bool string = first == '"' || first == '\'';
-    std::size_t end = string ? 1 : std::min(text.find_first_of(" \t#"), text.size());
-    if (string) {
-        while (end < text.size() && text[end] != first) end += first == '"' && text[end] == '\\' ? 2 : 1;
-        if (end++ >= text.size()) return std::nullopt;
-    }
-    const auto after = text.find_first_not_of(" \t", end);
-    if (after != text.npos && text[after] != '#') return std::nullopt;
-
-    std::string value{text.substr(0, end)};
-    if (first == '\'') return value.substr(1, value.size() - 2);
-    if (first == '"') {  // JSON has the same escape sequences
-        const auto parsed = nlohmann::json::parse(value, nullptr, false);
-        return parsed.is_string() ? std::optional{parsed.get<std::string>()} : std::nullopt;
-    }
-    if (value == "true" || value == "false") return value;
-    std::erase(value, '_');  // 1_000_000
-    return is_digits(value) ? std::optional{value} : std::nullopt;
+/// A value as TOML has it.
+std::string to_toml(const std::string& value) {
+    if (const auto number = parse_number<std::int64_t>(value); number && std::to_string(*number) == value) return value;
+    std::ostringstream text;
+    text << toml::toml_formatter{toml::value{value}, toml::format_flags::allow_unicode_strings};
+    return text.str();
 }
 
 /// A wrong value, as an error may repeat it.
@@ -141,25 +113,21 @@ std::string to_show(const Key& key, std::string_view value) {
     return key.name == "ledger" ? hide_passwords(value) : std::string{value};
 }
 
-/// Adds the setting of one line, if it has one.
-Result<void> read_line(std::string_view line, Values& values) {
-    if (line.empty() || line.front() == '#') return {};
-    const auto equals = line.find('=');
-    if (equals == line.npos) return wrong("only lines of the form \"key = value\" are allowed");
-    const std::string key{trimmed(line.substr(0, equals))};
-    const auto text = trimmed(line.substr(equals + 1));
-    const auto value = value_of(text);
+constexpr auto lines_allowed = "allowed: lines of the form key = 123 or key = \"text\"";
 
-    const auto& keys = setting_keys();
-    const auto known = std::ranges::find(keys, key, &Key::name);
-    if (known == keys.end()) {
-        std::string names;
-        for (const auto& one : keys) names += (names.empty() ? "" : ", ") + one.name;
-        return wrong(fmt::format("{} is not a setting; allowed: {}", key, names));
+/// No setting is a table or a list. toml++ 3.3 ends the process at some misspelt ones, so it does not get to see any.
+Result<toml::table> parse_flat_toml(std::string_view text, const std::string& name) try {
+    auto rest = text;
+    for (std::size_t number = 1; !rest.empty(); ++number) {
+        auto line = take_until('\n', rest);
+        line = take_until('#', line);
+        const auto key = take_until('=', line);
+        if (key.find('[') != key.npos || trimmed(line).find_first_of("[{") == 0)
+            return wrong(fmt::format("{}:{}: a table or a list begins; {}", name, number, lines_allowed));
     }
-    if (!value) return wrong(fmt::format("{} = {}: invalid; allowed: {}", key, to_show(*known, text), known->allowed));
-    if (!values.emplace(key, *value).second) return wrong(fmt::format("{} is set twice", key));
-    return {};
+    return toml::parse(text);
+} catch (const toml::parse_error& error) {
+    return wrong(fmt::format("{}:{}: {}; {}", name, error.source().begin.line, error.description(), lines_allowed));
 }
 
 }  // namespace
@@ -199,12 +167,22 @@ Values values_of_environment() {
 }
 
 Result<Values> values_of_toml(std::string_view text, const std::string& name) {
-    constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-    if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
+    const auto table = ANEL_TRY(parse_flat_toml(text, name));
+    const auto& keys = setting_keys();
     Values values;
-    for (std::size_t number = 1; !text.empty(); ++number) {
-        if (const auto read = read_line(trimmed(take_until('\n', text)), values); !read)
-            return wrong(fmt::format("{}:{}: {}", name, number, read.error().text));
+    for (const auto& [written, value] : table) {
+        const auto where = fmt::format("{}:{}", name, written.source().begin.line);
+        const auto key = std::ranges::find(keys, written.str(), &Key::name);
+        if (key == keys.end()) {
+            std::string names;
+            for (const auto& one : keys) names += (names.empty() ? "" : ", ") + one.name;
+            return wrong(fmt::format("{}: {} is not a setting; allowed: {}", where, written.str(), names));
+        }
+        if (const auto* number = value.as_integer()) values[key->name] = std::to_string(number->get());
+        else if (const auto* string = value.as_string()) values[key->name] = string->get();
+        else
+            return wrong(
+                fmt::format("{}: {} is neither a whole number nor text; allowed: {}", where, key->name, key->allowed));
     }
     return values;
 }
@@ -214,7 +192,7 @@ Result<Values> values_of_file(const std::string& path) {
     if (!file) {
         return wrong(fmt::format("config = \"{}\": {}; allowed: a readable file", path, std::strerror(errno)));
     }
-    constexpr std::size_t bytes_max = 1024 * 1024;
+    constexpr std::size_t bytes_max = 64 * 1024;
     std::string text(bytes_max + 1, '\0');
     file.read(text.data(), static_cast<std::streamsize>(text.size()));
     if (file.bad()) return wrong(fmt::format("config = \"{}\": it cannot be read; allowed: a readable file", path));
@@ -228,7 +206,7 @@ std::string as_toml(const Settings& settings) {
     std::string text;
     for (const auto& key : setting_keys()) {
         const auto value = key.show(settings);
-        text += fmt::format("{}{} = {}  # {}; {}, {}\n", value.empty() ? "# " : "", key.name, quoted(value), key.help,
+        text += fmt::format("{}{} = {}  # {}; {}, {}\n", value.empty() ? "# " : "", key.name, to_toml(value), key.help,
                             key.allowed, key.environment);
     }
     return text;

@@ -70,8 +70,7 @@ struct Source {
 
 /// The environment variables of the keys. An empty variable counts as not set.
 [[nodiscard]] Values values_of_environment();
-/// A file of lines "key = value" as in TOML. Values are strings, whole numbers, true and false. Unknown keys are
-/// refused.
+/// A TOML file without tables. Values are strings and whole numbers. Unknown keys are refused.
 [[nodiscard]] Result<Values> values_of_file(const std::string& path);
 [[nodiscard]] Result<Values> values_of_toml(std::string_view text, const std::string& name);
 

@@ -87,7 +87,10 @@ class Configuration(unittest.TestCase):
         path = os.path.join(self.folder.name, "aneld.toml")
         with open(path, "w", encoding="ascii") as file:
             file.write("ledger = nats://me:secret@a:1/orders\n")
-        for arguments in (("--config", path), ("--ledger", "nats://me:secret@a:1"), ("--ledger", "secret@a:1/orders"),
+        result = self.run_aneld("--config", path)
+        self.assertNotIn("secret", result.stderr)
+        self.assert_refused(result, 2, path + ":1", 'key = "text"')
+        for arguments in (("--ledger", "nats://me:secret@a:1"), ("--ledger", "secret@a:1/orders"),
                           ("--leger", "nats://me:secret@a:1/orders")):
             with self.subTest(arguments):
                 result = self.run_aneld(*arguments)

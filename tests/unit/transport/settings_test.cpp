@@ -170,13 +170,16 @@ BOOST_AUTO_TEST_CASE(a_file_may_hold_plain_keys_of_the_table_and_nothing_else) {
         return !read && read.error().text.find(word) != std::string::npos;
     };
     BOOST_TEST(refused("id = 3\ntoken_timeout = 5\n", "x:2: token_timeout is not a setting"));
-    BOOST_TEST(refused("id = [1]\n", "x:1: id"));
-    BOOST_TEST(refused("id = 3\n\n [ring]\nport = 1\n", "x:3: only lines of the form"));
-    BOOST_TEST(refused("id = \n", "x:1: id = : invalid; allowed:"));
-    BOOST_TEST(refused("id = 3 !\n", "x:1: id = 3 !: invalid; allowed:"));
-    BOOST_TEST(refused("data = \"/data\n", "x:1: data = \"/data: invalid; allowed:"));
-    BOOST_TEST(refused("data = \"/\\data\"\n", "x:1: data"));
-    BOOST_TEST(refused("id = 3\nid = 4\n", "x:2: id is set twice"));
+    BOOST_TEST(refused("id = [1]\n", "x:1: a table or a list begins; allowed: lines of the form"));
+    BOOST_TEST(refused("id = 3\n\n [ring]\nport = 1\n", "x:3: a table or a list begins"));
+    BOOST_TEST(refused("id = 1.5\n", "x:1: id is neither a whole number nor text; allowed: an integer from 0 to 63"));
+    for (const std::string line :
+         {"port = ", "port = 3 !", "data = \"/data", "data = \"/\\data\"", "data = /data", "id = 4"}) {
+        const auto text = "id = 3\n" + line + "\n";
+        BOOST_TEST(refused(text.c_str(), "x:2: "), line);
+        BOOST_TEST(refused(text.c_str(), "; allowed: lines of the form"), line);
+    }
+    BOOST_TEST(values_of_toml("# [a note] = [1]\ndata = \"[a]\"  # [b]\n", "x").has_value());
 }
 
 BOOST_AUTO_TEST_CASE(values_in_a_file_are_written_as_in_toml) {
