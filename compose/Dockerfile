@@ -15,7 +15,7 @@ FROM base AS runtime-base
 # These are patterns, because each release of Debian has other versions of the libraries.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libzmq5 '^libfmt[0-9]+$' '^libspdlog1[.][0-9]+$' \
-        '^libcpp-httplib0[.][0-9]+$' '^libprometheus-cpp-core1[.][0-9]+$' '^libnats3[.][0-9]+' libzstd1 libxxhash0 '^libtomlplusplus3(t64)?$' \
+        '^libprometheus-cpp-core1[.][0-9]+$' '^libnats3[.][0-9]+' libzstd1 libxxhash0 '^libtomlplusplus3(t64)?$' \
     && rm -rf /var/lib/apt/lists/*
 ARG UID=1000
 ARG GID=1000
@@ -37,7 +37,7 @@ FROM base AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends g++ cmake ninja-build pkg-config libzmq3-dev cppzmq-dev \
         libmsgpack-cxx-dev libboost-dev libfmt-dev libspdlog-dev libcli11-dev libexpected-dev \
-        nlohmann-json3-dev libxxhash-dev libcpp-httplib-dev prometheus-cpp-dev libnats-dev libzstd-dev libtomlplusplus-dev \
+        nlohmann-json3-dev libxxhash-dev prometheus-cpp-dev libnats-dev libzstd-dev libtomlplusplus-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY LICENSE CMakeLists.txt CMakePresets.json ./

@@ -1,7 +1,6 @@
 # The node. Arrows point one way: common <- core <- ledger, transport <- reading <- inspect, feed, daemon <- status.
 find_package(PkgConfig REQUIRED)
-# libcrypto is needed because the header of Debian 13 calls it from inline functions.
-pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib libcrypto)
+find_package(Boost CONFIG REQUIRED)  # for Beast, which has headers only
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET GLOBAL libxxhash)
 include(CheckSymbolExists)
 block()

@@ -7,8 +7,6 @@ add_custom_command(
   DEPENDS embed_page.cmake page/index.html page/page.js page/page.css
   VERBATIM)
 find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
-# Boost.Beast has headers only. Unlike the server of cpp-httplib, it leaves the sockets to us, so we can limit requests.
-find_package(Boost CONFIG REQUIRED)
 # The server knows nothing of what it serves, so a fuzzer can link it alone.
 add_library(ring_http STATIC http_access.cpp http_server.cpp picture_stream.cpp)
 target_link_libraries(ring_http PUBLIC common PRIVATE ring_transport Boost::headers Threads::Threads)

@@ -1,5 +1,5 @@
 target_sources(ring_engines PRIVATE nats_check.cpp nats_text.cpp)
-target_link_libraries(ring_engines PRIVATE ring_transport PkgConfig::httplib nlohmann_json::nlohmann_json)
+target_link_libraries(ring_engines PRIVATE ring_transport Boost::headers Threads::Threads nlohmann_json::nlohmann_json)
 
 find_path(NATS_INCLUDE_DIR nats/nats.h)
 find_library(NATS_LIBRARY nats)

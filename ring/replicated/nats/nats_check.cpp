@@ -1,8 +1,13 @@
 // Asks the servers of NATS whether they keep what Anel promises.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <httplib.h>
 
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/core/tcp_stream.hpp>
+#include <boost/beast/http/empty_body.hpp>
+#include <boost/beast/http/read.hpp>
+#include <boost/beast/http/string_body.hpp>
+#include <boost/beast/http/write.hpp>
 #include <cstdio>
 #include <thread>
 
@@ -25,14 +30,47 @@ std::optional<Endpoint> endpoint_of(std::string_view server) {
     return endpoint ? std::optional{*endpoint} : parse_endpoint(fmt::format("{}:4222", server));
 }
 
+/// The body of the page at this path; none: no answer in time, or one with an error.
+std::optional<std::string> http_get(const Endpoint& at, const char* path) {
+    namespace http = boost::beast::http;
+    using boost::system::error_code;
+    boost::asio::io_context io;
+    error_code error;
+    const auto addresses = boost::asio::ip::tcp::resolver{io}.resolve(at.host, std::to_string(at.port), error);
+    // Only asynchronous operations of a stream have a time limit, so each one is started and then run to its end.
+    const auto note = [&error](error_code result, const auto&) { error = result; };
+    const auto finish = [&io] {
+        io.run();
+        io.restart();
+    };
+    boost::beast::tcp_stream stream{io};
+    stream.expires_after(std::chrono::seconds{1});
+    if (!error) stream.async_connect(addresses, note);
+    finish();
+
+    http::request<http::empty_body> request{http::verb::get, path, 11};
+    request.set(http::field::host, to_text(at));
+    stream.expires_after(std::chrono::seconds{2});
+    if (!error) http::async_write(stream, request, note);
+    finish();
+
+    boost::beast::flat_buffer buffer;
+    http::response<http::string_body> answer;
+    if (!error) http::async_read(stream, buffer, answer, note);
+    finish();
+    if (error || answer.result() != http::status::ok) return std::nullopt;
+    return std::move(answer.body());
+}
+
 /// A server's monitoring data; none: no answer. For a moment after its start, a server leaves out JetStream.
-std::optional<ServerFacts> ask(httplib::Client& client) {
+std::optional<ServerFacts> ask(const Endpoint& server) {
+    const Endpoint monitoring{server.host, static_cast<std::uint16_t>(server.port + monitoring_port_above)};
     constexpr int tries = 25;
     std::optional<ServerFacts> about;
     for (int asked = 0; asked < tries; ++asked) {
-        const auto answer = client.Get("/varz");
-        if (!answer || answer->status != 200) return {};
-        about = parse_server_facts(answer->body);
+        const auto answer = http_get(monitoring, "/varz");
+        if (!answer) return {};
+        about = parse_server_facts(*answer);
         if (!about || about->has_jetstream) break;
         std::this_thread::sleep_for(std::chrono::milliseconds{200});
     }
@@ -49,10 +87,7 @@ Result<std::string> check_nats_servers(const std::vector<std::string>& servers) 
             const auto all = hide_passwords(fmt::format("{}", fmt::join(servers, ",")));
             return wrong_ledger(fmt::format("{}: each server must be host:port", all));
         }
-        httplib::Client client{endpoint->host, endpoint->port + monitoring_port_above};
-        client.set_connection_timeout(1);
-        client.set_read_timeout(2);
-        const auto about = ask(client);
+        const auto about = ask(*endpoint);
         if (!about) {
             silent.push_back(to_text(*endpoint));
             continue;
