@@ -226,6 +226,7 @@ class Life(unittest.TestCase):
              "pending_bytes", "sessions", "clients", "connections", "connections_max", "memory_bytes",
              "memory_bytes_max", "keys_needed", "open_to_network", "uptime_ms", "token_timeout_ms", "overdue_after_ms",
              "timing", "format", "data", "http_port"})
+        self.assertEqual(status["timing"]["silence"], int(Ring.DEFAULTS["ANEL_SILENCE_MS"]))
 
 
 if __name__ == "__main__":
