@@ -201,8 +201,8 @@ Result<Ending> run(Settings settings) {
     const auto transport = ANEL_TRY(Transport::open(context, options));
 
     Mailbox<ReportRequest> report_requests;
-    StatusPage page{process, report_requests};
-    if (settings.http_port != 0) ANEL_TRY(page.start(context, key, transport->refusals()));
+    StatusPage page{process, report_requests, context, key};
+    if (settings.http_port != 0) ANEL_TRY(page.start(transport->refusals()));
     const auto history = ANEL_TRY(ledger->read(Round{}));
     until_loop.reset();
     ClientFolder clients{settings.data};

@@ -187,6 +187,7 @@ Report Daemon::report() const {
             observer_.views(),
             parts_.transport.counters(),
             parts_.transport.refusals().counters(),
+            parts_.nodes.known(),
             parts_.transport.keys_needed(),
             parts_.transport.is_open()};
 }

@@ -29,6 +29,7 @@ struct Report {
     std::deque<ViewSeen> views;
     TransportCounters transport;
     RefusalCounters refusals;
+    Registrations living;      ///< this node included
     bool keys_needed = false;  ///< clients without a key are refused
     bool open = false;         ///< see Transport::is_open()
 };

@@ -8,7 +8,7 @@ add_custom_command(
   VERBATIM)
 find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
 # The server knows nothing of what it serves, so a fuzzer can link it alone.
-add_library(ring_http STATIC http_access.cpp http_server.cpp picture_stream.cpp)
+add_library(ring_http STATIC http_access.cpp http_server.cpp)
 target_link_libraries(ring_http PUBLIC common PRIVATE ring_transport Boost::headers Threads::Threads)
 add_library(ring_status STATIC
   figures_text.cpp memory.cpp metrics_text.cpp output_tail.cpp report_text.cpp ring_picture.cpp status_page.cpp ${page_source})

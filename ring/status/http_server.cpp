@@ -30,7 +30,6 @@ using boost::system::error_code;
 
 constexpr std::chrono::seconds io_timeout{2};  ///< how long a client may take to send a request or to read the answer
 constexpr std::uint32_t request_bytes_max = 32'768;  ///< with all headers
-constexpr std::size_t threads_for_answers = 8;
 /// Further connections wait in the kernel, where they need no descriptor.
 constexpr std::size_t connections_max = 48;
 /// How many of them may still be sending their requests. One more, and the oldest is cut.
@@ -58,19 +57,18 @@ struct HttpConnection {
     http::request_parser<http::empty_body> parser;
     bool unfinished = true;  ///< its request is still being read
     std::string unsent;
-    std::shared_ptr<PictureStream::Viewer> viewer;  ///< null: the connection ends with its answer
 };
 using Shared = std::shared_ptr<HttpConnection>;
 
 std::string_view view_of(beast::string_view text) { return {text.data(), text.size()}; }
 
-/// The answer as it goes over the wire. The answer to a viewer has no length: it ends when the connection does.
+/// The answer as it goes over the wire.
 std::string wire_text(const HttpAnswer& answer, const HttpConnection& to) {
     auto text = fmt::format("HTTP/1.1 {} {}\r\n{}Content-Type: {}\r\n", answer.status,
                             view_of(http::obsolete_reason(static_cast<http::status>(answer.status))),
                             headers_of_all_answers, answer.content_type);
     for (const auto& [name, value] : answer.headers) text += fmt::format("{}: {}\r\n", name, value);
-    if (!to.viewer) text += fmt::format("Content-Length: {}\r\n", answer.body.size());
+    text += fmt::format("Content-Length: {}\r\n", answer.body.size());
     return text + "\r\n" + (to.parser.get().method() == http::verb::head ? "" : answer.body);
 }
 
@@ -94,22 +92,16 @@ HttpRequest request_of(HttpConnection& connection) {
             }};
 }
 
-/// One thread does all input and output, and never blocks. Whatever may wait, the handler or a viewer's next picture,
-/// runs on a thread of `workers_`.
+/// One thread does all input and output, and never blocks. The handler may wait, so it runs on another one, `worker_`.
 class Server final : public HttpServer {
 public:
-    Server(std::string token, RefusalLog& refusals, PictureStream& pictures, Handler handler)
-        : token_{std::move(token)},
-          refusals_{refusals},
-          pictures_{pictures},
-          handler_{std::move(handler)},
-          workers_{threads_for_answers + pictures.viewers_max()} {}
+    Server(std::string token, RefusalLog& refusals, Handler handler)
+        : token_{std::move(token)}, refusals_{refusals}, handler_{std::move(handler)} {}
     ~Server() override {
-        pictures_.close();
         io_.stop();
         if (thread_.joinable()) thread_.join();
-        workers_.stop();
-        workers_.join();
+        worker_.stop();
+        worker_.join();
     }
 
     [[nodiscard]] error_code listen(const std::string& host, std::uint16_t port) try {
@@ -190,8 +182,7 @@ private:
         }
         const auto request = request_of(*connection);
         if (const auto refusal = check_access(request, token_, refusals_)) return reply(connection, *refusal);
-        if (request.path == "/events" && method == http::verb::get) return reply(connection, join(*connection));
-        asio::post(workers_, [this, connection, path = request.path] { reply(connection, handle(path)); });
+        asio::post(worker_, [this, connection, path = request.path] { reply(connection, handle(path)); });
     }
 
     void refuse_malformed(const Shared& connection, const HttpAnswer& answer) {
@@ -209,50 +200,31 @@ private:
         }
     }
 
-    HttpAnswer join(HttpConnection& connection) {
-        connection.viewer = pictures_.join();
-        if (connection.viewer) return {200, "text/event-stream", ""};
-        return plain_answer(503,
-                            fmt::format("{} browsers show the page of this node already, which is the limit: close "
-                                        "one, or open the page of another node",
-                                        pictures_.viewers_max()),
-                            {{"Retry-After", "5"}});
-    }
-
-    void reply(const Shared& connection, const HttpAnswer& answer) { send(connection, wire_text(answer, *connection)); }
-
-    /// Called on any thread. A viewer is sent its next picture afterwards.
-    void send(const Shared& connection, std::string text) {
-        connection->unsent = std::move(text);
-        const auto sent = [this, connection](error_code error, std::size_t) {
-            if (error || !connection->viewer) return;
-            asio::post(workers_, [this, connection] {
-                if (auto next = connection->viewer->next()) send(connection, std::move(*next));
-            });
-        };
-        asio::post(io_, [connection, sent] {
+    /// Called on any thread.
+    void reply(const Shared& connection, const HttpAnswer& answer) {
+        connection->unsent = wire_text(answer, *connection);
+        asio::post(io_, [connection] {
             connection->stream.expires_after(io_timeout);
-            asio::async_write(connection->stream, asio::buffer(connection->unsent), sent);
+            asio::async_write(connection->stream, asio::buffer(connection->unsent),
+                              [connection](error_code, std::size_t) {});
         });
     }
 
     std::string token_;
     RefusalLog& refusals_;
-    PictureStream& pictures_;
     Handler handler_;
     asio::io_context io_;  ///< before all that holds a socket
     std::list<Listener> listeners_;
     std::vector<std::weak_ptr<HttpConnection>> connections_;  ///< the oldest first
-    asio::thread_pool workers_;
+    asio::thread_pool worker_{1};
     std::thread thread_;
 };
 
 }  // namespace
 
 Result<std::unique_ptr<HttpServer>> HttpServer::start(const std::vector<std::string>& hosts, std::uint16_t port,
-                                                      std::string token, RefusalLog& refusals, PictureStream& pictures,
-                                                      Handler handler) {
-    auto server = std::make_unique<Server>(std::move(token), refusals, pictures, std::move(handler));
+                                                      std::string token, RefusalLog& refusals, Handler handler) {
+    auto server = std::make_unique<Server>(std::move(token), refusals, std::move(handler));
     for (const auto& host : hosts) {
         auto error = server->listen(host == "*" ? "::" : host, port);
         // The machine may have no IPv6.

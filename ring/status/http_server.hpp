@@ -1,4 +1,4 @@
-// The HTTP server of a node. It answers requests, and streams pictures of the ring to the status page.
+// The HTTP server of a node. It knows nothing of what it serves.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "common/result.hpp"
-#include "ring/status/picture_stream.hpp"
 #include "ring/transport/guard/refusal_log.hpp"
 
 namespace anel {
@@ -28,21 +27,19 @@ struct HttpAnswer {
     return {.status = status, .body = std::string{line} + "\n", .headers = std::move(headers)};
 }
 
-/// Accepts GET and HEAD only. Each viewer of `/events` occupies a thread. There are as many threads for them as viewers
-/// are allowed, and more for all other requests, so viewers cannot delay a health check.
+/// Accepts GET and HEAD only.
 class HttpServer {
 public:
     using Handler = std::function<HttpAnswer(std::string_view path)>;
     /// @param hosts  the addresses to listen on, numeric or `*`.
     /// @param token  Requests from other machines must have it, except those for `/healthz` and `/readyz`. It comes as
     /// a bearer token or as a cookie. A link with `?token=` sets the cookie.
-    /// @param handler  answers all requests but `/events`, on threads of the server.
-    /// @param refusals, pictures  must outlive the server.
+    /// @param handler  answers one request at a time, on a thread of the server. All others wait meanwhile.
+    /// @param refusals  must outlive the server.
     [[nodiscard]] static Result<std::unique_ptr<HttpServer>> start(const std::vector<std::string>& hosts,
                                                                    std::uint16_t port, std::string token,
-                                                                   RefusalLog& refusals, PictureStream& pictures,
-                                                                   Handler handler);
-    virtual ~HttpServer() = default;  ///< closes the pictures, and waits for the handlers that are running
+                                                                   RefusalLog& refusals, Handler handler);
+    virtual ~HttpServer() = default;  ///< waits for the handler if it is running
     HttpServer(const HttpServer&) = delete;
     HttpServer& operator=(const HttpServer&) = delete;
 

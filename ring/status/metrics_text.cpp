@@ -183,10 +183,9 @@ void put_output_feed(Families& out, const FeedFigures& feed) {
 
 }  // namespace
 
-std::string metrics_text(const Report& report, const ProcessInfo& process, std::size_t page_viewers) {
+std::string metrics_text(const Report& report, const ProcessInfo& process) {
     Families out;
     put_state(out, report, process);
-    out.gauge("status_viewers", "Browsers that show the status page of this node.", page_viewers);
     put_histograms(out, report, process);
     put_ring_counters(out, report.ring);
     put_transport_counters(out, report.transport);

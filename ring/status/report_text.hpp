@@ -32,6 +32,6 @@ struct ProcessInfo {
 /// The JSON document that nodes send each other for the status page: the status, the counters and the histograms.
 [[nodiscard]] std::string figures_json(const Report& report, const ProcessInfo& process);
 /// In the text format of Prometheus. The HELP lines are the documentation of the metrics.
-[[nodiscard]] std::string metrics_text(const Report& report, const ProcessInfo& process, std::size_t page_viewers);
+[[nodiscard]] std::string metrics_text(const Report& report, const ProcessInfo& process);
 
 }  // namespace anel

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 #include <span>
+#include <tuple>
 
 #include "ring/status/report_text.hpp"
 
@@ -12,6 +13,8 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr std::size_t views_shown = 12;
+constexpr std::chrono::seconds recent_time{10};  ///< rates and quantiles cover this time
+constexpr std::chrono::seconds rate_time_min{3};
 constexpr const char* histograms[] = {"ack_us", "lap_us", "fsync_us"};
 
 /// The time in milliseconds that this part of the values does not exceed; null if there are no values.
@@ -30,11 +33,6 @@ Json quantile_ms(std::span<const std::uint64_t> buckets, double part) {
         below += here;
     }
     return nullptr;
-}
-
-Json rate(std::uint64_t now, std::uint64_t before, double seconds) {
-    if (now < before || seconds <= 0) return nullptr;
-    return static_cast<double>(now - before) / seconds;
 }
 
 }  // namespace
@@ -88,35 +86,54 @@ void RingPicture::add_missing(Json& nodes) const {
     }
 }
 
-RingPicture::Buckets RingPicture::grown(const Basis& basis, const std::string& histogram) const {
+RingPicture::Buckets RingPicture::grown(const std::string& histogram) const {
     Buckets sum{};
-    for (const auto& [id, node] : basis.nodes) {
-        const auto old = before_->nodes.find(id);
-        if (old == before_->nodes.end() || old->second.incarnation != node.incarnation) continue;
-        const auto& has = node.histograms.at(histogram);
-        const auto& had = old->second.histograms.at(histogram);
-        for (std::size_t bucket = 0; bucket < sum.size(); ++bucket)
-            sum[bucket] += has[bucket] - std::min(has[bucket], had[bucket]);
+    for (const auto& [id, node] : recent_.back().nodes) {
+        for (const auto& earlier : recent_) {
+            const auto old = earlier.nodes.find(id);
+            if (old == earlier.nodes.end() || old->second.incarnation != node.incarnation) continue;
+            const auto& has = node.histograms.at(histogram);
+            const auto& had = old->second.histograms.at(histogram);
+            for (std::size_t bucket = 0; bucket < sum.size(); ++bucket)
+                sum[bucket] += has[bucket] - std::min(has[bucket], had[bucket]);
+            break;  // the oldest picture that has this node counts
+        }
     }
     return sum;
 }
 
-Json RingPicture::point_of(const Basis& basis, std::uint64_t pending, Moment now) const {
-    Json point{{"t", now.wall_us / 1000}, {"queue", pending}};
-    if (!before_) return point;
-    const double seconds = std::chrono::duration<double>(now.steady - before_->at).count();
-    point["messages"] = rate(basis.sequence, before_->sequence, seconds);
-    point["hops"] = basis.epoch == before_->epoch ? rate(basis.hop, before_->hop, seconds) : Json{};
-    const auto ack = grown(basis, "ack_us");
-    point["ack_p50"] = quantile_ms(ack, 0.5);
-    point["ack_p99"] = quantile_ms(ack, 0.99);
-    point["lap"] = quantile_ms(grown(basis, "lap_us"), 0.5);
-    point["fsync"] = quantile_ms(grown(basis, "fsync_us"), 0.5);
-    return point;
+/// The slope of the straight line that fits the counter best (least squares). The first and the last picture alone would
+/// not do: with one round of five messages each second, the rate would jump with each round that comes or goes.
+Json RingPicture::rate(std::uint64_t Basis::*counter, std::uint64_t first_epoch) const {
+    const auto& last = recent_.back();
+    const auto first = std::ranges::find_if(recent_, [&](const Basis& one) { return one.epoch >= first_epoch; });
+    if (last.at - first->at < rate_time_min) return nullptr;
+    double count = 0, times = 0, values = 0, squares = 0, products = 0;
+    for (auto one = first; one != recent_.end(); ++one) {
+        const double time = std::chrono::duration<double>(one->at - first->at).count();
+        const auto value = static_cast<double>((*one).*counter - (*first).*counter);
+        count += 1;
+        times += time;
+        values += value;
+        squares += time * time;
+        products += time * value;
+    }
+    return (count * products - times * values) / (count * squares - times * times);
 }
 
-RingPicture::Drawn RingPicture::draw(const std::map<NodeId, std::string>& documents, const OutputTail& tail,
-                                     Moment now) {
+Json RingPicture::point_of(std::uint64_t pending, Moment now) const {
+    const auto ack = grown("ack_us");
+    return {{"t", now.wall_us / 1000},
+            {"queue", pending},
+            {"messages", rate(&Basis::sequence, 0)},
+            {"hops", rate(&Basis::hop, recent_.back().epoch)},
+            {"ack_p50", quantile_ms(ack, 0.5)},
+            {"ack_p99", quantile_ms(ack, 0.99)},
+            {"lap", quantile_ms(grown("lap_us"), 0.5)},
+            {"fsync", quantile_ms(grown("fsync_us"), 0.5)}};
+}
+
+std::string RingPicture::draw(const std::map<NodeId, std::string>& documents, const OutputTail& tail, Moment now) {
     Basis basis;
     basis.at = now.steady;
     Json picture{{"served_by", self_.value}, {"version", ANEL_VERSION}, {"token", nullptr}, {"nodes", Json::array()}};
@@ -133,16 +150,21 @@ RingPicture::Drawn RingPicture::draw(const std::map<NodeId, std::string>& docume
     }
     add_missing(picture["nodes"]);
     picture["nodes_expected"] = nodes_expected_;
-    // The number of messages must not go back if the only node that knows the last ones is silent now.
-    if (before_) basis.sequence = std::max(basis.sequence, before_->sequence);
-    const auto point = point_of(basis, pending, now);
+    std::erase_if(recent_, [&](const Basis& one) { return now.steady - one.at > recent_time; });
+    if (!recent_.empty()) {
+        // The counters must not go back if the only node that knows their last values is silent now.
+        const auto& before = recent_.back();
+        basis.sequence = std::max(basis.sequence, before.sequence);
+        std::tie(basis.epoch, basis.hop) =
+            std::max(std::pair{basis.epoch, basis.hop}, std::pair{before.epoch, before.hop});
+    }
+    recent_.push_back(std::move(basis));
     auto views = Json::array();
     for (const auto& [epoch, view] : views_) views.push_back(view);
     picture["views"] = views;
     picture["output"] = {{"bytes", tail.bytes}, {"lines", tail.lines}};
-    picture["point"] = point;
-    before_ = std::move(basis);
-    return {as_text(picture), as_text(point)};
+    picture["point"] = point_of(pending, now);
+    return as_text(picture);
 }
 
 }  // namespace anel

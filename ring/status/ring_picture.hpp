@@ -1,12 +1,12 @@
 // Makes the picture of the whole ring for the status page, from the figures of each node. Rates and quantiles are
-// computed from the difference to the previous picture.
+// computed from the pictures of the last seconds.
 #pragma once
 
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <nlohmann/json.hpp>
-#include <optional>
 #include <string>
 
 #include "common/ids.hpp"
@@ -20,14 +20,9 @@ class RingPicture {
 public:
     RingPicture(NodeId self, std::size_t nodes_expected) : self_{self}, nodes_expected_{nodes_expected} {}
 
-    struct Drawn {
-        std::string picture;  ///< one line of JSON
-        std::string point;    ///< the part of it that charts keep, one line of JSON
-    };
     /// @param documents  from figures_json() of each node. One whose text is empty is shown as silent.
-    [[nodiscard]] Drawn draw(const std::map<NodeId, std::string>& documents, const OutputTail& tail, Moment now);
-    /// Call this after a pause, so that the next rates are not computed from an old picture.
-    void forget_rates() { before_.reset(); }
+    /// @return one line of JSON
+    [[nodiscard]] std::string draw(const std::map<NodeId, std::string>& documents, const OutputTail& tail, Moment now);
 
 private:
     using Json = nlohmann::ordered_json;
@@ -37,7 +32,7 @@ private:
         std::string incarnation;
         std::map<std::string, Buckets> histograms;
     };
-    /// The part of a picture with which the next one is compared.
+    /// The part of a picture with which later ones are compared.
     struct Basis {
         Instant at{};
         std::map<NodeId, Grown> nodes;
@@ -49,13 +44,16 @@ private:
     void keep_views(const Json& views);
     /// While the ring has fewer nodes than expected, adds those as silent that were members last.
     void add_missing(Json& nodes) const;
-    /// What was added to a histogram since the last picture, on all nodes together.
-    [[nodiscard]] Buckets grown(const Basis& basis, const std::string& histogram) const;
-    [[nodiscard]] Json point_of(const Basis& basis, std::uint64_t pending, Moment now) const;
+    /// What was added to a histogram in the last seconds, on all nodes together.
+    [[nodiscard]] Buckets grown(const std::string& histogram) const;
+    /// By how much a counter grew per second, in the pictures from this epoch on; null: these cover too short a time.
+    [[nodiscard]] Json rate(std::uint64_t Basis::*counter, std::uint64_t first_epoch) const;
+    /// The part of a picture that the charts keep.
+    [[nodiscard]] Json point_of(std::uint64_t pending, Moment now) const;
 
     NodeId self_;
     std::size_t nodes_expected_;
-    std::optional<Basis> before_;
+    std::deque<Basis> recent_;             ///< the newest last
     std::map<std::uint64_t, Json> views_;  ///< by epoch
 };
 

@@ -1,42 +1,43 @@
 // Everything that a node serves over HTTP: the status page, metrics and health checks.
 //
-// While a browser shows the page, a thread asks every node for its figures and publishes a picture of the ring.
-// Otherwise that thread sleeps and has no connections.
+// The page fetches `/picture` twice a second. Only then does this node ask the others for their figures. All browsers
+// share one picture, so many of them cost the ring hardly more than one.
 #pragma once
 
-#include <thread>
+#include <future>
 
 #include "ring/status/http_server.hpp"
 #include "ring/status/report_text.hpp"
+#include "ring/status/ring_picture.hpp"
 
 namespace anel {
 
 class StatusPage {
 public:
-    /// @param requests  the main loop answers these
-    StatusPage(const ProcessInfo& process, Mailbox<ReportRequest>& requests) : process_{process}, requests_{requests} {}
+    /// @param requests  the main loop answers these   @param key  of this node, for asking the other nodes
+    StatusPage(const ProcessInfo& process, Mailbox<ReportRequest>& requests, zmq::context_t& context, KeyPair key);
     StatusPage(const StatusPage&) = delete;
     StatusPage& operator=(const StatusPage&) = delete;
-    ~StatusPage();
 
-    /// Listens at the HTTP port of the settings. @param key  of this node, for asking the other nodes
-    /// @param refusals  must outlive the page
-    [[nodiscard]] Result<void> start(zmq::context_t& context, const KeyPair& key, RefusalLog& refusals);
+    /// Listens at the HTTP port of the settings. @param refusals  must outlive the page
+    [[nodiscard]] Result<void> start(RefusalLog& refusals);
 
 private:
-    /// Browsers that may show the page at the same time. Each of them occupies a thread of the HTTP server.
-    static constexpr std::size_t viewers_max = 8;
-
+    [[nodiscard]] HttpAnswer answer(std::string_view path);
     /// @return none if the main loop does not answer in time.
     [[nodiscard]] std::optional<Report> ask_loop();
-    [[nodiscard]] HttpAnswer answer(std::string_view path);
-    void draw_pictures(zmq::context_t& context, const KeyPair& key);
+    /// The last picture of the ring, or a new one if that is too old.
+    [[nodiscard]] const std::string& picture(const Report& own);
 
     const ProcessInfo& process_;
     Mailbox<ReportRequest>& requests_;
-    PictureStream pictures_{viewers_max};
-    std::unique_ptr<HttpServer> http_;
-    std::thread drawer_;
+    zmq::context_t& context_;
+    KeyPair key_;
+    std::future<Report> overdue_;  ///< a report that the loop did not send in time
+    RingPicture ring_;
+    std::string picture_;
+    Instant picture_until_{};           ///< when `picture_` is too old
+    std::unique_ptr<HttpServer> http_;  ///< last: its thread uses all other members, and is the only one to do so
 };
 
 }  // namespace anel

@@ -1,48 +1,51 @@
 #include "ring/transport/figures_asker.hpp"
 
+#include <list>
+
 #include "ring/transport/frames.hpp"
 #include "ring/transport/peers.hpp"
 
 namespace anel {
+namespace {
 
-void FiguresAsker::read_answer(Peer& peer, std::string& document) const {
-    while (auto received = receive_frames(*peer.socket, 1, limits::control_bytes_max)) {
-        if (received->overlong) continue;
-        auto frame = decode_control(received->frames.front().bytes());
-        auto* figures = frame ? std::get_if<Figures>(&*frame) : nullptr;
-        if (figures == nullptr || figures->nonce != nonce_) continue;
-        peer.owes = false;
-        document = figures->json.text();
-        return;
-    }
+/// The document in the answer that waits at this socket; empty: it is no such answer.
+std::string read_figures(Socket& socket) {
+    const auto received = receive_frames(socket, 1, limits::control_bytes_max);
+    if (!received || received->overlong) return {};
+    const auto frame = decode_control(received->frames.front().bytes());
+    const auto* figures = frame ? std::get_if<Figures>(&*frame) : nullptr;
+    return figures == nullptr ? "" : std::string{figures->json.text()};
 }
 
-std::map<NodeId, std::string> FiguresAsker::ask(const Registrations& nodes, std::chrono::milliseconds patience) {
+}  // namespace
+
+std::map<NodeId, std::string> ask_figures(zmq::context_t& context, const KeyPair& key, const Registrations& nodes,
+                                          std::chrono::milliseconds patience) {
+    struct Asked {
+        NodeId id;
+        Socket socket;
+        bool readable = false;
+    };
     std::map<NodeId, std::string> documents;
-    const auto question = Blob::of(encode_control(AskFigures{++nonce_}));
-    std::erase_if(peers_, [&](const auto& peer) { return !nodes.contains(peer.first); });
+    std::list<Asked> awaited;
+    const auto question = Blob::of(encode_control(AskFigures{}));  // one question for each connection needs no nonce
     for (const auto& [id, at] : nodes) {
         documents[id];
-        auto& peer = peers_[id];
-        if (!peer.socket || peer.owes || peer.at != at) peer = Peer{at, connect_to_node(context_, at, key_)};
-        peer.owes = peer.socket && send_frames(*peer.socket, {question});
+        auto socket = connect_to_node(context, at, key);
+        if (socket && send_frames(*socket, {question})) awaited.push_back({id, std::move(*socket)});
     }
-    const auto until = std::chrono::steady_clock::now() + patience;
-    for (;;) {
-        PollSet set;
-        bool awaited = false;
-        for (auto& [id, peer] : peers_) {
-            if (!peer.owes) continue;
-            set.add(*peer.socket, peer.readable);
-            awaited = true;
-        }
+    for (const auto until = std::chrono::steady_clock::now() + patience; !awaited.empty();) {
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());
-        if (!awaited || left.count() <= 0) return documents;
+        if (left.count() <= 0) break;
+        PollSet set;
+        for (auto& one : awaited) set.add(one.socket, one.readable);
         set.wait(left);
-        for (auto& [id, peer] : peers_) {
-            if (peer.owes && peer.readable) read_answer(peer, documents[id]);
+        for (auto& one : awaited) {
+            if (one.readable) documents[one.id] = read_figures(one.socket);
         }
+        awaited.remove_if([](const Asked& one) { return one.readable; });
     }
+    return documents;
 }
 
 }  // namespace anel

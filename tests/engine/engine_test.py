@@ -15,6 +15,7 @@ from engine import Engine, EngineRing, find_server  # noqa: E402
 from common import (BINARIES, PATIENCE, Ring, free_ports, main, open_bytes, output_bytes, push_text,  # noqa: E402
                     report_figure, wait_until)
 from judge import fail_at_random, finish  # noqa: E402
+from parts.http_ring import wait_picture  # noqa: E402
 from parts.load import Load, Pusher  # noqa: E402
 
 
@@ -224,6 +225,19 @@ class EngineTest(unittest.TestCase):
             wait_until(lambda: ids() == [0, 1, 2], "one ring of nodes 0, 1 and 2")
             doctor = ask_doctor(ring.nodes[0].environment, ring.data_of(0))
             self.assertRegex(doctor, r"(?m)^ok +ledger .*sync what they ack$")
+
+    def test_the_status_page_of_one_machine_shows_the_nodes_of_all_and_misses_one_that_is_killed(self):
+        ring = EngineRing(BINARIES, settings={"ANEL_NODES_EXPECTED": "3"})
+        port, = free_ports(1)
+        ring.nodes[0].environment["ANEL_HTTP_PORT"] = str(port)
+
+        def shows(*answers):
+            return lambda picture: [(node["id"], node["answers"]) for node in picture["nodes"]] == list(enumerate(answers))
+        with ring:
+            ring.wait_healthy()
+            wait_picture(port, shows(True, True, True), "all three nodes are shown")
+            ring.nodes[1].kill()
+            wait_picture(port, shows(True, False, True), "node 1 is missed")
 
     def test_a_server_that_does_not_sync_is_refused(self):
         with tempfile.TemporaryDirectory(prefix="anel-engine-") as folder:

@@ -16,7 +16,6 @@ const std::string token = "4f1c9a0b7d2e4f1c9a0b7d2e4f1c9a0b";
 
 struct Page {
     RefusalLog refusals;
-    PictureStream pictures{0};
     std::atomic<bool> shown{false};  ///< something was asked for that needs the token
     std::uint16_t port = 9000;
     std::unique_ptr<HttpServer> server;
@@ -24,11 +23,10 @@ struct Page {
     Page() {
         while (!server) {
             require(++port < 9100, "a port is free");
-            auto started =
-                HttpServer::start({"127.0.0.1"}, port, token, refusals, pictures, [this](std::string_view path) {
-                    if (path != "/healthz" && path != "/readyz") shown = true;
-                    return HttpAnswer{};
-                });
+            auto started = HttpServer::start({"127.0.0.1"}, port, token, refusals, [this](std::string_view path) {
+                if (path != "/healthz" && path != "/readyz") shown = true;
+                return HttpAnswer{};
+            });
             if (started) server = std::move(*started);
         }
     }
@@ -59,8 +57,7 @@ void read_http(BytesView input) {
     const bool by_proxy = input.size() % 2 == 0;
     if (by_proxy) request.insert(request.find('\n') + 1, "Via: 1.1 proxy\r\n");
     if (const auto mark = request.find('$'); mark != std::string::npos) request.replace(mark, 1, token);
-    // There is no room for viewers, so one that is let in gets 503.
-    if (page.ask(request).starts_with("HTTP/1.1 503")) page.shown = true;
+    static_cast<void>(page.ask(request));
     const bool may_see = !by_proxy || request.find(token) != std::string::npos;
     require(!page.shown.exchange(false) || may_see, "a stranger without the token sees nothing");
 }
@@ -70,7 +67,7 @@ std::vector<Bytes> http_requests() {
         "GET /healthz HTTP/1.0",
         "GET /?token=$ HTTP/1.1",
         "GET /metrics HTTP/1.1\r\nAuthorization: Bearer $",
-        "GET /events HTTP/1.1\r\nCookie: theme=dark; anel_token=$",
+        "GET /picture HTTP/1.1\r\nCookie: theme=dark; anel_token=$",
         "HEAD /status HTTP/1.1\r\nHost: [::1]:8080",
         "GET / HTTP/1.1\r\nHost: localhost\r\nSec-Fetch-Site: cross-site\r\nSec-Fetch-Mode: navigate",
     });

@@ -64,7 +64,8 @@ class Page(unittest.TestCase):
                    "the message is among the last lines")
         self.assertEqual(self.browser.ask("document.images.length"), 0)
         self.until("document.querySelector('#charts .line_1').getAttribute('d') !== ''", "messages a second are drawn")
-        self.until("/ms/.test(document.querySelectorAll('.chart .value')[1].innerText)", "the ack latency is shown")
+        latency = "/ms/.test(document.querySelectorAll('.chart .value')[1].innerText)"  # of the last seconds only
+        wait_until(lambda: push_text(self.ring, 3, "timed") and self.browser.ask(latency), "the ack latency is shown", step=0.5)
         self.until("document.getElementById('health').innerText === 'healthy'", "the ring is healthy")
         self.assertIn("nodes 0, 1, 2, 3, 4", self.browser.ask("document.getElementById('picture_text').textContent"))
         self.look("light")

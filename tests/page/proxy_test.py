@@ -68,8 +68,7 @@ class Proxy(unittest.TestCase):
             with self.open(proxy + link[link.rindex("/"):]) as page:
                 self.assertEqual(page.url, f"{proxy}/", "the address bar shows no token")
             self.assertEqual([cookie.secure for cookie in self.jar.cookiejar], [True], "it is never sent without TLS")
-            with self.open(f"{proxy}/events") as events:
-                self.assertEqual(events.readline(), b"retry: 1000\n", "the stream is not held back")
+            self.assertEqual(self.status(f"{proxy}/picture"), 200)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
-"""What a node answers over HTTP: health, status, metrics, and the stream behind the status page."""
+"""What a node answers over HTTP: health, status, metrics, and the pictures behind the status page."""
 
 import contextlib
+import functools
 import json
 import os
 import re
@@ -8,7 +9,6 @@ import socket
 import threading
 import time
 import unittest
-import urllib.error
 
 import msgpack
 import zmq
@@ -16,11 +16,10 @@ import zmq
 from parts.attackers import Attack, endless_request
 from common import (PATIENCE, PATIENCE_MS, REPOSITORY, Dealer, free_ports, is_stopped, main, push_text,
                     report_figure, wait_until)
-from parts.http_ring import HttpRing, Viewer
+from parts.http_ring import HttpRing, wait_picture
 from parts.load import read_output
 
 OPERATIONS = REPOSITORY / "docs" / "OPERATIONS.md"
-VIEWERS_MAX = 8  # browsers that may show the page of a node at the same time
 FEED_FIGURES = ("connections", "waiting", "round", "answers_total", "bytes_total", "refused_total", "dropped_total")
 
 
@@ -96,7 +95,7 @@ class Http(unittest.TestCase):
                 def status(path, _others=others, **headers):
                     return ring.get(path, headers=_others | headers)[0]
                 with self.subTest(others):
-                    self.assertEqual([status(path) for path in ("/", "/status", "/metrics", "/events", "/nothing")], [401] * 5)
+                    self.assertEqual([status(path) for path in ("/", "/status", "/metrics", "/picture", "/nothing")], [401] * 5)
                     self.assertEqual([status(path) for path in ("/healthz", "/readyz")], [200, 200])
                     self.assertEqual(status("/metrics", Authorization=f"Bearer {token}"), 200)
                     self.assertEqual(status("/metrics", Authorization=f"Bearer {token[1:]}0"), 401)
@@ -181,80 +180,74 @@ class Http(unittest.TestCase):
             wait_until(lambda: figure("connections") == 0, "the reader has gone")
             self.assertEqual((figure("answers_total"), figure("bytes_total")), (1, len(output)))
 
-    def test_viewers_see_the_whole_ring_from_any_node(self):
+    def test_the_picture_shows_the_whole_ring_from_any_node(self):
         with HttpRing(3) as ring:
             ring.wait_healthy()
-            viewer = Viewer(ring, node=2)
-            seen = viewer.until(lambda one: all(node["answers"] for node in one["nodes"]), "every node answers")
+            until = functools.partial(wait_picture, ring.http[2])
+            seen = until(lambda one: all(node["answers"] for node in one["nodes"]), "every node answers")
             self.assertEqual([node["status"]["node"] for node in seen["nodes"]], [0, 1, 2])
             self.assertEqual(seen["served_by"], 2)
             push_text(ring, 0, "for the viewer")
-            viewer.until(lambda one: "Mensagem: for the viewer" in one["output"]["lines"], "the line is shown")
+            until(lambda one: "Mensagem: for the viewer" in one["output"]["lines"], "the line is shown")
             ring.nodes[1].kill()
-            seen = viewer.until(lambda one: not one["nodes"][1]["answers"], "the killed node is silent")
+            seen = until(lambda one: not one["nodes"][1]["answers"], "the killed node is silent")
             ring.nodes[1].start()
-            seen = viewer.until(lambda one: all(node["answers"] and node["status"]["members"] == [0, 1, 2]
-                                                for node in one["nodes"]), "it is back")
+            seen = until(lambda one: all(node["answers"] and node["status"]["members"] == [0, 1, 2]
+                                         for node in one["nodes"]), "it is back")
             self.assertIn("joins", seen["views"][-1]["why"])
-            viewer.close()
 
-    def test_viewers_see_the_open_round_with_its_votes_and_bids(self):
+    def test_the_picture_shows_the_open_round_with_its_votes_and_bids(self):
         """With a linger the round is opened for the message, which then waits in it; the last node of the lap is frozen."""
         with HttpRing(3, ANEL_LINGER_MS="100") as ring:
             ring.wait_healthy()
             opener, = wait_until(lambda: [one for one in (ring.holder(),) if one is not None], "the token is parked")
             bidder, last = (opener + 1) % 3, (opener + 2) % 3
-            viewer = Viewer(ring, node=bidder)
-            viewer.until(lambda one: one["token"], "the first lap was seen")
+            until = functools.partial(wait_picture, ring.http[bidder])
+            until(lambda one: one["token"], "the first lap was seen")
             ring.nodes[last].pause()
             wait_until(lambda: is_stopped(ring.nodes[last]), "the last node is stopped")
             with ring.context.socket(zmq.DEALER) as client:
                 client.linger = 0
                 client.connect(ring.address(bidder))
                 client.send(b"on its way")
-                seen = viewer.until(lambda one: (one["token"]["open"] or {}).get("bids"), "a bid is on the token")
+                seen = until(lambda one: (one["token"]["open"] or {}).get("bids"), "a bid is on the token")
                 self.assertEqual(seen["token"]["open"], {"opener": opener, "votes": [bidder],
                                                          "bids": [{"node": bidder, "frames": 1}]})
                 self.assertNotIn("Mensagem: on its way", seen["output"]["lines"])
                 ring.nodes[last].resume()
                 self.assertTrue(client.poll(20_000), "the round is closed")
                 self.assertEqual(client.recv(), b"OK 1")
-            # A wake that was sent again may have opened one more round, which stays empty.
-            viewer.until(lambda one: "Mensagem: on its way" in one["output"]["lines"]
-                         and not (one["token"]["open"] or {}).get("bids"), "the round is written, and its bid is gone")
-            viewer.close()
+            until(lambda one: "Mensagem: on its way" in one["output"]["lines"] and not one["token"]["open"],
+                  "the round is written and none is open")
 
-    def test_too_many_viewers_are_told_and_cannot_keep_a_health_check_waiting(self):
-        with HttpRing(1) as ring:
+    def test_many_browsers_and_a_frozen_node_cannot_keep_a_health_check_waiting(self):
+        with HttpRing(2) as ring, contextlib.ExitStack() as connections:
+            def connect():
+                return connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=PATIENCE))
             ring.wait_healthy()
-            viewers = [Viewer(ring) for _ in range(VIEWERS_MAX)]
-            for viewer in viewers:
-                viewer.next()
-            status, headers, text = ring.get("/events")
-            self.assertEqual(status, 503)
-            self.assertIn(f"{VIEWERS_MAX} browsers show the page", text)
-            self.assertEqual(text.count("\n"), 1)
-            self.assertIn("Retry-After", headers)
-            # And some that connect and say nothing.
-            silent = [socket.create_connection(("127.0.0.1", ring.http[0])) for _ in range(6)]
+            ring.nodes[1].pause()  # each new picture waits for it
+            for _ in range(6):
+                connect()  # and says nothing
+            browsers = [connect() for _ in range(20)]
+            for browser in browsers:
+                browser.sendall(b"GET /picture HTTP/1.1\r\n\r\n")
             begun = time.monotonic()
             self.assertEqual(ring.get("/healthz")[0], 200)
-            self.assertEqual(ring.metrics()["anel_status_viewers"], VIEWERS_MAX)
-            report_figure("seconds of a health check beside silent connections", time.monotonic() - begun, 1.5)
-            for one in silent:
-                one.close()
-            viewers.pop().close()
-            viewers.append(wait_until(lambda: self.try_viewer(ring), "a place becomes free"))
-            for viewer in viewers:
-                viewer.close()
-            # Nobody looks: no thread of this node asks anybody anything.
-            wait_until(lambda: ring.metrics()["anel_status_viewers"] == 0, "all viewers are gone")
+            report_figure("seconds of a health check beside 20 browsers", time.monotonic() - begun, 1.5)
+            self.assertEqual({browser.recv(12, socket.MSG_WAITALL) for browser in browsers}, {b"HTTP/1.1 200"})
+
+    def test_a_node_that_has_lost_others_shows_them_to_a_browser_that_comes_later(self):
+        with HttpRing(3) as ring:
+            ring.wait_healthy()
+            for node in ring.nodes[:2]:
+                node.kill()
+            ring.wait_healthy([2])
+            seen = wait_picture(ring.http[2], bool, "there is a picture")
+            self.assertEqual([(node["id"], node["answers"]) for node in seen["nodes"]], [(0, False), (1, False), (2, True)])
 
     def test_requests_that_never_end_cannot_keep_a_health_check_waiting(self):
         with HttpRing(1) as ring:
             ring.wait_healthy()
-            viewer = Viewer(ring)
-            viewer.next()
             tasks = f"/proc/{ring.nodes[0].process.pid}/task"
             threads = len(os.listdir(tasks))
             with Attack(ring.nodes[0].port, *[endless_request] * 40, http_port=ring.http[0]) as attack:
@@ -262,8 +255,6 @@ class Http(unittest.TestCase):
                     self.assertEqual(ring.get("/healthz")[0], 200)
                 wait_until(lambda: attack.cut > 0, "requests without an end are cut")
                 self.assertLess(len(os.listdir(tasks)), threads + 4, "requests get no threads of their own")
-            viewer.next()
-            viewer.close()
 
     def test_a_request_has_a_limit_of_time_and_of_size_and_a_bad_one_gets_a_line(self):
         with HttpRing(1) as ring:
@@ -297,21 +288,6 @@ class Http(unittest.TestCase):
             begun = time.monotonic()
             self.assertEqual(health.recv(12), b"HTTP/1.1 200")
             report_figure("seconds of a health check after unfinished requests", time.monotonic() - begun, 3)
-
-    @staticmethod
-    def try_viewer(ring):
-        try:
-            return Viewer(ring)
-        except urllib.error.HTTPError:
-            return None
-
-    def test_a_node_with_viewers_ends_as_told(self):
-        with HttpRing(1) as ring:
-            ring.wait_healthy()
-            viewer = Viewer(ring)
-            viewer.next()
-            self.assertEqual(ring.stop(), [0])
-            viewer.close()
 
 
 if __name__ == "__main__":

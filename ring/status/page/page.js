@@ -1,4 +1,4 @@
-// The status page: draws the pictures of the ring that the node sends. Text from nodes and clients is never parsed as HTML.
+// The status page: draws the pictures of the ring that it fetches from the node. Text from nodes and clients is never parsed as HTML.
 "use strict";
 
 const SVG = "http://www.w3.org/2000/svg";
@@ -9,11 +9,12 @@ const PAST_MS = 300000; // charts show this much at most, and less after the sta
 const PAST_MS_LEAST = 60000;
 const GAP_MS = 12000; // a line of a chart is interrupted where no point came for longer
 const LAPS_SHOWN_MAX = 0.4; // a second; a token that is faster is drawn this slow, so that one can see it move
-const RETRY_MS = 5000;
+const POLL_MS = 500; // between an answer and the next request
+const ANSWER_MS_MAX = 5000;
 
 const at = (id) => document.getElementById(id);
 const still = matchMedia("(prefers-reduced-motion: reduce)");
-let points = [];
+const points = [];
 let shown = null; // the newest picture that was drawn
 let paused = false;
 
@@ -374,10 +375,8 @@ function draw(picture) {
   drawViews(picture.views);
 }
 
-// ---- the stream -----------------------------------------------------------------------------------------------
+// ---- asking the node ------------------------------------------------------------------------------------------
 
-let source = null;
-let news = null;
 function notice(text) {
   put(at("notice"), text);
   at("notice").hidden = text === "";
@@ -387,55 +386,30 @@ function lost(text) {
   at("health").className = "pill";
   put(at("health"), "no news");
 }
-function hear() {
-  clearTimeout(news);
-  notice("");
-  news = setTimeout(() => lost("The node sends nothing; what is shown is old."), RETRY_MS);
-}
-/// EventSource does not say why the node refused it, so this asks again and shows the answer.
-async function findOutWhy() {
-  const stop = new AbortController();
+/// The node's picture of the ring; null if there is none, and then the page says why.
+async function fetchPicture() {
   try {
-    const answer = await fetch("/events", { signal: stop.signal });
-    if (!answer.ok) lost((await answer.text()).trim());
+    const answer = await fetch("/picture", { signal: AbortSignal.timeout(ANSWER_MS_MAX) });
+    if (answer.ok) return await answer.json();
+    lost((await answer.text()).trim());
   } catch (error) {
-    lost("The node does not answer; trying again.");
+    lost("The node does not answer; what is shown is old.");
   }
-  stop.abort();
-  setTimeout(connect, RETRY_MS);
+  return null;
 }
-function connect() {
-  if (source || document.hidden) return;
-  source = new EventSource("/events");
-  source.addEventListener("past", (event) => {
-    points = JSON.parse(event.data);
-  });
-  source.addEventListener("picture", (event) => {
-    hear();
-    const picture = JSON.parse(event.data);
-    keepPoint(picture.point);
-    if (!paused) draw(picture);
-  });
-  source.addEventListener("error", () => {
-    if (source.readyState !== EventSource.CLOSED) {
-      lost("The node does not answer; trying again.");
-      return;
-    }
-    disconnect();
-    findOutWhy();
-  });
-}
-function disconnect() {
-  if (source) source.close();
-  source = null;
-  clearTimeout(news);
+async function poll() {
+  // A hidden page asks nothing, so it costs the nodes nothing.
+  const picture = document.hidden ? null : await fetchPicture();
+  setTimeout(poll, POLL_MS);
+  if (!picture) return;
+  notice("");
+  keepPoint(picture.point);
+  if (!paused) draw(picture);
 }
 
 at("pause").addEventListener("click", () => {
   paused = !paused;
   at("pause").setAttribute("aria-pressed", String(paused));
 });
-// Close the stream while the page is hidden, so that it costs the nodes nothing.
-document.addEventListener("visibilitychange", () => (document.hidden ? disconnect() : connect()));
 makeCharts();
-connect();
+poll();

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <filesystem>
-#include <mutex>
 #include <thread>
 
 #include "common/descriptor.hpp"
@@ -21,7 +20,7 @@ struct OnLoopback {
     explicit OnLoopback(const HttpServer::Handler& handler) {
         while (!server) {
             BOOST_REQUIRE(++port < 9200);
-            if (auto started = HttpServer::start({"127.0.0.1"}, port, "token", refusals, pictures, handler))
+            if (auto started = HttpServer::start({"127.0.0.1"}, port, "token", refusals, handler))
                 server = std::move(*started);
         }
     }
@@ -34,7 +33,6 @@ struct OnLoopback {
         BOOST_REQUIRE(send(client.get(), request.data(), request.size(), MSG_NOSIGNAL) > 0);
     }
     RefusalLog refusals;
-    PictureStream pictures{0};
     std::uint16_t port = 9100;
     std::unique_ptr<HttpServer> server;
 };
@@ -58,10 +56,8 @@ BOOST_AUTO_TEST_CASE(requests_beyond_a_limit_wait_in_the_kernel_and_all_are_answ
     const auto open_files = [] { return std::ranges::distance(std::filesystem::directory_iterator{"/proc/self/fd"}); };
     std::vector<Descriptor> clients(300);
     for (auto& client : clients) client = Descriptor{socket(AF_INET, SOCK_STREAM, 0)};
-    std::mutex one_at_a_time;
     std::ptrdiff_t most = 0;
     const auto slowly = [&](std::string_view) {
-        const std::lock_guard lock{one_at_a_time};
         std::this_thread::sleep_for(std::chrono::milliseconds{2});
         most = std::max(most, open_files());
         return HttpAnswer{};
@@ -72,6 +68,6 @@ BOOST_AUTO_TEST_CASE(requests_beyond_a_limit_wait_in_the_kernel_and_all_are_answ
     for (const auto& client : clients) page.ask(client);
     for (const auto& client : clients) BOOST_TEST(status_line_of(client) == "HTTP/1.1 200");
     page.server.reset();
-    // The server has 48 connections at most. Each of its 8 threads may still be closing one that no longer counts.
-    BOOST_TEST(most - before <= 48 + 8);
+    // The server has 48 connections at most. Each of its 2 threads may still be closing one that no longer counts.
+    BOOST_TEST(most - before <= 48 + 2);
 }

@@ -26,13 +26,13 @@ struct Drawing {
     RingPicture picture{NodeId{0}, 0};
     Json zero = document(0);
     Json one = document(1);
-    std::int64_t seconds = 0;
+    std::chrono::milliseconds time{0};
+    std::chrono::milliseconds between{1000};
 
     Json draw() { return draw({{NodeId{0}, zero.dump()}, {NodeId{1}, one.dump()}}); }
     Json draw(const std::map<NodeId, std::string>& documents) {
-        ++seconds;
-        const Moment now{Instant{std::chrono::seconds{seconds}}, seconds * 1'000'000};
-        return Json::parse(picture.draw(documents, {}, now).picture);
+        time += between;
+        return Json::parse(picture.draw(documents, {}, Moment{Instant{time}, time.count() * 1000}));
     }
 };
 
@@ -48,21 +48,43 @@ BOOST_AUTO_TEST_CASE(a_node_that_says_nothing_or_nonsense_is_shown_as_silent) {
     BOOST_TEST(draw({{NodeId{0}, ""}})["nodes"][0]["answers"] == false);
 }
 
-BOOST_AUTO_TEST_CASE(rates_cover_the_time_between_two_pictures_and_are_never_negative) {
-    zero["status"]["sequence"] = 100;
-    zero["token"]["hop"] = 40;
-    BOOST_TEST(!draw()["point"].contains("messages"));
-    zero["status"]["sequence"] = 160;
-    one["token"]["hop"] = 50;
-    auto point = draw()["point"];
+BOOST_AUTO_TEST_CASE(rates_are_shown_once_the_pictures_cover_three_seconds) {
+    Json point;
+    for (int second = 0; second <= 3; ++second) {
+        BOOST_TEST(point["messages"].is_null());
+        zero["status"]["sequence"] = 100 + 60 * second;
+        one["token"]["hop"] = 40 + 10 * second;
+        point = draw()["point"];
+    }
     BOOST_TEST(point["messages"] == 60.0);
     BOOST_TEST(point["hops"] == 10.0);
-    // The only node that knew of the last messages is gone.
-    point = draw({{NodeId{1}, one.dump()}})["point"];
-    BOOST_TEST(point["messages"] == 0.0);
+    // Hops count from 0 in each epoch.
+    one["token"] = {{"epoch", 2}, {"hop", 0}, {"open", nullptr}};
+    BOOST_TEST(draw()["point"]["hops"].is_null());
+    // Nobody looked for a minute.
+    time += std::chrono::minutes{1};
+    BOOST_TEST(draw()["point"]["messages"].is_null());
 }
 
-BOOST_AUTO_TEST_CASE(quantiles_cover_what_all_nodes_measured_since_the_last_picture) {
+BOOST_AUTO_TEST_CASE(rates_do_not_go_below_zero_when_the_only_node_that_knew_the_last_values_is_gone) {
+    zero["status"]["sequence"] = 100;
+    zero["token"]["hop"] = 40;
+    for (int second = 0; second < 3; ++second) draw();
+    const auto point = draw({{NodeId{1}, one.dump()}})["point"];
+    BOOST_TEST(point["messages"] == 0.0);
+    BOOST_TEST(point["hops"] == 0.0);
+}
+
+BOOST_AUTO_TEST_CASE(one_round_of_five_messages_each_second_is_a_steady_rate) {
+    between = std::chrono::milliseconds{510};
+    while (time < std::chrono::minutes{1}) {
+        zero["status"]["sequence"] = 5 * ((time + between) / std::chrono::seconds{1});
+        const auto rate = draw()["point"]["messages"];
+        if (time > std::chrono::seconds{10}) BOOST_TEST(std::abs(rate.get<double>() - 5) < 0.3, rate);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(quantiles_cover_what_all_nodes_measured_in_the_last_seconds) {
     zero["ack_us"] = Json{{40, 1000}};
     draw();
     const auto bucket = Histogram::bucket_of(2000);
@@ -71,6 +93,8 @@ BOOST_AUTO_TEST_CASE(quantiles_cover_what_all_nodes_measured_since_the_last_pict
     const double p50 = draw()["point"]["ack_p50"];
     BOOST_TEST(p50 >= static_cast<double>(Histogram::least_of(bucket)) / 1000);
     BOOST_TEST(p50 <= static_cast<double>(Histogram::least_of(bucket + 1)) / 1000);
+    BOOST_TEST(draw()["point"]["ack_p50"] == p50);
+    for (int second = 0; second < 8; ++second) draw();
     BOOST_TEST(draw()["point"]["ack_p50"].is_null());
 }
 
