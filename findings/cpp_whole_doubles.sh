@@ -1,12 +1,22 @@
 #!/usr/bin/env bash
 # msgpack-c for C++ packs a double or float that is whole as an integer: [1.0, 1.5] goes out as an integer and a
 # float, and -0.0 loses its sign. It will not convert back itself: a float 3.0 from elsewhere is no int to it.
-# Needs g++ and apt-get; the headers are unpacked into a temporary folder.
+# Needs g++ and Debian's apt-get; what it fetches is unpacked into a temporary folder.
 set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
-chmod 755 "$folder"
-(cd "$folder" && apt-get -qq download libmsgpack-cxx-dev 2>/dev/null && dpkg-deb -x ./*.deb .)
+cd "$folder"
+mkdir -p lists/partial archives/partial
+touch status
+mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' | grep -v security | sed -n 1p)
+echo "deb $mirror bookworm main" >sources.list
+apt=(apt-get -qq -o "Dir::Etc::sourcelist=$folder/sources.list" -o Dir::Etc::sourceparts=/dev/null
+     -o "Dir::State::lists=$folder/lists" -o "Dir::State::status=$folder/status" -o "Dir::Cache=$folder"
+     -o APT::Sandbox::User=root -o Debug::NoLocking=true)
+"${apt[@]}" update
+"${apt[@]}" download 'libmsgpack-cxx-dev=4.1.3-*' ||
+    { echo "these packages of Debian 12 cannot be had"; exit 2; }
+dpkg-deb -x ./*.deb root
 
 cat >"$folder/pack.cpp" <<'CPP'
 #define MSGPACK_NO_BOOST
@@ -33,7 +43,7 @@ int main() {
     }
 }
 CPP
-g++ -std=c++17 -I "$folder/usr/include" "$folder/pack.cpp" -o "$folder/pack"
+g++ -std=c++17 -I "$folder/root/usr/include" "$folder/pack.cpp" -o "$folder/pack"
 seen=$("$folder/pack")
 expected='[1.0, 1.5] 9201cb3ff8000000000000
 3.0f       03

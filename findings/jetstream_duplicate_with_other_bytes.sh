@@ -2,14 +2,25 @@
 # NATS JetStream compares the message id (Nats-Msg-Id) of a publish before its expected sequence, and never the bytes.
 # Another message under an id that was used before is acked as a duplicate and thrown away, although the sequence that it
 # expects is right. So whoever writes by expected sequences should send no ids.
-# Needs python3 and apt-get; the server is unpacked into a temporary folder and listens on loopback.
+# Needs python3 and Debian's apt-get; the server is unpacked into a temporary folder and listens on loopback.
 set -euo pipefail
 folder=$(mktemp -d)
-trap 'kill $server 2>/dev/null || true; rm -rf "$folder"' EXIT
-chmod 755 "$folder"
-(cd "$folder" && apt-get -qq download nats-server 2>/dev/null && dpkg-deb -x ./*.deb .)
+server=
+trap 'kill $server 2>/dev/null || true; wait; rm -rf "$folder"' EXIT
+cd "$folder"
+mkdir -p lists/partial archives/partial
+touch status
+mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' | grep -v security | sed -n 1p)
+echo "deb $mirror bookworm main" >sources.list
+apt=(apt-get -qq -o "Dir::Etc::sourcelist=$folder/sources.list" -o Dir::Etc::sourceparts=/dev/null
+     -o "Dir::State::lists=$folder/lists" -o "Dir::State::status=$folder/status" -o "Dir::Cache=$folder"
+     -o APT::Sandbox::User=root -o Debug::NoLocking=true)
+"${apt[@]}" update
+"${apt[@]}" download 'nats-server=2.9.10-*' ||
+    { echo "these packages of Debian 12 cannot be had"; exit 2; }
+dpkg-deb -x ./*.deb root
 port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
-"$folder/usr/sbin/nats-server" -a 127.0.0.1 -p "$port" -js -sd "$folder/data" >"$folder/log" 2>&1 &
+"$folder/root/usr/sbin/nats-server" -a 127.0.0.1 -p "$port" -js -sd "$folder/data" >"$folder/log" 2>&1 &
 server=$!
 
 cat >"$folder/publish.py" <<'PYTHON'
@@ -49,7 +60,7 @@ expected='first after 0 -> {"stream": "S", "seq": 1}
 other after 1 -> {"stream": "S", "seq": 1, "duplicate": true}
 messages in the stream: 1'
 
-"$folder/usr/sbin/nats-server" --version
+"$folder/root/usr/sbin/nats-server" --version
 echo "the second message has other bytes and the right expected sequence, and is gone:"
 echo "$seen"
 [ "$seen" = "$expected" ] || { echo "CHANGED. It was:"; echo "$expected"; exit 1; }

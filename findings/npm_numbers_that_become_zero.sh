@@ -5,7 +5,8 @@
 set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
-npm install --silent --no-audit --no-fund --prefix "$folder" notepack.io@3.0.1 what-the-pack@2.0.3 @ygoe/msgpack@1.0.3
+npm install --silent --no-audit --no-fund --prefix "$folder" --cache "$folder/cache" \
+    notepack.io@3.0.1 what-the-pack@2.0.3 @ygoe/msgpack@1.0.3
 
 seen=$(NODE_PATH=$folder/node_modules node -e '
 const notepack = require("notepack.io"), ygoe = require("@ygoe/msgpack");

@@ -5,7 +5,7 @@
 set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
-npm install --silent --no-audit --no-fund --prefix "$folder" zeromq@6.8.0
+npm install --silent --no-audit --no-fund --prefix "$folder" --cache "$folder/cache" zeromq@6.8.0
 
 seen=$(cd "$folder" && node -e '
 const { Push, Pull } = require("zeromq");

@@ -3,11 +3,26 @@
 # its I/O thread after each frame that there is room again, and wakes it with a system call whenever it sleeps. It means
 # to do so after every (high-water mark / 2) whole messages, and the count of those stands still within a message. So
 # the same happens to the message after each such number, and to none in between.
-# Needs Debian's python3-zmq.
+# Needs Debian's apt-get; what it fetches is unpacked into a temporary folder.
 set -euo pipefail
-/usr/bin/python3 -c 'import zmq' 2>/dev/null || { echo "needs: apt-get install python3-zmq"; exit 2; }
+folder=$(mktemp -d)
+trap 'rm -rf "$folder"' EXIT
+cd "$folder"
+mkdir -p lists/partial archives/partial
+touch status
+mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' | grep -v security | sed -n 1p)
+echo "deb $mirror bookworm main" >sources.list
+apt=(apt-get -qq -o "Dir::Etc::sourcelist=$folder/sources.list" -o Dir::Etc::sourceparts=/dev/null
+     -o "Dir::State::lists=$folder/lists" -o "Dir::State::status=$folder/status" -o "Dir::Cache=$folder"
+     -o APT::Sandbox::User=root -o Debug::NoLocking=true)
+"${apt[@]}" update
+"${apt[@]}" install --download-only --no-install-recommends 'libzmq5=4.3.4-*' 'python3-zmq=24.0.1-*' ||
+    { echo "these packages of Debian 12 cannot be had"; exit 2; }
+for package in archives/*.deb; do dpkg-deb -x "$package" root; done
+libraries=$(echo "$folder"/root/usr/lib/*-linux-gnu*)
+python() { LD_LIBRARY_PATH=$libraries root/usr/bin/python3 -I "$@"; }
 
-seen=$(/usr/bin/python3 - <<'PY'
+seen=$(python - <<'PY'
 import time
 
 import zmq
@@ -41,7 +56,7 @@ message 4: hardly ever
 message 5: for most frames
 message 6: hardly ever'
 
-echo "libzmq $(/usr/bin/python3 -c 'import zmq; print(zmq.zmq_version())')"
+echo "libzmq $(python -c 'import zmq; print(zmq.zmq_version())')"
 echo "How often the thread that reads a message of 100 frames calls write(), with a high-water mark of 8:"
 echo "$seen"
 [ "$seen" = "$expected" ] || { echo "CHANGED. It was:"; echo "$expected"; exit 1; }

@@ -2,11 +2,26 @@
 # A libzmq client that meets a server with another mechanism (it has none, the server has CURVE) gives up for good: when
 # the server comes back without CURVE, the client does not. One that was refused for a wrong CURVE key keeps trying, and
 # is served as soon as the key is right.
-# Needs Debian's python3-zmq.
+# Needs Debian's apt-get; what it fetches is unpacked into a temporary folder.
 set -euo pipefail
-/usr/bin/python3 -c 'import zmq' 2>/dev/null || { echo "needs: apt-get install python3-zmq"; exit 2; }
+folder=$(mktemp -d)
+trap 'rm -rf "$folder"' EXIT
+cd "$folder"
+mkdir -p lists/partial archives/partial
+touch status
+mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' | grep -v security | sed -n 1p)
+echo "deb $mirror bookworm main" >sources.list
+apt=(apt-get -qq -o "Dir::Etc::sourcelist=$folder/sources.list" -o Dir::Etc::sourceparts=/dev/null
+     -o "Dir::State::lists=$folder/lists" -o "Dir::State::status=$folder/status" -o "Dir::Cache=$folder"
+     -o APT::Sandbox::User=root -o Debug::NoLocking=true)
+"${apt[@]}" update
+"${apt[@]}" install --download-only --no-install-recommends 'libzmq5=4.3.4-*' 'python3-zmq=24.0.1-*' ||
+    { echo "these packages of Debian 12 cannot be had"; exit 2; }
+for package in archives/*.deb; do dpkg-deb -x "$package" root; done
+libraries=$(echo "$folder"/root/usr/lib/*-linux-gnu*)
+python() { LD_LIBRARY_PATH=$libraries root/usr/bin/python3 -I "$@"; }
 
-seen=$(/usr/bin/python3 - <<'PY'
+seen=$(python - <<'PY'
 import random
 import time
 import zmq
@@ -61,7 +76,7 @@ PY
 expected='other mechanism: the client does not come back
 wrong key      : the client comes back and says hello'
 
-echo "libzmq $(/usr/bin/python3 -c 'import zmq; print(zmq.zmq_version())')"
+echo "libzmq $(python -c 'import zmq; print(zmq.zmq_version())')"
 echo "a server refuses a client, ends, and starts again with settings that suit the client:"
 echo "$seen"
 [ "$seen" = "$expected" ] || { echo "CHANGED. It was:"; echo "$expected"; exit 1; }
