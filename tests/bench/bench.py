@@ -93,7 +93,7 @@ def arguments():
     parser.add_argument("--tables", action="store_true", help="measures nothing: tables and plots of what is there")
     parser.add_argument("--list", action="store_true", help="names of all rows")
     for name, default in (("binaries", "build/release/bin"), ("results", "build/bench"), ("peers", "build/tools"),
-                          ("page", "docs/PERFORMANCE.md"), ("plots", "docs/plots")):
+                          ("page", "docs/PERFORMANCE.md"), ("notebook", "tests/bench/README.md"), ("plots", "docs/plots")):
         parser.add_argument(f"--{name}", default=os.path.join(ROOT, default), help=argparse.SUPPRESS)
     return parser.parse_args()
 
@@ -136,9 +136,11 @@ def main():
     if options.before:
         print(f"\n{tables.before_table(bench.results)}")
     if not options.quick:
-        page.rewrite(options.page, {name: table for name, table in made.items() if tables.is_whole(table)})
+        whole = {name: table for name, table in made.items() if tables.is_whole(table)}
+        for path, its_tables in zip((options.page, options.notebook), page.split(whole)):
+            page.rewrite(path, its_tables)
         pictures.write(bench.results, options.plots)
-        print("\ndocs/PERFORMANCE.md and docs/plots are rewritten")
+        print("\ndocs/PERFORMANCE.md, docs/plots and tests/bench/README.md are rewritten")
     if bench.failed:
         print(f"FAILED: {', '.join(bench.failed)}")
     return 1 if bench.failed else 0

@@ -2,9 +2,18 @@
 
 import re
 
+# Users do not need these tables, so they stand in the README of this folder. All others are in docs/PERFORMANCE.md.
+NOTEBOOK = ("musts", "bare")
+
 
 class NoMarkers(Exception):
     """The page has no place for a table; the text names it."""
+
+
+def split(tables):
+    """The tables of the page for users, and those of the notebook."""
+    return ({name: table for name, table in tables.items() if name not in NOTEBOOK},
+            {name: table for name, table in tables.items() if name in NOTEBOOK})
 
 
 def rewritten(text, tables):

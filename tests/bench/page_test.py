@@ -2,6 +2,7 @@
 
 import itertools
 import os
+import re
 import tempfile
 import unittest
 import xml.dom.minidom
@@ -31,8 +32,8 @@ def made_up(rate):
     return results
 
 
-def text_of_page():
-    with open(os.path.join(ROOT, "docs", "PERFORMANCE.md"), encoding="utf-8") as file:
+def text_of_page(path="docs/PERFORMANCE.md"):
+    with open(os.path.join(ROOT, path), encoding="utf-8") as file:
         return file.read()
 
 
@@ -80,14 +81,20 @@ class Musts(unittest.TestCase):
 
 
 class Page(unittest.TestCase):
-    def test_the_page_has_a_place_for_every_table_and_keeps_the_rest(self):
-        before = text_of_page()
-        made = tables.all_tables(made_up(1_234_567))
-        after = page.rewritten(before, made)
-        self.assertIn("1,234,567", after)
-        self.assertEqual(page.rewritten(after, made), after)
-        outside = [line for line in before.split("\n") if line and line[0] not in "|"]
-        self.assertEqual(outside, [line for line in after.split("\n") if line and line[0] not in "|"])
+    def test_the_pages_have_a_place_for_every_table_and_keep_the_rest(self):
+        pages = map(text_of_page, ("docs/PERFORMANCE.md", "tests/bench/README.md"))
+        for before, made in zip(pages, page.split(tables.all_tables(made_up(1_234_567)))):
+            self.assertEqual(set(re.findall(r"<!-- bench:(\w+) -->", before)), set(made))
+            after = page.rewritten(before, made)
+            self.assertIn("1,234,567", after)
+            self.assertEqual(page.rewritten(after, made), after)
+            outside = [line for line in before.split("\n") if line and line[0] not in "|"]
+            self.assertEqual(outside, [line for line in after.split("\n") if line and line[0] not in "|"])
+
+    def test_a_large_ratio_is_written_without_an_exponent(self):
+        results = made_up(1_540_000)
+        results.put("nats-100", [{"messages_per_second": 1000}])
+        self.assertIn(" 1,540 x ", tables.peer_table(results))
 
     def test_a_page_without_a_place_is_refused(self):
         with self.assertRaisesRegex(page.NoMarkers, "machine"):
@@ -108,7 +115,7 @@ class Page(unittest.TestCase):
     def test_nothing_measured_makes_no_plot_and_no_error(self):
         empty = Results(os.path.join(FOLDER.name, f"{next(NUMBERS)}.json"))
         self.assertEqual(set(pictures.all_pictures(empty).values()), {None})
-        page.rewritten(text_of_page(), tables.all_tables(empty))
+        page.rewritten(text_of_page(), page.split(tables.all_tables(empty))[0])
 
 
 if __name__ == "__main__":

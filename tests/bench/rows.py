@@ -108,7 +108,7 @@ def peer_rows():
         rows.append(peer(f"etcd-{size}", "etcd, 5 nodes, 64 puts in flight", servers.Etcd, size=size, window=64))
         rows.append(peer(f"nats-{size}", "NATS JetStream, 5 of 5, 64 in flight", servers.Nats, size=size, window=64))
         for batch in (1, 64, 1024):
-            rows.append(file_row(f"flock-{batch}-{size}", f"5 processes, flock, {batch} lines a lock", "flock",
+            rows.append(file_row(f"flock-{batch}-{size}", f"5 processes, flock, batches of {batch}", "flock",
                                  size=size, batch=batch))
     rows.append(peer("etcd-transaction-100", "etcd, 100 puts a transaction, 16 in flight", servers.Etcd, size=100,
                      batch=100, window=16))

@@ -1,4 +1,4 @@
-"""The tables of docs/PERFORMANCE.md and of the terminal: the same text."""
+"""The tables of docs/PERFORMANCE.md, of README.md here, and of the terminal: the same text."""
 
 import re
 
@@ -90,7 +90,7 @@ def peer_table(results):
     body = []
     def add(system, copies, flight, name, name_1024=None, latency=None):
         theirs = results.median(name, rate)
-        times = f"{ours / theirs:.3g} x" if ours and theirs and not name.startswith("anel") else ""
+        times = f"{number(ours / theirs)} x" if ours and theirs and not name.startswith("anel") else ""
         body.append((system, copies, flight, spread(results, name, rate),
                      spread(results, name_1024, rate) if name_1024 else "", latency or "", times))
     add("**Anel**, 5 nodes, batches of 256", "1, shared", "65,536", "anel-100", "anel-1024",
@@ -109,7 +109,8 @@ def peer_table(results):
     add("NATS JetStream, 5 of 5, synchronous", 5, 64, "nats-100", "nats-1024",
         percentiles(results, "nats-latency", "latency"))
     for batch in (1, 64, 1024):
-        add(f"5 processes, flock, {batch:,} lines a lock", 1, batch, f"flock-{batch}-100", f"flock-{batch}-1024")
+        lines = "1 line" if batch == 1 else f"{batch:,} lines"
+        add(f"5 processes, flock, {lines} a lock", 1, f"{batch:,}", f"flock-{batch}-100", f"flock-{batch}-1024")
     return markdown(head, body)
 
 
