@@ -38,5 +38,6 @@ after "line $number": JSON [5], msgpack 91c40135
 $number + 0: JSON [5], msgpack 9105'
 
 echo "Perl $(perl -e 'print $^V'), Data::MessagePack $(perl -MData::MessagePack -e 'print Data::MessagePack->VERSION')"
+echo "a number that was once part of a string is packed as the text \"5\":"
 echo "$seen"
 [ "$seen" = "$expected" ] || { echo "CHANGED. It was:"; echo "$expected"; exit 1; }

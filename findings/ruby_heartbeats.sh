@@ -38,6 +38,6 @@ ROUTER_HANDOVER TypeError
 HEARTBEAT_IVL by LibZMQ 0'
 
 ruby -rffi-rzmq -e 'puts "ffi-rzmq #{ZMQ::VERSION}, libzmq #{LibZMQ.version.values.join(".")}"'
-echo "0 is success:"
+echo "setsockopt raises an error for options that libzmq itself takes (0 is success):"
 echo "$seen"
 [ "$seen" = "$expected" ] || { echo "CHANGED. It was:"; echo "$expected"; exit 1; }

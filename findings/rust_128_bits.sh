@@ -40,5 +40,6 @@ expected='5u64  [05]
 5u128 [c4, 10, 00, 00, 00, 00, 00, 00, 00, 00, 00, 00, 00, 00, 00, 00, 00, 05]'
 
 echo "rmp-serde 1.1.1, $(cargo --version)"
+echo "5 is packed as a number from a u64, and as 16 bytes of binary data from a u128:"
 echo "$seen"
 [ "$seen" = "$expected" ] || { echo "CHANGED. It was:"; echo "$expected"; exit 1; }
