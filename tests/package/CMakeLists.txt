@@ -1,2 +1,3 @@
-# The Debian package, in a container.
+# The Debian package, in a container; and what can be said of its files without one.
+anel_test(files)
 anel_test(debian TIER full LOCK docker)
