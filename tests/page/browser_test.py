@@ -104,6 +104,13 @@ class Page(unittest.TestCase):
         seen = self.browser.ask("drawn(half_way, null, 2)")
         self.assertEqual((seen["voted"], seen["bid"]), ("", ""))
 
+    def test_a_queue_that_each_round_empties_is_drawn_as_its_mean(self):
+        shown = self.browser.ask("""points.length = 0;
+            for (let half = 0; half < 40; ++half) keepPoint({t: half * 500, queue: half % 2 ? 0 : 4});
+            drawCharts();
+            document.querySelectorAll('.chart .value')[4].innerText""")
+        self.assertEqual(shown, "2")
+
     def test_a_killed_node_turns_grey_and_comes_back(self):
         gone = "document.querySelector('#members .member.gone[data-node=\"2\"]')"
         self.until(f"!{gone}", "node 2 is there")

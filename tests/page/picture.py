@@ -30,7 +30,7 @@ def take(ring):
         wait_until(lambda: browser.ask("document.querySelectorAll('#members .member').length === 5"), "the ring is drawn")
         wait_until(lambda: browser.ask(f"performance.now() > {SHOWN_AFTER_S * 1000}"), "the charts have run", step=0.5)
         for scheme in ("light", "dark"):
-            browser.prefer(color_scheme=scheme, reduced_motion="no-preference")
+            browser.prefer(color_scheme=scheme, reduced_motion="reduce")  # so that the token is drawn at its holder
             browser.picture(os.path.join(FOLDER, f"page-{scheme}.png"), whole=False)
 
 

@@ -8,6 +8,7 @@ const MEMBER = 27;
 const PAST_MS = 300000; // charts show this much at most, and less after the start
 const PAST_MS_LEAST = 60000;
 const GAP_MS = 12000; // a line of a chart is interrupted where no point came for longer
+const MEAN_MS = 10000; // the node's rates and times cover as much
 const LAPS_SHOWN_MAX = 0.4; // a second; a token that is faster is drawn this slow, so that one can see it move
 const POLL_MS = 500; // between an answer and the next request
 const ANSWER_MS_MAX = 5000;
@@ -140,7 +141,8 @@ function drawMember(ring, node, open) {
 function roundText(ring, picture) {
   const sentences = [];
   if (ring.members.length === 0) return "No node is in a ring; clients are refused.";
-  if (ring.parked) sentences.push(`The token is parked at node ${ring.holder}: nobody has work.`);
+  const work = picture.point.queue > 0 ? "messages wait for the next round" : "nobody has work";
+  if (ring.parked) sentences.push(`The token is parked at node ${ring.holder}: ${work}.`);
   const hops = picture.point.hops;
   if (!ring.parked && hops > 0) {
     const laps = hops / ring.members.length;
@@ -236,7 +238,7 @@ const CHARTS = [
   { title: "Ack latency, p50 and p99", keys: ["ack_p50", "ack_p99"], text: time, least: 1 },
   { title: "Lap of the token", keys: ["lap"], text: time, least: 1 },
   { title: "fsync of the journal", keys: ["fsync"], text: time, least: 1 },
-  { title: "Queue: taken, not yet written", keys: ["queue"], text: short },
+  { title: "Mean queue: taken, not yet written", keys: ["queue_mean"], text: short },
 ];
 function makeCharts() {
   for (const chart of CHARTS) {
@@ -301,6 +303,9 @@ function drawCharts() {
 }
 function keepPoint(point) {
   points.push(point);
+  // Each round empties the queue, so its single values would be drawn as a saw.
+  const recent = points.filter((one) => point.t - one.t < MEAN_MS);
+  point.queue_mean = recent.reduce((sum, one) => sum + one.queue, 0) / recent.length;
   while (points.length > 0 && point.t - points[0].t > PAST_MS) points.shift();
 }
 
