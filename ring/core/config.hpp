@@ -91,8 +91,6 @@ struct NodeConfig {
     std::size_t place_bids_from = 16 * 1024;
     /// Limit of the messages that this node has accepted from all its clients and that are not written yet.
     std::size_t pending_bytes = 64 * 1024 * 1024;
-    /// A client with more text than this decided and not yet durable may have to wait (clients/disk_queue.hpp).
-    std::size_t disk_allowance = 2 * 1024 * 1024;
     std::size_t clients = 65'536;    ///< how many clients this node remembers
     std::size_t sessions = 100'000;  ///< how many the ledger keeps; beyond that the idlest one is retired
     /// A session retires only after it was idle for this long.

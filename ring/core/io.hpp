@@ -9,7 +9,7 @@
 #include "common/blob.hpp"
 #include "common/client_protocol.hpp"
 #include "common/instant.hpp"
-#include "ring/core/clients/rates.hpp"
+#include "ring/core/clients/sender.hpp"
 #include "ring/core/messages.hpp"
 
 namespace anel {
@@ -76,7 +76,8 @@ struct LinkDropped {
 struct ClientArrived {
     Connection connection;
     Blob frame;
-    Rate rate{};  ///< of the sender's key
+    Sender sender{};
+    std::uint64_t rate = 0;  ///< how many bytes a second the sender may push at this node; 0: no limit
 };
 /// SIGTERM: this node should finish the requests that it accepted, and leave the ring.
 struct LeaveAsked {};

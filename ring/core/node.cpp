@@ -187,7 +187,7 @@ private:
         if (token_handler_.stays_here()) context_.act(SendLink{link, ack});
     }
     void handle(const ClientArrived& arrived) {
-        clients_.arrived(arrived.connection, arrived.frame, arrived.rate);
+        clients_.arrived(arrived);
         work_waits_ = true;
     }
     void handle(const LeaveAsked&) {

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <numeric>
 #include <thread>
 
 #include "common/file_watch.hpp"
@@ -40,13 +39,14 @@ void shorten(Portion& portion, std::size_t bytes) {
     }
 }
 
-/// How many bytes of output libzmq has not sent yet. Their blobs may outlive the feed.
-using BytesInFlight = std::shared_ptr<PerGroup<std::atomic<std::uint64_t>>>;
+/// How many bytes for one sender libzmq has not sent yet. Their blobs may outlive the feed.
+using BytesInFlight = std::shared_ptr<std::atomic<std::uint64_t>>;
 
-Blob counted(Bytes bytes, const BytesInFlight& in_flight, Group group) {
-    (*in_flight)[group] += bytes.size();
-    const std::shared_ptr<const Bytes> owner{new Bytes{std::move(bytes)}, [in_flight, group](const Bytes* one) {
-                                                 (*in_flight)[group] -= one->size();
+Blob counted(Bytes bytes, BytesInFlight& in_flight) {
+    if (!in_flight) in_flight = std::make_shared<BytesInFlight::element_type>(0);
+    *in_flight += bytes.size();
+    const std::shared_ptr<const Bytes> owner{new Bytes{std::move(bytes)}, [in_flight](const Bytes* one) {
+                                                 *in_flight -= one->size();
                                                  delete one;
                                              }};
     return Blob{owner, BytesView{*owner}};
@@ -153,12 +153,13 @@ private:
                 ++options_.figures.malformed;
                 continue;
             }
-            const auto reader = client != nullptr ? client->name : peer_address(descriptor);
+            const auto reader =
+                client != nullptr ? Sender::with_key(client->name) : Sender::at(peer_address(descriptor));
             if (keys_needed_ && client == nullptr) {
-                options_.guard.refusals().add(&RefusalCounters::feed_without_key, reader, "readers need a key");
+                options_.guard.refusals().add(&RefusalCounters::feed_without_key, reader.name, "readers need a key");
                 refuse({{request->connection, key_needed()}});
-            } else if (auto refused = readers_.add_request(request->connection, group_of(reader),
-                                                           request->frame.bytes(), options_.now())) {
+            } else if (auto refused =
+                           readers_.add_request(request->connection, reader, request->frame.bytes(), options_.now())) {
                 refuse({*refused});
             }
         }
@@ -177,9 +178,10 @@ private:
     }
 
     void answer_due() {
-        PerGroup<std::uint64_t> in_flight;
-        std::ranges::copy(*in_flight_, in_flight.begin());
-        const auto used = std::accumulate(in_flight.begin(), in_flight.end(), std::size_t{0});
+        std::erase_if(in_flight_, [](const auto& one) { return *one.second == 0; });
+        WaitingReaders::BytesOf in_flight;
+        std::size_t used = 0;
+        for (const auto& [sender, bytes] : in_flight_) used += in_flight[sender] = *bytes;
         const auto room = limits::feed_bytes_under_way_max - std::min(used, limits::feed_bytes_under_way_max);
         refuse(
             readers_.serve_due(end_, room, in_flight, options_.now(), [this](const auto& one) { return serve(one); }));
@@ -197,7 +199,7 @@ private:
 
     std::size_t serve(const WaitingReaders::Waiting& reader) {
         const auto answer = answer_to(reader.request);
-        if (answer) return send(reader.from, encode(*answer), reader.group);
+        if (answer) return send(reader.from, encode(*answer), reader.sender);
         refuse({{reader.from, answer.error()}});
         return 0;
     }
@@ -209,10 +211,10 @@ private:
 
     /// Drops an answer that finds no room, because its reader is gone or does not read. Such a reader asks again.
     /// @return the size of the answer
-    std::size_t send(const Connection& to, Bytes answer, Group group = 0) {
+    std::size_t send(const Connection& to, Bytes answer, const Sender& sender = {}) {
         const std::size_t bytes = answer.size();
         auto& port = to.has_key ? ports_.back() : ports_.front();
-        if (!port->send(to, counted(std::move(answer), in_flight_, group))) ++options_.figures.dropped;
+        if (!port->send(to, counted(std::move(answer), in_flight_[sender]))) ++options_.figures.dropped;
         return bytes;
     }
 
@@ -231,7 +233,7 @@ private:
     bool is_settled_ = true;
     Instant look_at_{};
     milliseconds look_after_ = look_every;
-    BytesInFlight in_flight_ = std::make_shared<BytesInFlight::element_type>();
+    std::map<Sender, BytesInFlight> in_flight_;
     std::thread thread_;  ///< last, because it uses all the others
 };
 

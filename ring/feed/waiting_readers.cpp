@@ -6,19 +6,20 @@
 
 namespace anel {
 
-std::optional<Refusal> WaitingReaders::add_request(const Connection& from, Group group, BytesView frame, Instant now) {
+std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const Sender& sender, BytesView frame,
+                                                   Instant now) {
     auto request = decode_feed_request(frame);
     if (!request) return Refusal{from, {ReadFault::malformed, request.error().text}};
     if (auto* read = std::get_if<FeedRead>(&*request))
         read->bytes = std::min(read->bytes, limits::feed_answer_bytes_max);
     std::erase_if(waiting_, [&](const Waiting& one) { return one.from == from; });
-    waiting_.push_back({from, group, *request, now + feed_heartbeat});
+    waiting_.push_back({from, sender, *request, now + feed_heartbeat});
     if (waiting_.size() <= readers_max_) return std::nullopt;
-    PerGroup<std::size_t> places{};
-    for (const auto& one : waiting_) ++places[one.group];
-    const auto most = std::ranges::max(places);
+    std::map<Sender, std::size_t> places;
+    std::size_t most = 0;
+    for (const auto& one : waiting_) most = std::max(most, ++places[one.sender]);
     const auto newest =
-        std::find_if(waiting_.rbegin(), waiting_.rend(), [&](auto& one) { return places[one.group] == most; });
+        std::find_if(waiting_.rbegin(), waiting_.rend(), [&](auto& one) { return places[one.sender] == most; });
     Refusal refusal{
         std::move(newest->from),
         {ReadFault::too_many_readers,
@@ -27,18 +28,18 @@ std::optional<Refusal> WaitingReaders::add_request(const Connection& from, Group
     return refusal;
 }
 
-std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t room, PerGroup<std::uint64_t> in_flight,
-                                               Instant now, const Serve& serve) {
+std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t room, BytesOf in_flight, Instant now,
+                                               const Serve& serve) {
     std::vector<Refusal> refused;
     lack_room_ = false;
     for (auto& one : std::exchange(waiting_, {})) {
         auto* read = std::get_if<FeedRead>(&one.request);
         const bool wants_text = read != nullptr && read->bytes > 0;
         const bool has_news = wants_text && read->cursor.sequence < end;
-        if (!wants_text || (has_news && read->bytes + in_flight[one.group] <= room)) {
+        if (!wants_text || (has_news && read->bytes + in_flight[one.sender] <= room)) {
             const std::uint64_t sent = serve(one);
             room -= std::min(room, sent);
-            in_flight[one.group] += sent;
+            in_flight[one.sender] += sent;
         } else if (now < one.until) {
             lack_room_ = lack_room_ || has_news;
             waiting_.push_back(std::move(one));

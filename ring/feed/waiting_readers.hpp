@@ -3,19 +3,19 @@
 // It keeps requests and no output: the bytes of an answer are read when it is sent. A reader has one request at a time.
 // A new request replaces its last one.
 //
-// Readers with the same key, or else from the same address, are one group. No group can shut out another: it gets
-// output only while as much room stays free as it has in flight, and if all places are taken, the largest group gives
-// one up.
+// No sender (sender.hpp) can shut out another: it gets output only while as much room stays free as it has in flight,
+// and if all places are taken, the sender with the most gives one up.
 #pragma once
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
 #include "common/feed_protocol.hpp"
 #include "common/instant.hpp"
-#include "ring/core/clients/group.hpp"
+#include "ring/core/clients/sender.hpp"
 #include "ring/core/io.hpp"
 
 namespace anel {
@@ -29,24 +29,26 @@ class WaitingReaders {
 public:
     struct Waiting {
         Connection from;
-        Group group;
+        Sender sender;
         FeedRequest request;
         Instant until;
     };
+    using BytesOf = std::map<Sender, std::uint64_t>;
     /// Answers a request. @return the size of the answer
     using Serve = std::function<std::size_t(const Waiting&)>;
 
     explicit WaitingReaders(std::size_t readers_max = limits::feed_readers_max) : readers_max_{readers_max} {}
 
     /// Adds the request of a reader. @return a refusal of this reader, or of one that makes room for it.
-    [[nodiscard]] std::optional<Refusal> add_request(const Connection& from, Group group, BytesView frame, Instant now);
+    [[nodiscard]] std::optional<Refusal> add_request(const Connection& from, const Sender& sender, BytesView frame,
+                                                     Instant now);
 
     /// Serves the requests that are due, in the order in which they came. Those readers do not wait any more.
     /// @param end  the last durable message   @param room  how many bytes may be sent now
     /// @param in_flight  bytes that were sent before and are still in memory
     /// @return the readers that have waited for room in vain
-    [[nodiscard]] std::vector<Refusal> serve_due(Sequence end, std::uint64_t room, PerGroup<std::uint64_t> in_flight,
-                                                 Instant now, const Serve& serve);
+    [[nodiscard]] std::vector<Refusal> serve_due(Sequence end, std::uint64_t room, BytesOf in_flight, Instant now,
+                                                 const Serve& serve);
     /// Refuses all readers that wait, for this reason.
     [[nodiscard]] std::vector<Refusal> refuse_all(const ReadError& why);
 

@@ -23,7 +23,8 @@ std::optional<ClientArrived> ClientPort::next() {
         auto& [request, client, descriptor] = *message;
         if (!request) ++counters_.malformed;
         if (!request || !admits(*message)) continue;
-        if (client != nullptr) request->rate = {client->name, client->rights.rate};
+        request->sender = client ? Sender::with_key(client->name) : Sender::at(request->connection.routing_id);
+        request->rate = client ? client->rights.rate : 0;
         return std::move(request);
     }
     return std::nullopt;

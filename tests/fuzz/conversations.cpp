@@ -55,7 +55,6 @@ private:
         config.client_limits = {.message_bytes = 100, .batch_bytes = 400, .window_bytes = 800};
         config.bid_bytes = 200;
         config.pending_bytes = 2000;
-        config.disk_allowance = 100;
         config.clients = config.sessions = 4;
         return config;
     }
@@ -72,7 +71,8 @@ private:
             frame = Blob::of(encode_push(id, instance, number, std::vector<Message>(below(4), {1, "milk"})));
         if (step == Step::bye) frame = Blob::of(encode(ByeRequest{id, instance}));
         if (step == Step::frame) frame = Blob::copy(input.short_text());
-        clients_.arrived(connection, frame, id[0] == 'a' ? Rate{"alice", 100} : Rate{});
+        if (id[0] == 'a') clients_.arrived({connection, frame, Sender::with_key("alice"), 100});
+        else clients_.arrived({connection, frame, Sender::at(connection.routing_id)});
     }
 
     void ring_does(Step step) {

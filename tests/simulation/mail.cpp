@@ -39,7 +39,8 @@ void Mail::send(LineNumber number, Blob frame) {
         const auto life = life_of_(node);
         if (!life) return;
         // A DEALER connects again by itself; the ROUTER of the next life gives it another routing id.
-        arrive_(node, ClientArrived{{fmt::format("{}.{}", number, *life), envelope}, frame});
+        arrive_(node, ClientArrived{
+                          {fmt::format("{}.{}", number, *life), envelope}, frame, Sender::at(std::to_string(number))});
     });
 }
 
@@ -50,7 +51,8 @@ void Mail::sleep(NodeId node, Blob frame) {
         const auto life = life_of_(node);
         if (!life) return;
         world_.strike(Fault::hello_slept);
-        arrive_(node, ClientArrived{{fmt::format("{}.{}", line, *life), {}}, frame});
+        arrive_(node,
+                ClientArrived{{fmt::format("{}.{}", line, *life), {}}, frame, Sender::at(fmt::format("{}", line))});
     });
 }
 

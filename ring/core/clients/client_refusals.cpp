@@ -102,7 +102,7 @@ void Clients::refuse_after_end(Client& client, const Session& ended) {
 
 /// Refuses a push that is new to its session, if messages before it are missing, this node has no room for it, or
 /// its key has used up its rate. @return whether it did.
-bool Clients::refuse_new_push(Client& client, const PushRequest& push, const Rate& rate) {
+bool Clients::refuse_new_push(Client& client, const PushRequest& push, const ClientArrived& arrived) {
     if (push.first > client.accepted.next()) {
         reject(client, push.first, RejectCode::gap, expected_text(client.accepted.next()));
         return true;
@@ -117,11 +117,11 @@ bool Clients::refuse_new_push(Client& client, const PushRequest& push, const Rat
         client.pending_bytes > 0 && client.pending_bytes + size > config.client_limits.window_bytes;
     // A client gets more only if as much stays free as it has already (dynamic thresholds, Choudhury and Hahne, 1998).
     // Of 64 MiB, fifteen greedy clients get 4 MiB each, and 4 MiB are left for those that ask for little.
-    // The same holds for the clients of one key together.
-    const auto needed = std::max(size + client.pending_bytes, client.key ? client.key->bytes : 0);
+    // The same holds for the clients of one sender together.
+    const auto needed = std::max(size + client.pending_bytes, client.share->bytes);
     const bool has_room = !window_full && pending_bytes_ + needed <= config.pending_bytes;
-    const auto wait =
-        has_room ? rates_.take(rate, size, context_.now.steady) : std::chrono::milliseconds{window_full ? 5 : 50};
+    const auto wait = has_room ? rates_.take(arrived.sender, arrived.rate, size, context_.now.steady)
+                               : std::chrono::milliseconds{window_full ? 5 : 50};
     if (wait.count() == 0) return false;
     client.dropping = true;
     reply(client.connection, Busy{client.client_id, push.first, static_cast<std::uint64_t>(wait.count())});

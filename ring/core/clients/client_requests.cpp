@@ -5,23 +5,20 @@
 
 namespace anel {
 
-void Clients::arrived(const Connection& connection, const Blob& frame, const Rate& rate) {
-    if (is_plain_text(frame.bytes())) {
-        if (refusal_) {
-            context_.act(ReplyClient{connection, TextError{refusal_->code, refusal_->why}});
-            return;
-        }
-        for (const auto& own : own_client_.text_arrived(connection, frame, rate)) {
-            handle_request(own_connection(), own);
-        }
+void Clients::arrived(const ClientArrived& arrived) {
+    if (!is_plain_text(arrived.frame.bytes())) {
+        handle_request(arrived);
+    } else if (refusal_) {
+        context_.act(ReplyClient{arrived.connection, TextError{refusal_->code, refusal_->why}});
     } else {
-        handle_request(connection, frame, rate);
+        for (const auto& own : own_client_.text_arrived(arrived)) handle_request({own_connection(), own});
     }
     serve_own_client();
 }
 
-void Clients::handle_request(const Connection& connection, const Blob& frame, const Rate& rate) {
-    const auto request = decode_request(frame.bytes(), context_.config.client_limits);
+void Clients::handle_request(const ClientArrived& arrived) {
+    const auto& connection = arrived.connection;
+    const auto request = decode_request(arrived.frame.bytes(), context_.config.client_limits);
     if (!request) {
         const auto& bad = request.error();
         const auto code = bad.code == ErrorCode::too_large ? RejectCode::too_large : RejectCode::malformed;
@@ -31,8 +28,8 @@ void Clients::handle_request(const Connection& connection, const Blob& frame, co
         return;
     }
     std::visit(Overloaded{
-                   [&](const HelloRequest& hello) { handle_hello(connection, hello, rate); },
-                   [&](const PushRequest& push) { handle_push(connection, frame, push, rate); },
+                   [&](const HelloRequest& hello) { handle_hello(arrived, hello); },
+                   [&](const PushRequest& push) { handle_push(arrived, push); },
                    [&](const ByeRequest& bye) { handle_bye(connection, bye); },
                    [&](const StatusRequest&) {},  // Daemon::answer_question() answers these two
                    [&](const NodesRequest&) {},
@@ -42,8 +39,8 @@ void Clients::handle_request(const Connection& connection, const Blob& frame, co
 
 // --- push and bye --------------------------------------------------------------------------------
 
-void Clients::handle_push(const Connection& connection, const Blob& frame, const PushRequest& push, const Rate& rate) {
-    auto* client = find_welcomed(connection, push.client_id, push.instance, push.first);
+void Clients::handle_push(const ClientArrived& arrived, const PushRequest& push) {
+    auto* client = find_welcomed(arrived.connection, push.client_id, push.instance, push.first);
     if (!client) return;
     clients_.splice(clients_.end(), clients_, client->self);
     const auto* session = session_of(*client);
@@ -61,11 +58,11 @@ void Clients::handle_push(const Connection& connection, const Blob& frame, const
     }
     if (refuse_by_session(*client, push.first)) return;
     if (push.last() <= client->accepted) return;  // taken already: its ack will come
-    note_key(*client, rate);
-    if (refuse_new_push(*client, push, rate)) return;
+    note_sender(*client, arrived.sender);
+    if (refuse_new_push(*client, push, arrived)) return;
     client->dropping = false;
     client->accepted = push.last();
-    enqueue({client, Kind::push, client->birth, push.first, push.last(), frame});
+    enqueue({client, Kind::push, client->birth, push.first, push.last(), arrived.frame});
 }
 
 void Clients::handle_bye(const Connection& connection, const ByeRequest& bye) {
@@ -76,7 +73,8 @@ void Clients::handle_bye(const Connection& connection, const ByeRequest& bye) {
 
 // --- hello ---------------------------------------------------------------------------------------
 
-void Clients::handle_hello(const Connection& connection, const HelloRequest& hello, const Rate& rate) {
+void Clients::handle_hello(const ClientArrived& arrived, const HelloRequest& hello) {
+    const auto& connection = arrived.connection;
     const bool own = connection == own_connection();
     if (!own && hello.client_id.starts_with(anonymous_prefix)) {
         reply(connection, Reject{hello.client_id,
@@ -99,7 +97,7 @@ void Clients::handle_hello(const Connection& connection, const HelloRequest& hel
     const bool said_again = !own && client->connection.same_socket(connection);
     client->continues = hello.birth.value == 0 && said_again ? client->birth : hello.birth;
     client->connection = connection;
-    note_key(*client, rate);
+    note_sender(*client, arrived.sender);
     client->sent = hello.sent;
     client->dropping = false;
     if (client->greeting == Greeting::none || client->greeting == Greeting::welcomed) {
@@ -217,9 +215,17 @@ Clients::Client* Clients::find(std::string_view client_id, Instance instance) {
     return found == by_key_.end() ? nullptr : &*found->second;
 }
 
-/// What is in the queue stays counted under the key with which it came.
-void Clients::note_key(Client& client, const Rate& rate) {
-    if (client.pending_bytes == 0) client.key = rate.key_name.empty() ? nullptr : &keys_[rate.key_name];
+/// What is in the queue stays counted under the sender with which it came, so a client's requests keep their order.
+void Clients::note_sender(Client& client, const Sender& sender) {
+    if (client.pending_bytes > 0 || (client.share && client.share->sender == sender)) return;
+    leave_share(client);
+    client.share = &shares_.try_emplace(sender, Share{sender}).first->second;
+    ++client.share->clients;
+}
+
+void Clients::leave_share(Client& client) {
+    auto* share = std::exchange(client.share, nullptr);
+    if (share && --share->clients == 0) shares_.erase(shares_.find(share->sender));
 }
 
 Clients::Client* Clients::find_welcomed(const Connection& connection, std::string_view client_id, Instance instance,
@@ -248,6 +254,7 @@ Clients::Client* Clients::find_or_make(const HelloRequest& hello) {
         for (int looks = 0; looks < 64 && idlest != clients_.end() && idlest->references > 0; ++looks) ++idlest;
         if (idlest == clients_.end() || idlest->references > 0) return nullptr;
         by_key_.erase({idlest->client_id, idlest->instance});
+        leave_share(*idlest);
         clients_.erase(idlest);
     }
     auto& client = clients_.emplace_back();

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "common/assert.hpp"
-#include "ring/core/output_format.hpp"
 
 namespace anel {
 namespace {
@@ -52,10 +51,6 @@ std::optional<Bid> Clients::make_bid(std::size_t room, bool token_is_empty, bool
     const auto limit = is_opener ? context_.config.opener_bid_bytes() : context_.config.bid_bytes;
     const bool all_fit = pending_bytes_ <= std::min(room, limit) && pending_messages_ <= limits::bid_messages_max;
     if (!all_fit) order_by_turns();
-    if (disk_queue_.held_back() > 0) {
-        std::stable_partition(queue_.begin(), queue_.end(),
-                              [](const Pending& pending) { return !pending.client->disk_share().is_hog(); });
-    }
     Bid bid{context_.config.self, {}, {}};
     ChunkPacker packer{bid};
     std::size_t bytes = 0;
@@ -80,15 +75,15 @@ std::optional<Bid> Clients::make_bid(std::size_t room, bool token_is_empty, bool
     return bid;
 }
 
-/// Gives each client the same share of the bytes, by self-clocked fair queuing (Golestani, 1994). A request's turn is
-/// its size, with `bytes_per_message` for each message, plus the turn of the client's request before it. A client that
+/// Gives each sender the same share of the bytes, by self-clocked fair queuing (Golestani, 1994). A request's turn is
+/// its size, with `bytes_per_message` for each message, plus the turn of the sender's request before it. A sender that
 /// had nothing waiting begins at `turn_`.
 ///
 /// For example, `turn_` is 0 and "bulk" pushes eighty batches of 100,000 bytes: their turns are 100,000 to 8,000,000. A
 /// bid takes five and stops at the sixth, at turn 600,000. Now "tea" pushes 100 bytes. Its turn is 600,100, so it is
 /// the second in the next bid, and does not wait for fifteen rounds.
 ///
-/// The clients of one key count as one client. Among them, requests keep the order in which they came.
+/// The requests of one sender keep the order in which they came.
 void Clients::order_by_turns() {
     const auto earlier = [](const Pending& left, const Pending& right) { return left.turn < right.turn; };
     const auto newcomers = std::is_sorted_until(queue_.begin(), queue_.end(), earlier);
@@ -107,7 +102,6 @@ void Clients::add_copies(Wake& wake) const {
     Bytes frames;
     for (const auto& pending : queue_) {
         if (pending.client->connection == own_connection()) continue;
-        if (pending.client->disk_share().is_hog()) break;
         if (pending.kind != Kind::push || frames.size() + pending.frame.size() > limits::wake_bid_bytes_max) break;
         wake.entries.push_back({pending.birth, static_cast<std::uint32_t>(pending.frame.size())});
         frames.insert(frames.end(), pending.frame.bytes().begin(), pending.frame.bytes().end());
@@ -130,32 +124,10 @@ void Clients::bid_round_closed(bool disk_full) {
     std::set<const Client*> told;
     for (const auto& pending : closed_bid_) {
         dequeued(pending);
-        if (answer_if_decided(pending)) note_undurable(pending);
-        else refuse_untaken(pending, disk_full, told);
+        if (!answer_if_decided(pending)) refuse_untaken(pending, disk_full, told);
     }
     closed_bid_.clear();
-    find_hogs();
     serve_own_client();
-}
-
-/// A request counts only while its client is owed an ack for the same round. So the client is not forgotten while the
-/// disk's queue points to it, and this node syncs the round itself if nobody else does. A remote ledger has no such
-/// queue: what it decides is durable.
-void Clients::note_undurable(const Pending& pending) {
-    auto& client = *pending.client;
-    const auto round = context_.tip.round;
-    if (client.ack_owed_for != round || round <= context_.durable || context_.config.remote_ledger) return;
-    // A frame has some bytes around each message, too. What is guessed too high here would be missing in the sum of the
-    // other clients, and make a hog of one that sends no more than they do.
-    const auto around = usual_bytes_around_message(context_.config.format) / 2;
-    disk_queue_.add(client.disk_share(), pending.frame.size() + around * pending.messages());
-}
-
-void Clients::find_hogs() {
-    disk_queue_.find_hogs(context_.sessions, [this](const SessionTable::Entry& entry) {
-        auto* client = find(entry.first, entry.second.instance);
-        return client ? &client->disk_share() : nullptr;
-    });
 }
 
 void Clients::bid_again() {
@@ -213,7 +185,6 @@ const Session* Clients::session_of(const Client& client) const {
 
 void Clients::apply_round(const RoundResult& result) {
     context_.advance(result);
-    disk_queue_.round_applied(result.round, result.output_bytes);
     own_client_.note_sequences(result);
     note_ended_sessions(result);
     for (const auto& change : result.changes) {
@@ -286,8 +257,6 @@ void Clients::drop_written() {
 }
 
 void Clients::durable_raised() {
-    disk_queue_.durable_raised(context_.durable);
-    find_hogs();
     while (!owed_.empty() && owed_.begin()->first <= context_.durable) {
         auto ready = std::move(owed_.begin()->second);
         owed_.erase(owed_.begin());
@@ -334,13 +303,11 @@ void Clients::refuse_all(RejectCode code, std::string why) {
 
 void Clients::enqueue(Pending pending) {
     auto& client = *pending.client;
-    auto& turn = client.key ? client.key->turn : client.turn;
-    const bool is_waiting = (client.key ? client.key->bytes : client.pending_bytes) > 0;
-    pending.turn = turn =
-        std::max(turn_, is_waiting ? turn : 0) + pending.cost() + bytes_per_message * pending.messages();
-    if (client.key) client.key->bytes += pending.cost();
+    auto& share = *client.share;
+    pending.turn = share.turn =
+        std::max(turn_, share.bytes > 0 ? share.turn : 0) + pending.cost() + bytes_per_message * pending.messages();
+    share.bytes += pending.cost();
     client.pending_bytes += pending.cost();
-    ++client.disk_share().requests;
     if (pending.kind == Kind::bye) client.bye_waits = true;
     if (pending.kind == Kind::hello) ++hellos_;
     ++client.references;
@@ -351,8 +318,7 @@ void Clients::enqueue(Pending pending) {
 
 void Clients::dequeued(const Pending& pending) {
     pending.client->pending_bytes -= pending.cost();
-    --pending.client->disk_share().requests;
-    if (pending.client->key) pending.client->key->bytes -= pending.cost();
+    pending.client->share->bytes -= pending.cost();
     --pending.client->references;
     pending_bytes_ -= pending.cost();
     pending_messages_ -= pending.messages();
@@ -393,7 +359,7 @@ void Clients::serve_own_client() {
     while (!own_replies_.empty()) {
         const auto answer = std::move(own_replies_.front());
         own_replies_.pop_front();
-        for (const auto& frame : own_client_.replied(answer)) handle_request(own_connection(), frame);
+        for (const auto& frame : own_client_.replied(answer)) handle_request({own_connection(), frame});
     }
 }
 
@@ -402,8 +368,6 @@ void Clients::check_invariants() const {
     ANEL_ASSERT(in_bid_ <= queue_.size());
     // An answer is owed only while its round is not durable.
     ANEL_ASSERT(owed_.empty() || owed_.begin()->first > context_.durable);
-    // Requests wait for the disk only while an answer does, so their wait ends.
-    ANEL_ASSERT(disk_queue_.held_back() == 0 || !owed_.empty());
     // Every client is found by its key.
     ANEL_ASSERT(clients_.size() == by_key_.size());
 }

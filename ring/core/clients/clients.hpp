@@ -11,7 +11,6 @@
 #include <unordered_map>
 #include <vector>
 
-#include "ring/core/clients/disk_queue.hpp"
 #include "ring/core/clients/own_client.hpp"
 #include "ring/core/context.hpp"
 #include "ring/core/messages.hpp"
@@ -45,11 +44,10 @@ public:
     explicit Clients(Context& context) : context_{context}, own_client_{context, rates_} {}
 
     /// One frame of a client. It is refused at once, or answered when what the answer says is durable.
-    void arrived(const Connection& connection, const Blob& frame, const Rate& rate = {});
+    void arrived(const ClientArrived& arrived);
 
-    /// Something waits that is in no bid, and does not have to wait for the disk first (disk_queue.hpp).
-    /// While this node has a bid in the open round, it may be false although there is work.
-    [[nodiscard]] bool has_work() const { return in_bid_ + disk_queue_.held_back() < queue_.size(); }
+    /// Something waits that is in no bid.
+    [[nodiscard]] bool has_work() const { return in_bid_ < queue_.size(); }
     /// Something is in a bid whose round is not closed.
     [[nodiscard]] bool has_bid() const { return in_bid_ > 0; }
 
@@ -124,11 +122,12 @@ private:
         decided,   ///< in `to_judge_`: the hello's round is closed, and the next look says whether it is welcome
         welcomed,  ///< may push
     };
-    /// What the clients of one key have in the queue together.
-    struct KeyShare {
+    /// What the clients of one sender have in the queue together.
+    struct Share {
+        Sender sender;
+        std::size_t clients = 0;
         std::size_t bytes = 0;
         std::uint64_t turn = 0;  ///< of their last request
-        DiskQueue::Share disk_share;
     };
     /// One instance of a client id at this node.
     struct Client {
@@ -147,12 +146,9 @@ private:
         Round ack_owed_for;            ///< the last round for which it was owed an ack
         Round end_owed_for;            ///< the last round after which it was to be told that its session is over
         std::size_t pending_bytes = 0;
-        DiskQueue::Share own_disk_share;
-        KeyShare* key = nullptr;     ///< under which `pending_bytes` are counted; null: it has no key
-        std::uint64_t turn = 0;      ///< of its last request
+        Share* share = nullptr;      ///< under which `pending_bytes` are counted
         std::size_t references = 0;  ///< from queue_, owed_ and to_judge_
         std::list<Client>::iterator self;
-        [[nodiscard]] DiskQueue::Share& disk_share() { return key ? key->disk_share : own_disk_share; }
     };
     enum class Kind { hello, push, bye };
     struct Pending {
@@ -184,11 +180,12 @@ private:
     };
 
     // client_requests.cpp: what happens to a request when it comes
-    void handle_request(const Connection& connection, const Blob& frame, const Rate& rate = {});
-    void handle_hello(const Connection& connection, const HelloRequest& hello, const Rate& rate);
-    void handle_push(const Connection& connection, const Blob& frame, const PushRequest& push, const Rate& rate);
+    void handle_request(const ClientArrived& arrived);
+    void handle_hello(const ClientArrived& arrived, const HelloRequest& hello);
+    void handle_push(const ClientArrived& arrived, const PushRequest& push);
     void handle_bye(const Connection& connection, const ByeRequest& bye);
-    void note_key(Client& client, const Rate& rate);
+    void note_sender(Client& client, const Sender& sender);
+    void leave_share(Client& client);
     void judge_later(Client& client, Greeting greeting);
     void judge_hello(Client& client);
     bool welcome(Client& client, const Session& session);
@@ -204,15 +201,13 @@ private:
     [[nodiscard]] bool refuse_overtaken(Client& client);
     [[nodiscard]] bool refuse_by_session(Client& client, ClientSequence first);
     void refuse_after_end(Client& client, const Session& ended);
-    [[nodiscard]] bool refuse_new_push(Client& client, const PushRequest& push, const Rate& rate);
+    [[nodiscard]] bool refuse_new_push(Client& client, const PushRequest& push, const ClientArrived& arrived);
     void refuse_untaken(const Pending& pending, bool disk_full, std::set<const Client*>& told);
     void reject(Client& client, ClientSequence sequence, RejectCode code, std::string text);
 
     // clients.cpp: bids, what became of them, and the answers
     void enqueue(Pending pending);
     void order_by_turns();
-    void note_undurable(const Pending& pending);
-    void find_hogs();
     void dequeued(const Pending& pending);
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
     void drop_written();
@@ -236,13 +231,12 @@ private:
 
     Context& context_;
     Rates rates_;
-    DiskQueue disk_queue_{context_.config.disk_allowance};
     OwnClient own_client_;
     std::deque<ClientReply> own_replies_;
 
     std::list<Client> clients_;                                             ///< the most recently active one is last
     std::unordered_map<Key, std::list<Client>::iterator, KeyHash> by_key_;  ///< keys point into clients_
-    std::map<std::string, KeyShare> keys_;                                  ///< by their names
+    std::map<Sender, Share> shares_;
     std::deque<Pending> queue_;
     std::size_t in_bid_ = 0;                   ///< how many at the front of queue_ are in the open round
     std::uint64_t turn_ = 0;                   ///< of the request at which the last bid stopped

@@ -13,9 +13,11 @@ std::string anonymous_client_id(NodeId node, Incarnation incarnation) {
 OwnClient::OwnClient(Context& context, Rates& rates)
     : context_{context}, rates_{rates}, client_id_{anonymous_client_id(context.config.self, context.incarnation)} {}
 
-std::vector<Blob> OwnClient::text_arrived(const Connection& connection, const Blob& text, const Rate& rate) {
+std::vector<Blob> OwnClient::text_arrived(const ClientArrived& arrived) {
+    const auto& text = arrived.frame;
+    const auto& sender = arrived.sender;
     const auto refuse = [&](RejectCode code, std::string why) {
-        context_.act(ReplyClient{connection, TextError{code, std::move(why)}});
+        context_.act(ReplyClient{arrived.connection, TextError{code, std::move(why)}});
         return std::vector<Blob>{};
     };
     if (text.empty()) return refuse(RejectCode::malformed, "an empty message; one byte of UTF-8 text at least");
@@ -26,16 +28,17 @@ std::vector<Blob> OwnClient::text_arrived(const Connection& connection, const Bl
     }
     if (!is_utf8(text.text())) return refuse(RejectCode::malformed, "plain text must be UTF-8");
     // As with pushes, a sender gets more only if as much stays free as it has already.
-    const auto sender = group_of(rate.key_name.empty() ? connection.routing_id : rate.key_name);
-    if (!waiting_.empty() && waiting_bytes_ + bytes_of_[sender] + text.size() > limits.window_bytes)
+    const auto found = bytes_of_.find(sender);
+    const auto has = found == bytes_of_.end() ? 0 : found->second;
+    if (!waiting_.empty() && waiting_bytes_ + has + text.size() > limits.window_bytes)
         return refuse(RejectCode::busy, "try again in a moment");
-    if (const auto wait = rates_.take(rate, text.size(), context_.now.steady).count(); wait > 0) {
-        return refuse(RejectCode::busy, fmt::format("{} may push {} bytes a second; try again in {} ms", rate.key_name,
-                                                    rate.bytes_per_second, wait));
+    if (const auto wait = rates_.take(sender, arrived.rate, text.size(), context_.now.steady).count(); wait > 0) {
+        return refuse(RejectCode::busy, fmt::format("{} may push {} bytes a second; try again in {} ms", sender.name,
+                                                    arrived.rate, wait));
     }
     const bool numbered = greeting_ == Greeting::welcomed;
     if (numbered) last_ = last_.next();
-    waiting_.push_back({connection, numbered ? last_ : ClientSequence{}, text, {}, sender});
+    waiting_.push_back({arrived.connection, numbered ? last_ : ClientSequence{}, text, {}, sender});
     waiting_bytes_ += waiting_.back().cost();
     bytes_of_[sender] += waiting_.back().cost();
     switch (greeting_) {
@@ -123,7 +126,9 @@ Blob OwnClient::push(const Waiting& waiting) const {
 
 void OwnClient::release(const Waiting& waiting) {
     waiting_bytes_ -= waiting.cost();
-    bytes_of_[waiting.sender] -= waiting.cost();
+    const auto of_sender = bytes_of_.find(waiting.sender);
+    of_sender->second -= waiting.cost();
+    if (of_sender->second == 0) bytes_of_.erase(of_sender);
 }
 
 /// Refuses the texts from `first` on that are not written. Their numbers are used again: either no bid has them, or the

@@ -3,9 +3,10 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <string>
 
-#include "ring/core/clients/group.hpp"
+#include "ring/core/clients/rates.hpp"
 #include "ring/core/context.hpp"
 
 namespace anel {
@@ -29,7 +30,7 @@ public:
     OwnClient(Context& context, Rates& rates);
 
     /// One frame of plain text. @return the frames that this client now sends to its node.
-    [[nodiscard]] std::vector<Blob> text_arrived(const Connection& connection, const Blob& text, const Rate& rate);
+    [[nodiscard]] std::vector<Blob> text_arrived(const ClientArrived& arrived);
     [[nodiscard]] std::vector<Blob> replied(const ClientReply& reply);
     /// A round was applied. Notes which ledger sequences it gave to the messages of this client.
     void note_sequences(const RoundResult& result);
@@ -45,7 +46,7 @@ private:
         ClientSequence sequence;  ///< 0: it has none before the welcome says where numbers begin
         Blob text;
         Sequence written;  ///< its ledger sequence; 0: it is not written yet
-        Group sender;
+        Sender sender;
         [[nodiscard]] std::size_t cost() const { return text.size() + sizeof(Waiting); }
     };
 
@@ -60,8 +61,8 @@ private:
     Greeting greeting_ = Greeting::none;
     ClientSequence last_;  ///< the last one that was given to a message
     std::deque<Waiting> waiting_;
-    std::size_t waiting_bytes_ = 0;     ///< of the texts, and of what it costs to keep them
-    PerGroup<std::size_t> bytes_of_{};  ///< the same for each key, or else for each connection
+    std::size_t waiting_bytes_ = 0;           ///< of the texts, and of what it costs to keep them
+    std::map<Sender, std::size_t> bytes_of_;  ///< the same for each sender that has a text here
 };
 
 }  // namespace anel

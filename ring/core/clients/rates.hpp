@@ -1,23 +1,16 @@
-// How fast the clients with one key may push at this node.
+// How fast a sender may push at this node.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <string>
 
 #include "common/instant.hpp"
+#include "ring/core/clients/sender.hpp"
 
 namespace anel {
 
-/// All connections and client ids of a key share its rate.
-struct Rate {
-    std::string key_name{};              ///< empty: the client has no key
-    std::uint64_t bytes_per_second = 0;  ///< 0: no limit
-    friend auto operator<=>(const Rate&, const Rate&) = default;
-};
-
-/// A leaky bucket for each key, kept as the time when it will be empty (the generic cell rate algorithm, ITU-T I.371).
+/// A leaky bucket for each sender, kept as the time when it will be empty (the generic cell rate algorithm, ITU-T I.371).
 /// A batch of any size is taken while the bucket holds less than a second's worth.
 ///
 /// For example, alice may push 100,000 bytes a second, and pushes three batches of 60,000 at once. The first two are
@@ -25,20 +18,21 @@ struct Rate {
 class Rates {
 public:
     /// Counts the bytes if they may be taken now. @return zero, or how long the client has to wait.
-    [[nodiscard]] std::chrono::milliseconds take(const Rate& rate, std::size_t bytes, Instant now) {
-        if (rate.bytes_per_second == 0) return {};
-        auto& empty_at = empty_at_[rate];
+    /// @param rate  bytes a second; 0: no limit
+    [[nodiscard]] std::chrono::milliseconds take(const Sender& sender, std::uint64_t rate, std::size_t bytes,
+                                                 Instant now) {
+        if (rate == 0) return {};
+        auto& empty_at = empty_at_[sender][rate];
         if (empty_at >= now + std::chrono::seconds{1})
             return std::chrono::ceil<std::chrono::milliseconds>(empty_at - now);
-        empty_at =
-            std::max<Fine>(empty_at, now) + std::chrono::nanoseconds{bytes * 1'000'000'000 / rate.bytes_per_second};
+        empty_at = std::max<Fine>(empty_at, now) + std::chrono::nanoseconds{bytes * 1'000'000'000 / rate};
         return {};
     }
 
 private:
     using Fine =
         std::chrono::time_point<MonotonicTime, std::chrono::nanoseconds>;  ///< a message may cost less than 1 us
-    std::map<Rate, Fine> empty_at_;  ///< a key whose rate was changed has a new bucket
+    std::map<Sender, std::map<std::uint64_t, Fine>> empty_at_;  ///< a key whose rate was changed has a new bucket
 };
 
 }  // namespace anel

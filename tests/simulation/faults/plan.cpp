@@ -139,7 +139,6 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     if (range.level == FaultLevel::crash || range.level == FaultLevel::all) draw_slept_hellos(plan, random);
     draw_rotation(plan.config.rotation, random);
     plan.config.remote_ledger = random.chance(0.25);
-    if (random.chance(0.5)) plan.config.disk_allowance = random.between(0, 500);
     plan.client_rotates = plan.clients > 1 && random.chance(0.2);
     return plan;
 }

@@ -33,7 +33,7 @@ public:
     }
 
     void take(std::size_t node, const std::string& line, const Blob& frame) {
-        all_[node]->clients.arrived({line, {}}, frame);
+        all_[node]->clients.arrived({{line, {}}, frame});
     }
 
     /// One lap of the token; `durable`: the sync behind it is over, too.

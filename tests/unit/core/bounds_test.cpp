@@ -131,7 +131,7 @@ BOOST_AUTO_TEST_CASE(a_million_client_ids_over_time_leave_bounded_counts) {
             turn();
         };
         const auto send = [&](const std::string& id, const Blob& frame) {
-            desk.clients.arrived(Desk::line(id), frame);
+            desk.clients.arrived({Desk::line(id), frame});
         };
         each([&](const std::string& id, std::size_t) { send(id, hello(id, 7)); });
         each([&](const std::string& id, std::size_t) { send(id, push(id, 7, 1, {"x"})); });
@@ -170,7 +170,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_ignores_busy_costs_no_more_than_the_window) {
     Desk desk{config};
     desk.greet("c", "greedy", 7);
     for (std::uint64_t message = 1; message <= 10'000; ++message) {
-        desk.clients.arrived(Desk::line("c"), push("greedy", 7, message, {std::string(900, 'x')}));
+        desk.clients.arrived({Desk::line("c"), push("greedy", 7, message, {std::string(900, 'x')})});
     }
     BOOST_TEST(desk.clients.pending_bytes() < 10'000U);
     BOOST_TEST(desk.said_of<Busy>().size() == 1U);

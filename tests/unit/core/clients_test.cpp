@@ -446,7 +446,7 @@ BOOST_AUTO_TEST_CASE(client_ids_of_the_nodes_are_not_given_to_clients) {
 BOOST_AUTO_TEST_CASE(a_req_client_gets_its_answers_on_the_same_kind_of_connection) {
     Desk desk;
     const Connection req{"r", std::string(1, '\0')};
-    desk.clients.arrived(req, hello("id", 7));
+    desk.clients.arrived({req, hello("id", 7)});
     desk.run();
     const auto replies = desk.said();
     BOOST_REQUIRE_EQUAL(replies.size(), 1U);
@@ -458,10 +458,10 @@ BOOST_AUTO_TEST_CASE(an_ack_has_the_envelope_of_the_last_request) {
     Desk desk;
     const std::string first{"\5proxy\4\0\0\0\1\0", 12};
     const std::string second{"\5proxy\4\0\0\0\2\0", 12};
-    desk.clients.arrived({"r", first}, hello("id", 7));
+    desk.clients.arrived({{"r", first}, hello("id", 7)});
     desk.run();
     BOOST_TEST(desk.said().back().connection.envelope == first);
-    desk.clients.arrived({"r", second}, push("id", 7, 1, {"x"}));
+    desk.clients.arrived({{"r", second}, push("id", 7, 1, {"x"})});
     desk.run();
     const auto replies = desk.said();
     BOOST_REQUIRE_EQUAL(replies.size(), 1U);
@@ -473,10 +473,10 @@ BOOST_AUTO_TEST_CASE(an_ack_has_the_envelope_of_the_last_request) {
 // again.
 BOOST_AUTO_TEST_CASE(a_push_of_another_socket_behind_the_same_proxy_is_refused) {
     Desk desk;
-    desk.clients.arrived({"proxy", {"\3one\0", 5}}, hello("id", 7));
+    desk.clients.arrived({{"proxy", {"\3one\0", 5}}, hello("id", 7)});
     desk.run();
     BOOST_TEST(desk.said_of<Welcome>().size() == 1U);
-    desk.clients.arrived({"proxy", {"\3two\0", 5}}, push("id", 7, 1, {"x"}));
+    desk.clients.arrived({{"proxy", {"\3two\0", 5}}, push("id", 7, 1, {"x"})});
     BOOST_TEST((desk.only<Reject>().code == RejectCode::hello_first));
 }
 

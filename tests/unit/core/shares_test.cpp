@@ -212,8 +212,9 @@ BOOST_AUTO_TEST_CASE(a_flood_of_plain_text_leaves_room_for_the_texts_of_others) 
         Desk desk{small_limits()};
         const auto flood = [&] {
             for (int index = 0; index < 100; ++index) {  // a key may use many connections
-                const auto from = Desk::line(key.empty() ? "flood" : std::to_string(index));
-                desk.clients.arrived(from, Blob::copy(std::string(100, 'x')), {key});
+                const auto text = Blob::copy(std::string(100, 'x'));
+                if (key.empty()) desk.arrive("flood", text);
+                else desk.arrive_with_key(key, std::to_string(index), text);
             }
             return desk.said_of<TextError>().size();
         };
@@ -230,19 +231,19 @@ BOOST_AUTO_TEST_CASE(a_flood_of_plain_text_leaves_room_for_the_texts_of_others) 
 BOOST_AUTO_TEST_CASE(all_client_ids_and_texts_of_a_key_share_its_rate) {
     Desk desk;
     for (const auto* id : {"alice/1", "alice/2", "bob"}) desk.greet(id, id, 1);
-    const Rate alice{"alice", 1000};
-    const auto push_600 = [&](const char* id, std::uint64_t first, const Rate& rate) {
-        desk.clients.arrived(Desk::line(id), push(id, 1, first, {std::string(595, 'x')}), rate);  // and 5 of msgpack
+    const std::string alice = "alice";
+    const auto push_600 = [&](const char* id, std::uint64_t first, const std::string& key) {
+        desk.arrive_with_key(key, id, push(id, 1, first, {std::string(595, 'x')}), 1000);  // and 5 of msgpack
     };
     push_600("alice/1", 1, alice);
     push_600("alice/1", 1, alice);  // a repeat costs nothing
     push_600("alice/2", 1, alice);
-    push_600("bob", 1, {"bob", 1000});
+    push_600("bob", 1, "bob");
     BOOST_TEST(desk.silent());
     push_600("alice/1", 2, alice);
     push_600("alice/1", 3, alice);
     BOOST_TEST((desk.only<Busy>() == Busy{"alice/1", {2}, 1200}));
-    desk.clients.arrived(Desk::line("text"), Blob::copy("milk"), alice);
+    desk.arrive_with_key(alice, "text", Blob::copy("milk"), 1000);
     BOOST_TEST(desk.only<TextError>().text == "alice may push 1000 bytes a second; try again in 1200 ms");
 
     desk.tick(std::chrono::hours{1});  // a long pause earns no more than a short one
@@ -259,8 +260,8 @@ BOOST_AUTO_TEST_CASE(a_key_with_many_ids_gets_no_more_bytes_than_a_key_with_one)
     desk.greet("bob", "bob", 1);
     const std::string payload(10'000, 'x');
     for (std::uint64_t first = 1; first <= 400; ++first) {
-        for (const auto& id : ids) desk.clients.arrived(Desk::line(id), push(id, 1, first, {payload}), {"alice"});
-        desk.clients.arrived(Desk::line("bob"), push("bob", 1, first, {payload}), {"bob"});
+        for (const auto& id : ids) desk.arrive_with_key("alice", id, push(id, 1, first, {payload}));
+        desk.arrive_with_key("bob", "bob", push("bob", 1, first, {payload}));
     }
     BOOST_TEST(desk.silent());
     while (desk.context.sessions.find("bob")->last.value < 300) desk.round();
@@ -271,15 +272,41 @@ BOOST_AUTO_TEST_CASE(a_key_with_many_ids_gets_no_more_bytes_than_a_key_with_one)
     }
 }
 
+BOOST_AUTO_TEST_CASE(without_keys_a_connection_with_many_ids_gets_no_more_bytes_than_one_with_one) {
+    Desk desk;
+    for (const auto* id : {"a", "b", "c"}) desk.greet("many", id, 1);
+    desk.greet("one", "d", 1);
+    const std::string payload(10'000, 'x');
+    for (std::uint64_t first = 1; first <= 400; ++first) {
+        for (const auto* id : {"a", "b", "c"}) desk.arrive("many", push(id, 1, first, {payload}));
+        desk.arrive("one", push("d", 1, first, {payload}));
+    }
+    while (desk.context.sessions.find("d")->last.value < 300) desk.round();
+    BOOST_TEST(desk.context.sessions.find("a")->last.value < 120U);
+}
+
+BOOST_AUTO_TEST_CASE(a_client_that_moves_to_another_connection_keeps_the_order_of_its_batches) {
+    Desk desk;
+    desk.greet("old", "id", 1);
+    const std::string payload(100'000, 'x');
+    for (std::uint64_t first = 1; first <= 10; ++first) desk.arrive("old", push("id", 1, first, {payload}));
+    desk.arrive("new", hello("id", 1, 10, desk.birth("id")));
+    desk.words();
+    desk.arrive("new", push("id", 1, 11, {"small"}));
+    desk.run();
+    BOOST_TEST(desk.said_of<Reject>().empty());
+    BOOST_TEST(desk.context.sessions.find("id")->last.value == 11U);
+}
+
 BOOST_AUTO_TEST_CASE(the_hellos_of_a_key_take_its_turn_and_not_one_each) {
     auto config = one_of_three();
     config.bid_bytes = 2000;
     Desk desk{config};
     desk.greet("bob", "bob", 1);
     for (int number = 0; number < 1000; ++number)
-        desk.clients.arrived(Desk::line("a"), hello("alice/" + std::to_string(number), 1), {"alice"});
+        desk.arrive_with_key("alice", "a", hello("alice/" + std::to_string(number), 1));
     desk.words();
-    desk.clients.arrived(Desk::line("bob"), push("bob", 1, 1, {"milk"}), {"bob"});
+    desk.arrive_with_key("bob", "bob", push("bob", 1, 1, {"milk"}));
     desk.round();
     BOOST_TEST(desk.context.sessions.find("bob")->last.value == 1U);
 }
@@ -293,7 +320,7 @@ BOOST_AUTO_TEST_CASE(a_key_with_many_ids_leaves_half_of_the_memory_and_gets_its_
         for (int number = 0; number < 50; ++number) {
             const auto id = "alice/" + std::to_string(number);
             const auto first = desk.context.sessions.find(id)->last.value + 1;
-            desk.clients.arrived(Desk::line("a"), push(id, 1, first, {std::string(500, 'x')}), {"alice"});
+            desk.arrive_with_key("alice", "a", push(id, 1, first, {std::string(500, 'x')}));
         }
         return desk.clients.pending_bytes();
     };

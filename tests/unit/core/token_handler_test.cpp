@@ -281,7 +281,7 @@ BOOST_AUTO_TEST_CASE(a_member_at_which_a_hello_waits_asks_for_the_token) {
     Stand stand;
     stand.with_work();
     for (const bool hello_waits : {false, true}) {
-        if (hello_waits) stand.clients.arrived({"d", {}}, Blob::of(encode(HelloRequest{"other", {8}, {}})));
+        if (hello_waits) stand.clients.arrived({{"d", {}}, Blob::of(encode(HelloRequest{"other", {8}, {}}))});
         auto wake = Stand::wake();
         stand.clients.add_copies(wake);
         BOOST_TEST(wake.all == !hello_waits);

@@ -22,11 +22,11 @@ std::string told(const Refusal& refusal) {
 struct World {
     WaitingReaders readers{3};
     Instant now{1h};
-    PerGroup<std::uint64_t> in_flight{};
+    WaitingReaders::BytesOf in_flight;
 
-    /// Readers whose names begin with the same letter are one group.
+    /// Readers whose names begin with the same letter are one sender.
     std::string ask(const std::string& who, const FeedRequest& request) {
-        const auto refusal = readers.add_request({who, {}}, static_cast<Group>(who.front()), encode(request), now);
+        const auto refusal = readers.add_request({who, {}}, Sender::at(who.substr(0, 1)), encode(request), now);
         return refusal ? told(*refusal) : "";
     }
     std::string ask(const std::string& who, std::uint64_t after, std::uint64_t bytes) {
@@ -77,7 +77,7 @@ BOOST_FIXTURE_TEST_CASE(a_search_and_the_check_of_a_cursor_wait_neither_for_mess
 }
 
 BOOST_FIXTURE_TEST_CASE(rubbish_costs_one_refusal_and_no_place, World) {
-    BOOST_TEST(told(readers.add_request({"a", {}}, 0, as_bytes("rubbish"), now).value()) == "a:malformed ");
+    BOOST_TEST(told(readers.add_request({"a", {}}, {}, as_bytes("rubbish"), now).value()) == "a:malformed ");
     BOOST_TEST(readers.waiting() == 0U);
 }
 
@@ -107,7 +107,7 @@ BOOST_FIXTURE_TEST_CASE(without_room_readers_wait_in_their_order, World) {
     BOOST_TEST(!readers.lack_room());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_group_that_has_all_places_gives_up_its_newest, World) {
+BOOST_FIXTURE_TEST_CASE(a_sender_that_has_all_places_gives_up_its_newest, World) {
     for (const auto* who : {"a1", "a2", "a3"}) must_ask(who, 0, 10);
     BOOST_TEST(ask("a4", 0, 10) == "a4:too_many_readers ");
     BOOST_TEST(ask("b1", 0, 10) == "a3:too_many_readers ");
@@ -115,10 +115,17 @@ BOOST_FIXTURE_TEST_CASE(a_group_that_has_all_places_gives_up_its_newest, World) 
     BOOST_TEST(due(10) == "a1:10 a2:10 b1:10 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(a_group_that_does_not_read_leaves_room_for_others, World) {
-    in_flight['a'] = 800;
+BOOST_FIXTURE_TEST_CASE(a_sender_that_does_not_read_leaves_room_for_others, World) {
+    in_flight[Sender::at("a")] = 800;
     for (const auto* who : {"a1", "a2", "b"}) must_ask(who, 0, 100);
     BOOST_TEST(due(5000, 1000) == "a1:100 b:100 ");
+}
+
+BOOST_FIXTURE_TEST_CASE(what_a_sender_has_in_flight_counts_against_no_other_sender, World) {
+    for (int host = 0; host < 1000; ++host) in_flight[Sender::at(fmt::format("host {}", host))] = 1000;
+    in_flight[Sender::with_key("a")] = 1000;
+    must_ask("a", 0, 100);
+    BOOST_TEST(due(5000, 1000) == "a:100 ");
 }
 
 BOOST_FIXTURE_TEST_CASE(a_reader_that_finds_no_room_for_a_whole_heartbeat_is_sent_to_another_node, World) {

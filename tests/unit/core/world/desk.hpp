@@ -107,7 +107,11 @@ struct Desk {
     bool silent() { return said().empty(); }
 
     void arrive(const std::string& from, const Blob& frame) {
-        clients.arrived(line(from), frame);
+        clients.arrived({line(from), frame, Sender::at(from)});
+        clients.check_invariants();
+    }
+    void arrive_with_key(const std::string& key, const std::string& from, const Blob& frame, std::uint64_t rate = 0) {
+        clients.arrived({line(from), frame, Sender::with_key(key), rate});
         clients.check_invariants();
     }
     void words(bool fresh = true) {

@@ -363,7 +363,7 @@ struct SmallRing {
         now = until;
     }
     void say(std::uint64_t id, const std::string& from, const Blob& frame) {
-        step({id}, ClientArrived{{from, {}}, frame});
+        step({id}, ClientArrived{{from, {}}, frame, Sender::at(from)});
     }
 
     NodeStatus status(std::uint64_t id) const { return hosts.at({id}).node->status(); }
