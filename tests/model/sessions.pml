@@ -1,4 +1,4 @@
-/* One client id, two instances, and what a session knows of them: client_requests, clients and round_builder.
+/* One client id, two instances, and what a session knows of them: hellos, pushes and round_builder.
  *
  * A decided round is one step here (ledger.pml is about that); nodes apply rounds late. Instances are not clever: each
  * pushes any of its client sequences to any node that welcomed it, in any order, again and again, and believes every ack.

@@ -1,0 +1,77 @@
+#include "ring/core/clients/answers.hpp"
+
+#include <fmt/format.h>
+
+#include "common/assert.hpp"
+#include "ring/core/clients/own_client.hpp"
+
+namespace anel {
+
+std::string refusal_text::another_instance(const Session& session) {
+    return fmt::format("another instance has this client id; its next client sequence is {}", session.last.value + 1);
+}
+
+void Answers::reply(const Connection& connection, ClientReply answer) {
+    if (connection == own_connection()) own_replies_.push_back(std::move(answer));
+    else context_.act(ReplyClient{connection, std::move(answer)});
+}
+
+/// After a refusal the client's later batches are dropped silently, until one has the expected client sequence. If its
+/// session is in doubt, it has to say hello first.
+void Answers::reject(NodeClient& client, ClientSequence sequence, RejectCode code, std::string text) {
+    client.dropping = true;
+    if (code == RejectCode::conflict || code == RejectCode::session_retired || code == RejectCode::hello_first) {
+        client.greeting = NodeClient::Greeting::none;
+    }
+    reply(client.connection, Reject{client.client_id, sequence, code, std::move(text)});
+}
+
+/// Sends the answer when `round` is durable, at once if it is so already.
+void Answers::owe(NodeClient& client, Round round, ClientReply answer) {
+    if (round <= context_.durable) {
+        reply(client.connection, answer);
+        return;
+    }
+    ++client.references;
+    owed_[round].push_back({&client, std::move(answer)});
+    await_durable();
+    if (!recheck_at_) recheck_after(context_.config.timing.durable_recheck);
+}
+
+/// Owes the client an ack for all that its session has written, once for each round that changed the session.
+///
+/// Messages that an earlier instance wrote are never acked to this one. For example, instance A wrote 1 to 5, and
+/// instance B took the session over. B is owed nothing before it has written 6.
+/// @param runs  of the messages that the round wrote; none if this node did not see that round
+void Answers::owe_ack(NodeClient& client, const Session& session, SequenceRuns runs) {
+    if (session.last <= session.inherited || client.ack_owed_for >= session.round) return;
+    client.ack_owed_for = session.round;
+    owe(client, session.round, Ack{client.client_id, session.last, session.sequence, session.round, std::move(runs)});
+}
+
+void Answers::durable_raised() {
+    while (!owed_.empty() && owed_.begin()->first <= context_.durable) {
+        auto ready = std::move(owed_.begin()->second);
+        owed_.erase(owed_.begin());
+        for (auto& due : ready) {
+            --due.client->references;
+            reply(due.client->connection, std::move(due.reply));
+        }
+    }
+    stalled_since_.reset();
+    if (!owed_.empty()) await_durable();
+}
+
+std::optional<ClientReply> Answers::take_own() {
+    if (own_replies_.empty()) return std::nullopt;
+    auto answer = std::move(own_replies_.front());
+    own_replies_.pop_front();
+    return answer;
+}
+
+void Answers::check_invariants() const {
+    // An answer is owed only while its round is not durable.
+    ANEL_ASSERT(owed_.empty() || owed_.begin()->first > context_.durable);
+}
+
+}  // namespace anel

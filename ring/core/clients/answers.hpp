@@ -1,0 +1,73 @@
+// The answers to clients: sent at once, or owed until a round is durable.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ring/core/clients/known_clients.hpp"
+#include "ring/core/context.hpp"
+
+namespace anel {
+
+/// A reason to refuse that holds for all clients of this node.
+struct NodeRefusal {
+    RejectCode code;
+    std::string why;
+};
+
+/// Texts of refusals that both hellos and pushes get.
+namespace refusal_text {
+constexpr auto no_session = "the ledger has no session of this client id any more";
+constexpr auto no_space = "no space is left for the ledger; nothing was written";
+[[nodiscard]] std::string another_instance(const Session& session);
+}  // namespace refusal_text
+
+class Answers {
+public:
+    explicit Answers(Context& context) : context_{context} {}
+
+    void reply(const Connection& connection, ClientReply answer);
+    void reject(NodeClient& client, ClientSequence sequence, RejectCode code, std::string text);
+    void owe(NodeClient& client, Round round, ClientReply answer);
+    void owe_ack(NodeClient& client, const Session& session, SequenceRuns runs = {});
+    /// `context.durable` was raised: sends the answers that waited for it.
+    void durable_raised();
+    [[nodiscard]] bool owes_any() const { return !owed_.empty(); }
+
+    /// The next answer for the node's own client, which has no socket.
+    [[nodiscard]] std::optional<ClientReply> take_own();
+
+    /// An answer waits for a round to become durable.
+    void await_durable() {
+        if (!stalled_since_) stalled_since_ = context_.now.steady;
+    }
+    void await_nothing() { stalled_since_.reset(); }
+    /// Answers have waited for this long, and no round became durable meanwhile.
+    [[nodiscard]] bool stalled_for(Duration time) const {
+        return stalled_since_ && context_.durable < context_.tip.round && context_.now.steady >= *stalled_since_ + time;
+    }
+
+    /// When this node reads the segment's state if clients still wait then, because a DurableNotice may be lost.
+    [[nodiscard]] std::optional<Instant> recheck_at() const { return recheck_at_; }
+    void recheck_after(Duration time) { recheck_at_ = context_.now.steady + time; }
+    void cancel_recheck() { recheck_at_.reset(); }
+
+    void check_invariants() const;
+
+private:
+    struct Owed {
+        NodeClient* client = nullptr;
+        ClientReply reply;
+    };
+
+    Context& context_;
+    std::map<Round, std::vector<Owed>> owed_;  ///< by the round that has to be durable first
+    std::deque<ClientReply> own_replies_;
+    std::optional<Instant> stalled_since_;
+    std::optional<Instant> recheck_at_;
+};
+
+}  // namespace anel

@@ -1,0 +1,242 @@
+#include "ring/core/clients/hellos.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "ring/core/clients/own_client.hpp"
+
+namespace anel {
+namespace {
+
+constexpr auto session_changed = "the session of this client id changed while the hello waited; say hello again";
+
+}  // namespace
+
+void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
+                     const std::optional<NodeRefusal>& refusal) {
+    const auto& connection = arrived.connection;
+    const bool own = connection == own_connection();
+    if (!own && hello.client_id.starts_with(anonymous_prefix)) {
+        answers_.reply(connection,
+                       Reject{hello.client_id,
+                              {},
+                              RejectCode::malformed,
+                              fmt::format("client ids that begin with '{}' belong to the nodes", anonymous_prefix)});
+        return;
+    }
+    if (refusal) {
+        answers_.reply(connection, Reject{hello.client_id, {}, refusal->code, refusal->why});
+        return;
+    }
+    auto* client = known_.find_or_make(hello);
+    if (!client) {
+        answers_.reply(connection, Busy{hello.client_id, {}, 1000});
+        return;
+    }
+    // A hello that is repeated on a welcomed connection continues the same session, even if it names no
+    // birth: pushes that the client sent after that welcome may come right after it.
+    const bool said_again = !own && client->connection.same_socket(connection);
+    client->continues = hello.birth.value == 0 && said_again ? client->birth : hello.birth;
+    client->connection = connection;
+    known_.note_sender(*client, arrived.sender);
+    client->sent = hello.sent;
+    client->dropping = false;
+    if (client->greeting == NodeClient::Greeting::none || client->greeting == NodeClient::Greeting::welcomed) {
+        judge_later(*client, NodeClient::Greeting::asking);
+    } else {
+        client->look = looks_ + 1;  // the client may have written elsewhere since its last hello
+    }
+}
+
+/// A hello has to be judged by a table that has every decided round. So this node first reads the segment's state,
+/// which shows whether its table is up to date.
+///
+/// For example, node 1 was paused and has applied rounds up to 8, by which client "tea" has written up to 6. Meanwhile
+/// round 9 wrote its message 7. If node 1 answered a hello with "the last one written is 6", the client could give the
+/// number 7 to its next message, which would then count as a repeat and never be written. The segment says that round 9
+/// is decided, so the hello waits until node 1 has applied it.
+void Hellos::judge_later(NodeClient& client, NodeClient::Greeting greeting) {
+    client.greeting = greeting;
+    client.look = looks_ + 1;
+    ++client.references;
+    to_judge_.push_back(&client);
+    look_due_ = true;
+}
+
+bool Hellos::want_look() const {
+    const bool waits_for_rounds = fresh_at_ && answers_.recheck_at();
+    return look_due_ && any_waits() && !waits_for_rounds;
+}
+
+void Hellos::look_begins() {
+    ++looks_;
+    look_due_ = false;
+    fresh_at_.reset();
+}
+
+void Hellos::looked(std::optional<Round> decided) {
+    const bool fresh = decided && *decided <= context_.tip.round;
+    fresh_at_ = fresh ? std::nullopt : decided;
+    if (!fresh) return;
+    const bool more_came = look_due_;
+    const auto later = std::stable_partition(to_judge_.begin(), to_judge_.end(),
+                                             [&](const NodeClient* client) { return client->look <= looks_; });
+    const std::vector<NodeClient*> asked{to_judge_.begin(), later};
+    to_judge_.erase(to_judge_.begin(), later);
+    for (auto* client : asked) {
+        --client->references;
+        judge_hello(*client);
+    }
+    // A hello that still has to wait is judged after the next round, or at the recheck.
+    look_due_ = more_came;
+}
+
+/// Called with a table that has every decided round.
+void Hellos::judge_hello(NodeClient& client) {
+    const auto* session = context_.sessions.find(client.client_id);
+    const bool continues = client.continues.value != 0;
+    if (session && session->instance == client.instance && (!continues || client.continues == session->birth)) {
+        if (!welcome(client, *session)) judge_later(client, client.greeting);
+        return;
+    }
+    const bool may_begin_anew = !continues && client.sent.value == 0;
+    if (may_begin_anew && client.greeting != NodeClient::Greeting::decided) propose_hello(client);
+    else refuse_hello(client, session);
+}
+
+/// @return false if the session's last change is not durable: a power cut could still undo what the welcome says.
+bool Hellos::welcome(NodeClient& client, const Session& session) {
+    if (context_.durable < session.round) {
+        answers_.await_durable();
+        return false;
+    }
+    if (client.birth != session.birth) {
+        queue_.drop_waiting_of(client);
+        client.accepted = session.last;
+    }
+    client.greeting = NodeClient::Greeting::welcomed;
+    client.birth = session.birth;
+    client.ended.reset();
+    client.accepted = std::max(client.accepted, session.last);
+    answers_.reply(client.connection, Welcome{client.client_id, session.last, context_.config.self,
+                                              context_.config.client_limits, session.birth});
+    return true;
+}
+
+/// Puts the hello into the next bid. The round that decides it makes a session, or gives the one that is there to the
+/// new instance.
+void Hellos::propose_hello(NodeClient& client) {
+    client.greeting = NodeClient::Greeting::proposed;
+    const auto* session = context_.sessions.find(client.client_id);
+    queue_.add({&client,
+                Pending::Kind::hello,
+                session ? session->birth : Round{},
+                {},
+                {},
+                Blob::of(encode(HelloRequest{client.client_id, client.instance, {}}))});
+}
+
+/// Refuses a hello that can neither continue the session of its client id nor create a new one.
+/// @param session  of that client id; null: there is none
+void Hellos::refuse_hello(NodeClient& client, const Session* session) {
+    client.greeting = NodeClient::Greeting::none;
+    const bool has_pushed = client.continues.value != 0 || client.sent.value > 0;
+    const auto family = family_of(client.client_id);
+    const auto sessions = context_.sessions.size();
+    const auto of_family = context_.sessions.size_of(family);
+    if (session && session->instance != client.instance) {
+        answers_.reject(client, {}, RejectCode::conflict, refusal_text::another_instance(*session));
+    } else if (has_pushed) {
+        // Its session has ended. If its instance has a session all the same, that one was made by an old hello that
+        // had waited in a paused node, and it does not know what this client pushed.
+        answers_.reject(client, {}, RejectCode::session_retired, refusal_text::no_session);
+    } else if (may_add_session(sessions, of_family, context_.config.sessions)) {
+        // Its session was made, and has ended again.
+        answers_.reject(client, {}, RejectCode::hello_first, session_changed);
+    } else {
+        auto text = fmt::format("the ledger has {} sessions and none that is idle", sessions);
+        if (of_family > 0) text += fmt::format("; {} of them begin with '{}'", of_family, family);
+        answers_.reject(client, {}, RejectCode::too_many_sessions, std::move(text));
+    }
+}
+
+bool Hellos::answer_if_decided(const Pending& pending) {
+    auto& client = *pending.client;
+    const auto* session = context_.sessions.find(client.client_id);
+    if (!session || session->instance != client.instance) return false;
+    if (client.greeting == NodeClient::Greeting::proposed) judge_later(client, NodeClient::Greeting::decided);
+    return true;
+}
+
+void Hellos::refuse_untaken(const Pending& pending, bool disk_full) {
+    auto& client = *pending.client;
+    const auto* session = context_.sessions.find(client.client_id);
+    if (disk_full) {
+        client.greeting = NodeClient::Greeting::none;
+        answers_.reject(client, {}, RejectCode::disk_full, refusal_text::no_space);
+    } else if (client.greeting != NodeClient::Greeting::proposed) {
+        return;  // the client has said hello again since
+    } else if (pending.birth == (session ? session->birth : Round{})) {
+        judge_later(client, NodeClient::Greeting::decided);
+    } else {  // the session is not the one by which the hello was judged, so this hello may be an old one
+        client.greeting = NodeClient::Greeting::none;
+        answers_.reject(client, {}, session ? RejectCode::conflict : RejectCode::hello_first,
+                        session ? refusal_text::another_instance(*session) : session_changed);
+    }
+}
+
+void Hellos::round_applied(const RoundResult& result) {
+    if (!queue_.has_hellos() && !any_waits()) return;
+    std::set<std::string_view> changed;
+    for (const auto& change : result.changes) changed.insert(change.client_id);
+    drop_hellos([&](const std::string& client_id) { return changed.contains(client_id); });
+    if (any_waits()) look_again();
+}
+
+void Hellos::snapshot_applied() {
+    drop_hellos([](const std::string&) { return true; });
+}
+
+/// Drops the hellos that wait while their session changes, and asks their clients to say hello again.
+///
+/// Such a hello says what its client had sent at that time. Since then the client may have continued at another node,
+/// and its session may even have ended. Such a hello looks just like a new one. For example, "tea" says hello at node
+/// 1, which is frozen. It moves to node 2, pushes 1 to 5 and says bye. If node 1 now bid the old hello, that would make
+/// a new session that has written nothing, and a copy of message 1 that is still under way would be written twice.
+/// @param changed  says whether the session of a client id may have changed.
+void Hellos::drop_hellos(const std::function<bool(const std::string&)>& changed) {
+    std::erase_if(to_judge_, [&](NodeClient* client) {
+        const bool drop = client->greeting == NodeClient::Greeting::asking && client->sent.value == 0 &&
+                          changed(client->client_id) && refuse_overtaken(*client);
+        if (drop) --client->references;
+        return drop;
+    });
+    if (!queue_.has_hellos()) return;
+    queue_.drop_waiting([&](const Pending& pending) {
+        return pending.kind == Pending::Kind::hello && changed(pending.client->client_id) &&
+               (answer_if_decided(pending) || refuse_overtaken(*pending.client));
+    });
+}
+
+/// Refuses a hello that waited while the session of its client id changed. @return false where that does no harm.
+bool Hellos::refuse_overtaken(NodeClient& client) {
+    // The node's own client says hello nowhere else, and pushes nothing before it is welcomed.
+    if (client.connection == own_connection()) return false;
+    const auto* session = context_.sessions.find(client.client_id);
+    if (session && session->instance == client.instance) return false;
+    client.greeting = NodeClient::Greeting::none;
+    answers_.reject(client, {}, RejectCode::hello_first, session_changed);
+    return true;
+}
+
+void Hellos::refuse_all(const NodeRefusal& refusal) {
+    for (auto* client : std::exchange(to_judge_, {})) {
+        --client->references;
+        client->greeting = NodeClient::Greeting::none;
+        answers_.reply(client->connection, Reject{client->client_id, {}, refusal.code, refusal.why});
+    }
+}
+
+}  // namespace anel

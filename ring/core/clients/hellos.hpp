@@ -1,0 +1,76 @@
+// How a hello becomes a welcome, or a refusal.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "ring/core/clients/answers.hpp"
+#include "ring/core/clients/request_queue.hpp"
+
+namespace anel {
+
+/// A hello is judged only by a session table that has every decided round. To know that, this node reads the segment's
+/// state: a "look".
+///
+/// For example, "tea" is new and says hello:
+/// 1. arrived() lets it wait for the next look.
+/// 2. looked() finds the table up to date, and no session of "tea" in it. So the hello goes into the queue.
+/// 3. A round makes the session. answer_if_decided() lets the hello wait for a look once more.
+/// 4. When that round is durable, looked() sends the welcome.
+///
+/// A client whose session exists gets its welcome at step 2.
+class Hellos {
+public:
+    Hellos(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers)
+        : context_{context}, known_{known}, queue_{queue}, answers_{answers} {}
+
+    void arrived(const ClientArrived& arrived, const HelloRequest& hello, const std::optional<NodeRefusal>& refusal);
+
+    /// Whether a hello waits to be judged.
+    [[nodiscard]] bool any_waits() const { return !to_judge_.empty(); }
+    [[nodiscard]] bool want_look() const;
+    /// Something has happened after which a waiting hello may be welcome.
+    void look_again() { look_due_ = true; }
+    /// This node looks now. A hello that comes later has to wait for the next look.
+    void look_begins();
+    /// See Clients::segment_state_read().
+    void looked(std::optional<Round> decided);
+    /// The round that the last look found decided, if the session table lacked it then and has it now.
+    [[nodiscard]] std::optional<Round> caught_up_to() const {
+        return fresh_at_ && *fresh_at_ <= context_.tip.round ? fresh_at_ : std::nullopt;
+    }
+    void forget_look() { fresh_at_.reset(); }
+
+    /// @return whether a round has decided this queued hello. If so, its answer is on its way.
+    [[nodiscard]] bool answer_if_decided(const Pending& pending);
+    /// Says why the round that had this hello in a bid did not take it.
+    void refuse_untaken(const Pending& pending, bool disk_full);
+    /// The session table was changed by this round, or by a checkpoint.
+    void round_applied(const RoundResult& result);
+    void snapshot_applied();
+    /// Refuses the hellos that wait to be judged.
+    void refuse_all(const NodeRefusal& refusal);
+
+private:
+    void judge_later(NodeClient& client, NodeClient::Greeting greeting);
+    void judge_hello(NodeClient& client);
+    bool welcome(NodeClient& client, const Session& session);
+    void propose_hello(NodeClient& client);
+    void refuse_hello(NodeClient& client, const Session* session);
+    void drop_hellos(const std::function<bool(const std::string&)>& changed);
+    [[nodiscard]] bool refuse_overtaken(NodeClient& client);
+
+    Context& context_;
+    KnownClients& known_;
+    RequestQueue& queue_;
+    Answers& answers_;
+    std::vector<NodeClient*> to_judge_;  ///< their hellos wait for a table that is known to be fresh
+    bool look_due_ = false;
+    std::uint64_t looks_ = 0;  ///< how often this node has read the segment's state
+    /// The last look found this round decided, and the session table did not have it yet. This node waits for that
+    /// round instead of looking again: under a busy holder, every new look would find still more rounds.
+    std::optional<Round> fresh_at_;
+};
+
+}  // namespace anel

@@ -1,0 +1,56 @@
+#include "ring/core/clients/known_clients.hpp"
+
+#include "common/assert.hpp"
+
+namespace anel {
+
+NodeClient* KnownClients::find(std::string_view client_id, Instance instance) {
+    const auto found = by_name_.find({client_id, instance});
+    return found == by_name_.end() ? nullptr : &*found->second;
+}
+
+/// @return none if this node knows as many clients as it may, and all of them wait for something.
+NodeClient* KnownClients::find_or_make(const HelloRequest& hello) {
+    if (auto* known = find(hello.client_id, hello.instance)) {
+        heard(*known);
+        return known;
+    }
+    if (clients_.size() >= clients_max_) {
+        // Forgets the client that was silent for longest and waits for nothing. Nearly all clients wait for nothing, so
+        // only the first few are checked.
+        auto idlest = clients_.begin();
+        for (int looks = 0; looks < 64 && idlest != clients_.end() && idlest->references > 0; ++looks) ++idlest;
+        if (idlest == clients_.end() || idlest->references > 0) return nullptr;
+        by_name_.erase({idlest->client_id, idlest->instance});
+        leave_share(*idlest);
+        clients_.erase(idlest);
+    }
+    auto& client = clients_.emplace_back();
+    client.client_id = hello.client_id;
+    client.instance = hello.instance;
+    client.self = std::prev(clients_.end());
+    by_name_.emplace(Name{client.client_id, client.instance}, client.self);
+    return &client;
+}
+
+/// What is in the queue stays counted under the sender with which it came, so a client's requests keep their order.
+void KnownClients::note_sender(NodeClient& client, const Sender& sender) {
+    if (client.pending_bytes > 0 || (client.share && client.share->sender == sender)) return;
+    leave_share(client);
+    client.share = &shares_.try_emplace(sender, SenderShare{sender}).first->second;
+    ++client.share->clients;
+}
+
+void KnownClients::leave_share(NodeClient& client) {
+    auto* share = std::exchange(client.share, nullptr);
+    if (share && --share->clients == 0) shares_.erase(shares_.find(share->sender));
+}
+
+void KnownClients::check_invariants() const {
+    // Every client is found by its name.
+    ANEL_ASSERT(clients_.size() == by_name_.size());
+    // No share outlives its clients.
+    ANEL_ASSERT(shares_.size() <= clients_.size());
+}
+
+}  // namespace anel
