@@ -76,7 +76,7 @@ struct Timing {
 struct NodeConfig {
     NodeId self;
     Timing timing = Timing::from(std::chrono::milliseconds{300});
-    Duration linger{0};  ///< how long a round waits for bids of other members
+    Duration linger{0};  ///< how long a token that rests waits for more work when the first comes
     OutputFormat format = OutputFormat::classic;
     OutputRotation rotation{.seconds_min = 10};
     limits::ClientLimits client_limits;

@@ -205,7 +205,7 @@ const std::vector<Key>& setting_keys() {
                           {{"error", "error"}, {"warn", "warn"}, {"info", "info"}, {"debug", "debug"}},
                           at(&S::log_level), "how much to log on standard error"),
         milliseconds({"linger_ms", "ANEL_LINGER_MS"}, {0, 60'000}, at(node, &NodeConfig::linger),
-                     "how long a round waits for messages from other nodes"),
+                     "how long an idle ring waits for more messages when one comes"),
         milliseconds({"token_timeout_ms", "ANEL_TOKEN_TIMEOUT_MS"}, {60, 60'000},
                      at(node, &NodeConfig::timing, &Timing::token_timeout),
                      "time after which a missing token is overdue; all other times follow from it"),

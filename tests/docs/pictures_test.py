@@ -17,7 +17,7 @@ AGAIN = "run ./dev pictures, look at the new picture, and see whether docs/EXPLA
 
 # What the text says of each picture, in this order.
 POINTS = {
-    "lap": ["bids of 1, 2", "decides round", "writes round", "starts a sync", "token, hop .*: result of round", "is durable",
+    "lap": ["bids of 0, 1", "decides round", "writes round", "starts a sync", "token, hop .*: result of round", "is durable",
             "ack, round"],
     "standing_votes": ["push", "wake, with a copy of the push", "decides round", "writes round", "starts a sync",
                        "is durable", "with its result", "ack, round", "token, hop .*: result of round"],

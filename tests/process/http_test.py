@@ -197,7 +197,7 @@ class Http(unittest.TestCase):
             self.assertIn("joins", seen["views"][-1]["why"])
 
     def test_the_picture_shows_the_open_round_with_its_votes_and_bids(self):
-        """With a linger the round is opened for the message, which then waits in it; the last node of the lap is frozen."""
+        """With linger the message is gathered by a lap, whose last node is frozen."""
         with HttpRing(3, ANEL_LINGER_MS="100") as ring:
             ring.wait_healthy()
             opener, = wait_until(lambda: [one for one in (ring.holder(),) if one is not None], "the token is parked")
@@ -217,8 +217,12 @@ class Http(unittest.TestCase):
                 ring.nodes[last].resume()
                 self.assertTrue(client.poll(20_000), "the round is closed")
                 self.assertEqual(client.recv(), b"OK 1")
-            until(lambda one: "Mensagem: on its way" in one["output"]["lines"] and not one["token"]["open"],
-                  "the round is written and none is open")
+
+            def rests(one):
+                holders = [node["id"] for node in one["nodes"] if node["answers"] and node["status"]["parked"]]
+                return holders and "Mensagem: on its way" in one["output"]["lines"] and one["token"]["open"] in (None, {
+                    "opener": holders[0], "votes": [node for node in range(3) if node != holders[0]], "bids": []})
+            until(rests, "the round is written, and the token rests with no bid")
 
     def test_many_browsers_and_a_frozen_node_cannot_keep_a_health_check_waiting(self):
         with HttpRing(2) as ring, contextlib.ExitStack() as connections:

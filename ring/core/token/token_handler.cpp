@@ -39,6 +39,7 @@ void TokenHandler::end() {
     result_.reset();
     bid_in_.reset();
     hold_ = Hold::none;
+    linger_until_.reset();
     wait_.end();
     reported_ = {};
     lone_bidder_.reset();
@@ -119,7 +120,7 @@ void TokenHandler::serve(bool handed_over) {
         const std::size_t bytes = bid_bytes();
         vote(context_.config.token_bytes - std::min(bytes, context_.config.token_bytes), bytes == 0);
         forward();
-    } else if ((has_work() || handed_over) && may_open()) {
+    } else if (has_work() || handed_over) {
         open_round();
     } else if (held_->closed.empty()) {
         park();
@@ -141,12 +142,13 @@ void TokenHandler::serve_own_round() {
         trouble_ = Trouble{SuspectReason::fenced, context_.config.self};
     } else if (reported_.wants_token()) {
         open_round();
+    } else if (!held_->closed.empty()) {
+        // Results of other members cannot be here, because they made their lap while this round made its own. If there
+        // are any all the same, they are forwarded.
+        held_->open.reset();
+        forward();
     } else {
-        // With `linger`, the wait for other members starts at a round's first message. So the empty round is dropped,
-        // and a new one is opened when there is a message. Results of other members cannot be here, because they made
-        // their lap while this round made its own; if there are any all the same, they are forwarded.
-        if (context_.config.linger > Duration::zero() || !held_->closed.empty()) held_->open.reset();
-        held_->closed.empty() ? park() : forward();
+        park();
     }
 }
 
@@ -183,12 +185,6 @@ void TokenHandler::open_round() {
     reported_.forget_copies();  // the members bid these messages on this lap
     wait_.holder_is(context_.config.self);
     held_->open = OpenRound{held_->hop, context_.config.self, 0, false, {}};
-    if (clients_.has_work()) reported_.add(context_.config.self);
-    if (context_.config.linger > Duration::zero() && !reported_.by_all(all_votes())) {
-        hold_ = Hold::lingering;
-        linger_until_ = context_.now.steady + context_.config.linger;
-        return;
-    }
     reported_.forget_members();
     forward();
 }
@@ -343,7 +339,7 @@ void TokenHandler::finish_round(ClosedRound closed) {
     }
     if (!disk_full && !hand_over && may_keep(open)) return keep(std::move(open));
     const bool mine = clients_.has_work() || (!others_bid_ && !hand_over);
-    if (may_open() && !others_turn && mine) open_round();
+    if (!others_turn && mine) open_round();
     else forward();
 }
 
@@ -351,7 +347,6 @@ void TokenHandler::finish_round(ClosedRound closed) {
 /// copied. Nor may it after a round of copies in which nothing was new: the member that sent them has missed a result.
 bool TokenHandler::may_keep(const OpenRound& open) const {
     if (solo()) return held_->closed.back().result.has_value();
-    if (context_.config.linger > Duration::zero()) return false;
     if (open.full || others_bid_ || reported_.wants_token() || !held_->closed.back().result) return false;
     std::size_t weight = 0;
     std::uint64_t rounds = 0;
@@ -383,6 +378,7 @@ void TokenHandler::keep(OpenRound open) {
 
 void TokenHandler::forward() {
     hold_ = Hold::none;
+    linger_until_.reset();
     wait_.token_left(held_->open && !held_->open->bids.empty());
     held_->hop = held_->hop.next();
     if (solo()) {
@@ -430,13 +426,10 @@ void TokenHandler::wake_arrived(NodeId from, const Wake& wake) {
 void TokenHandler::act_on_work() {
     if (trouble_) return;  // the epoch is over
     if (hold_ == Hold::parked || hold_ == Hold::kept) {
-        if (held_->open && has_bids_here()) close_round();
-        else if (has_work()) open_round();
-    } else if (hold_ == Hold::lingering) {
-        if (clients_.has_work()) reported_.add(context_.config.self);
-        if (!reported_.by_all(all_votes())) return;
-        reported_.forget_members();
-        forward();
+        if (linger_until_ || !has_work()) return;
+        if (context_.config.linger > Duration::zero()) linger_until_ = context_.now.steady + context_.config.linger;
+        else if (held_->open && has_bids_here()) close_round();
+        else open_round();
     } else if (!held_) {
         wait_.wait_if_needed();
     }
@@ -453,12 +446,7 @@ void TokenHandler::found_sealed() {
 
 void TokenHandler::ticked() {
     const auto now = context_.now.steady;
-    if (hold_ == Hold::lingering && now >= linger_until_) {
-        reported_.forget_members();
-        forward();
-        return;
-    }
-    if (hold_ == Hold::kept && now >= keep_until_ && !has_bids_here()) {
+    if (linger_until_ ? now >= *linger_until_ : hold_ == Hold::kept && now >= keep_until_ && !has_bids_here()) {
         open_round();
         return;
     }
@@ -526,8 +514,8 @@ std::uint64_t TokenHandler::all_votes() const {
 }
 
 std::optional<Instant> TokenHandler::next_wakeup() const {
+    if (linger_until_) return linger_until_;
     std::optional<Instant> soonest;
-    if (hold_ == Hold::lingering) sooner(soonest, linger_until_);
     if (hold_ == Hold::kept) sooner(soonest, keep_until_);
     if (hold_ == Hold::parked) sooner(soonest, context_.check_file_at());
     if (sent_) sooner(soonest, std::min(resend_at_, sent_at_ + context_.overdue_after()));
@@ -540,6 +528,8 @@ void TokenHandler::check_invariants() const {
     ANEL_ASSERT(held_.has_value() || hold_ == Hold::none);
     // A token that is held is not on its way to the successor as well.
     ANEL_ASSERT(!held_ || !sent_);
+    // Only a token that rests here lingers.
+    ANEL_ASSERT(!linger_until_ || hold_ == Hold::parked || hold_ == Hold::kept);
     // A parked token carries no results, and no bids: at most an open round of this node in which the others voted
     // "none".
     ANEL_ASSERT(hold_ != Hold::parked || held_->closed.empty());

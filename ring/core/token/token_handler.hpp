@@ -38,6 +38,8 @@ struct Trouble {
 ///    count for its next rounds, too. A member that gets work sends a copy to node 0, and is told the result there:
 ///    wake_arrived(), became_durable(), results_told().
 ///
+/// With `linger`, a token that rests stays for that long when work comes, and then one lap gathers all work.
+///
 /// If the token is overdue or a step is fenced, this class only notes it: take_trouble(). Membership ends the epoch.
 class TokenHandler {
 public:
@@ -89,12 +91,13 @@ public:
         return (!held_ || hold_ == Hold::parked || hold_ == Hold::kept) && undurable_.empty();
     }
     [[nodiscard]] bool has_seen(Hop hop) const { return hop <= last_hop_; }
-    /// The token is here and stays until somebody has work, `linger` is over, or a remote ledger answers.
+    /// The token is here and stays until this node acts on work, or a remote ledger answers.
     [[nodiscard]] bool stays_here() const {
         if (context_.config.remote_ledger) return holds();
-        return hold_ == Hold::parked || hold_ == Hold::kept || hold_ == Hold::lingering;
+        return hold_ == Hold::parked || hold_ == Hold::kept;
     }
-    [[nodiscard]] bool parked() const { return hold_ == Hold::parked; }
+    /// The token rests here, and nobody is known to have work.
+    [[nodiscard]] bool parked() const { return hold_ == Hold::parked && !linger_until_; }
     [[nodiscard]] SegmentNumber segment() const { return segment_; }
     /// This process did not run for a while: what looks overdue may be its own fault.
     void forgive() {
@@ -106,12 +109,11 @@ public:
 
 private:
     enum class Hold {
-        none,       ///< the token is elsewhere
-        lingering,  ///< a round was opened here and waits for work of the other members
-        rotating,   ///< the ledger was asked for a new segment
-        deciding,   ///< the ledger was asked to decide and write a round
-        kept,       ///< as parked, but the token has results that it has to bring to the others before long
-        parked,     ///< nobody has work; if the token has an open round, every other member has voted "none" in it
+        none,      ///< the token is elsewhere
+        rotating,  ///< the ledger was asked for a new segment
+        deciding,  ///< the ledger was asked to decide and write a round
+        kept,      ///< as parked, but the token has results that it has to bring to the others before long
+        parked,    ///< nobody has work; if the token has an open round, every other member has voted "none" in it
     };
 
     /// Does what the token needs here: closes this node's round, votes, opens a round, parks the token, or forwards it.
@@ -144,8 +146,6 @@ private:
     /// @return whether one was begun.
     [[nodiscard]] bool checkpoint_if_due();
     void checkpoint_began();
-    /// With `linger`, a round may wait for a while. Results on the token must not wait with it, so they go round first.
-    [[nodiscard]] bool may_open() const { return context_.config.linger == Duration::zero() || held_->closed.empty(); }
     [[nodiscard]] bool solo() const { return view_.members.size() == 1; }
     [[nodiscard]] std::uint64_t all_votes() const;
     [[nodiscard]] bool elected() const;
@@ -170,7 +170,7 @@ private:
     std::optional<Token> sent_;  ///< forwarded, and neither acked nor come round
     Instant sent_at_;
     Instant resend_at_;
-    Instant linger_until_;
+    std::optional<Instant> linger_until_;  ///< the token rests here although there is work; then a round is opened
     Instant keep_until_;
     int asked_ = 0;                      ///< rounds and rotations that the ledger has not answered, of any epoch
     std::optional<RoundRecord> record_;  ///< complete, and waits for a new segment

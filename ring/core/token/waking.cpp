@@ -66,10 +66,9 @@ bool TokenWait::ticked() {
     return true;
 }
 
-/// With `linger` set, a round waits for regular bids from its first message on, so copies would gain nothing.
 Wake TokenWait::wake() const {
     Wake wake{view_.epoch, {}, {}};
-    if (context_.config.linger == Duration::zero()) clients_.add_copies(wake);
+    clients_.add_copies(wake);
     return wake;
 }
 

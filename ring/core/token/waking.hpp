@@ -75,12 +75,9 @@ private:
 class ReportedWork {
 public:
     void add(NodeId from, const Wake& wake);
-    /// This node, the holder, has work itself.
-    void add(NodeId self) { members_ |= bit_of(self); }
 
     /// A member has work that was not copied.
     [[nodiscard]] bool wants_token() const { return members_ != 0; }
-    [[nodiscard]] bool by_all(std::uint64_t members) const { return members_ == members; }
     [[nodiscard]] bool by_others_than(NodeId node) const { return (members_ & ~bit_of(node)) != 0; }
     void forget_members() { members_ = 0; }
 

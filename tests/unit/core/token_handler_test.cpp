@@ -524,21 +524,38 @@ BOOST_AUTO_TEST_CASE(work_without_a_token_wakes_the_holder_until_it_answers_and_
     BOOST_TEST(stand.token_handler.take_trouble().has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_lingering_round_goes_when_all_have_work_or_its_time_is_over) {
+BOOST_AUTO_TEST_CASE(with_linger_a_resting_token_waits_from_the_first_work_on_whatever_comes_later) {
     auto config = one_of_three(1);
     config.linger = 10ms;
-    for (const bool all : {true, false}) {
-        Stand stand{config};
-        stand.with_work();
-        stand.take(Stand::parked(5));
-        BOOST_TEST(stand.sent().empty());
-        stand.woken(0, stand.wake());
-        BOOST_TEST(stand.sent().empty());
-        if (all) stand.woken(2, stand.wake());
-        else stand.wait(10ms);
-        BOOST_TEST(stand.sent().size() == 1U);
-        stand.token_handler.check_invariants();
-    }
+    Stand stand{config};
+    stand.take(stand.open_by_self(5));
+    stand.token_handler.act_on_work();
+    BOOST_TEST(!stand.token_handler.next_wakeup().has_value());
+    stand.woken(0, stand.wake());
+    BOOST_TEST(!stand.token_handler.parked());
+    stand.wait(9ms);
+    stand.woken(2, stand.wake());
+    BOOST_TEST(stand.sent().empty());
+    BOOST_TEST((stand.token_handler.next_wakeup() == stand.context.now.steady + 1ms));
+    stand.wait(1ms);
+    BOOST_TEST(stand.sent().at(0).open->votes == 0U);
+    stand.token_handler.check_invariants();
+}
+
+BOOST_AUTO_TEST_CASE(with_linger_a_kept_token_waits_too_and_is_not_woken_before_its_time) {
+    auto config = one_of_three(1);
+    config.linger = 10ms;
+    Stand stand{config};
+    stand.with_work();
+    stand.take(stand.open_by_self(5));
+    stand.token_handler.round_written();
+    BOOST_REQUIRE(stand.token_handler.holds());
+    stand.woken(2, stand.wake());
+    BOOST_TEST((stand.token_handler.next_wakeup() == stand.context.now.steady + 10ms));
+    stand.wait(9ms);
+    BOOST_TEST(stand.sent().empty());
+    stand.wait(1ms);
+    BOOST_TEST(stand.sent().size() == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(the_durable_notice_goes_only_to_members_with_a_bid_in_the_round) {
