@@ -100,6 +100,13 @@ public:
                 .clients = clients_.known()};
     }
 
+    [[nodiscard]] std::optional<TokenSeen> held_token() const {
+        if (!token_handler_.holds()) return std::nullopt;
+        TokenSeen seen;
+        seen.look_at(*token_handler_.held());
+        return seen;
+    }
+
     [[nodiscard]] Snapshot snapshot() const {
         const auto& entries = context_.sessions.by_idleness();
         return {context_.tip.round, context_.tip.sequence, context_.tip.wall_us, {entries.begin(), entries.end()}};
@@ -385,6 +392,7 @@ Node::~Node() = default;
 Actions Node::step(const Input& input, Moment now) { return body_->step(input, now); }
 std::optional<Instant> Node::next_wakeup() const { return body_->next_wakeup(); }
 NodeStatus Node::status() const { return body_->status(); }
+std::optional<TokenSeen> Node::held_token() const { return body_->held_token(); }
 Snapshot Node::snapshot() const { return body_->snapshot(); }
 
 }  // namespace anel

@@ -8,6 +8,7 @@
 
 #include "ring/core/config.hpp"
 #include "ring/core/io.hpp"
+#include "ring/core/token_seen.hpp"
 
 namespace anel {
 
@@ -65,6 +66,8 @@ public:
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
     [[nodiscard]] NodeStatus status() const;
+    /// The token as it is now; none: it is not here.
+    [[nodiscard]] std::optional<TokenSeen> held_token() const;
     /// The session table, for a checkpoint.
     [[nodiscard]] Snapshot snapshot() const;
 

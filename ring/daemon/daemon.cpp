@@ -183,7 +183,7 @@ Report Daemon::report() const {
     return {std::move(node),
             observer_.counters(),
             observer_.histograms(),
-            observer_.token(),
+            parts_.node.held_token().value_or(observer_.token()),
             observer_.views(),
             parts_.transport.counters(),
             parts_.transport.refusals().counters(),

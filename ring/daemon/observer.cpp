@@ -124,7 +124,7 @@ void Observer::token_came(const Token& token, Instant now) {
         histograms_.lap_us.observe(static_cast<std::uint64_t>((now - *lap_began_).count()));
     }
     lap_began_.reset();
-    look_at(token);
+    token_.look_at(token);
 }
 
 void Observer::token_goes(const Token& token, Instant now) {
@@ -133,18 +133,7 @@ void Observer::token_goes(const Token& token, Instant now) {
     // A lap is timed only if the token is sure to return at once: this node opened the round and will close it, or the
     // round has a bid, so its result will go round. Any other token may be parked on its way.
     if (token.open && (token.open->opener == self_ || !token.open->bids.empty())) lap_began_ = now;
-    look_at(token);
-}
-
-void Observer::look_at(const Token& token) {
-    token_.epoch = token.epoch;
-    token_.hop = token.hop;
-    token_.open = token.open.has_value();
-    token_.bids.clear();
-    if (!token.open) return;
-    token_.opener = token.open->opener;
-    token_.votes = token.open->votes;
-    for (const auto& bid : token.open->bids) token_.bids.push_back({bid.node, bid.entries.size()});
+    token_.look_at(token);
 }
 
 void Observer::saw(const TransportCounters& counters, Instant now) {

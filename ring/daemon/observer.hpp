@@ -40,20 +40,6 @@ struct RingHistograms {
     Histogram batch_messages;  ///< in each push that came to this node
 };
 
-/// What the token looked like when this node last received or sent it.
-struct TokenSeen {
-    struct Bidder {
-        NodeId node;
-        std::size_t frames = 0;
-    };
-    Epoch epoch;
-    Hop hop;            ///< 0: this node has seen no token yet
-    bool open = false;  ///< it had an open round, which the fields below describe
-    NodeId opener;
-    std::uint64_t votes = 0;
-    std::vector<Bidder> bids;
-};
-
 /// A view that this node entered, and why the view before it ended.
 struct ViewSeen {
     Epoch epoch;
@@ -88,6 +74,7 @@ public:
     [[nodiscard]] bool may_change_view(const Input& input) const;
     [[nodiscard]] const RingCounters& counters() const { return counters_; }
     [[nodiscard]] const RingHistograms& histograms() const { return histograms_; }
+    /// The token as it was when this node last received or sent it.
     [[nodiscard]] const TokenSeen& token() const { return token_; }
     /// The latest views, the newest last.
     [[nodiscard]] const std::deque<ViewSeen>& views() const { return views_; }
@@ -95,7 +82,6 @@ public:
 private:
     void token_came(const Token& token, Instant now);
     void token_goes(const Token& token, Instant now);
-    void look_at(const Token& token);
     void client_refused(RejectCode code, const std::string& text, Instant now);
 
     /// The round that the ledger was asked to decide.

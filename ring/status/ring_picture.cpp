@@ -50,10 +50,11 @@ void RingPicture::draw_node(NodeId id, const Json& document, Basis& basis, Json&
     const auto& token = document.at("token");
     const auto epoch = token.at("epoch").get<std::uint64_t>();
     const auto hop = token.at("hop").get<std::uint64_t>();
-    if (std::pair{epoch, hop} > std::pair{basis.epoch, basis.hop}) {
+    // Show the newest token. The node before its holder reports the same hop, but not what happened to it since.
+    const std::pair shown{basis.epoch, basis.hop};
+    if (std::pair{epoch, hop} > shown || (std::pair{epoch, hop} == shown && status.value("holder", false))) {
         basis.epoch = epoch;
         basis.hop = hop;
-        // Nodes report the token as they last saw it. Show the newest of these.
         picture["token"] = token;
     }
     keep_views(document.at("views"));

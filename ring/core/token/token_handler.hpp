@@ -84,6 +84,7 @@ public:
     [[nodiscard]] bool token_is_alive() const { return held_ || wait_.token_is_alive(); }
     /// Since when this node waits for the token; none: it does not.
     [[nodiscard]] std::optional<Instant> waits_since() const { return wait_.since(); }
+    [[nodiscard]] const std::optional<Token>& held() const { return held_; }
     [[nodiscard]] bool holds() const { return held_.has_value(); }
     /// The ring needs nothing more of this node: the token is elsewhere or rests here, and all that was written here is
     /// durable. (Results that are on the token are in the ledger, too, where the next epoch reads them.)

@@ -89,6 +89,17 @@ BOOST_AUTO_TEST_CASE(the_token_comes_to_rest_where_the_work_is) {
     BOOST_TEST(ring.status(1).parked);
 }
 
+BOOST_AUTO_TEST_CASE(only_the_holder_tells_how_the_resting_token_is) {
+    SmallRing ring{3};
+    ring.boot_all();
+    ring.run(2s);
+    for (const auto& [id, host] : ring.hosts) {
+        const auto token = host.node->held_token();
+        BOOST_REQUIRE(token.has_value() == host.node->status().parked);
+        if (token) BOOST_TEST((token->open && token->opener == id && token->votes == (0b111 & ~bit_of(id))));
+    }
+}
+
 // The trap: an idle ring uses the processor.
 BOOST_AUTO_TEST_CASE(an_idle_ring_is_silent_for_an_hour) {
     SmallRing ring{3};

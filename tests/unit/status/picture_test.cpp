@@ -134,6 +134,16 @@ BOOST_AUTO_TEST_CASE(a_ring_with_too_few_nodes_shows_those_that_were_members_las
     BOOST_TEST(shown(5) == "0 5? 7? 9 ");
 }
 
+BOOST_AUTO_TEST_CASE(a_token_that_rests_is_shown_as_its_holder_has_it) {
+    for (auto* holder : {&zero, &one}) {
+        for (auto* node : {&zero, &one}) {
+            (*node)["status"]["holder"] = node == holder;
+            (*node)["token"] = {{"epoch", 1}, {"hop", 7}, {"open", node == holder ? Json{} : Json{{"opener", 0}}}};
+        }
+        BOOST_TEST(draw()["token"]["open"].is_null());
+    }
+}
+
 BOOST_AUTO_TEST_CASE(the_newest_token_is_shown) {
     zero["token"] = {{"epoch", 2}, {"hop", 3}, {"open", nullptr}};
     one["token"] = {{"epoch", 1}, {"hop", 900}, {"open", nullptr}};

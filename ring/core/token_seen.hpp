@@ -1,0 +1,34 @@
+// What the status page shows of a token.
+#pragma once
+
+#include <vector>
+
+#include "ring/core/messages.hpp"
+
+namespace anel {
+
+struct TokenSeen {
+    struct Bidder {
+        NodeId node;
+        std::size_t frames = 0;
+    };
+    Epoch epoch;
+    Hop hop;            ///< 0: this node has seen no token yet
+    bool open = false;  ///< it has an open round, which the fields below describe
+    NodeId opener;
+    std::uint64_t votes = 0;
+    std::vector<Bidder> bids;
+
+    void look_at(const Token& token) {
+        epoch = token.epoch;
+        hop = token.hop;
+        open = token.open.has_value();
+        bids.clear();
+        if (!token.open) return;
+        opener = token.open->opener;
+        votes = token.open->votes;
+        for (const auto& bid : token.open->bids) bids.push_back({bid.node, bid.entries.size()});
+    }
+};
+
+}  // namespace anel
