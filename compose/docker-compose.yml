@@ -51,9 +51,9 @@ x-node: &node
 x-node-environment: &node_environment
   ANEL_NODES_EXPECTED: 5
   ANEL_DATA: /shared_data
-  # A round waits this long for messages of other nodes. Each client sends one a second, so every round has a line of
-  # each.
-  ANEL_LINGER_MS: 1000
+  # The ring waits this long after the first message. By then all five clients have sent theirs, so every round has a
+  # line of each.
+  ANEL_LINGER_MS: 800
   ANEL_OUTPUT_BYTES: ${ANEL_OUTPUT_BYTES:-0}
   ANEL_OUTPUT_SECONDS: ${ANEL_OUTPUT_SECONDS:-0}
   ANEL_OUTPUT_SECONDS_MIN: ${ANEL_OUTPUT_SECONDS_MIN:-10}
@@ -118,19 +118,19 @@ services:
   # Each client uses its own node first, and another one if that does not answer.
   client_1:
     <<: *client
-    command: [anel, demo, --client, "0", --nodes, "cluster_sync_1:5000,cluster_sync_2:5001,cluster_sync_3:5002,cluster_sync_4:5003,cluster_sync_5:5004"]
+    command: [anel, demo, --together, "5", --client, "0", --nodes, "cluster_sync_1:5000,cluster_sync_2:5001,cluster_sync_3:5002,cluster_sync_4:5003,cluster_sync_5:5004"]
   client_2:
     <<: *client
-    command: [anel, demo, --client, "1", --nodes, "cluster_sync_2:5001,cluster_sync_3:5002,cluster_sync_4:5003,cluster_sync_5:5004,cluster_sync_1:5000"]
+    command: [anel, demo, --together, "5", --client, "1", --nodes, "cluster_sync_2:5001,cluster_sync_3:5002,cluster_sync_4:5003,cluster_sync_5:5004,cluster_sync_1:5000"]
   client_3:
     <<: *client
-    command: [anel, demo, --client, "2", --nodes, "cluster_sync_3:5002,cluster_sync_4:5003,cluster_sync_5:5004,cluster_sync_1:5000,cluster_sync_2:5001"]
+    command: [anel, demo, --together, "5", --client, "2", --nodes, "cluster_sync_3:5002,cluster_sync_4:5003,cluster_sync_5:5004,cluster_sync_1:5000,cluster_sync_2:5001"]
   client_4:
     <<: *client
-    command: [anel, demo, --client, "3", --nodes, "cluster_sync_4:5003,cluster_sync_5:5004,cluster_sync_1:5000,cluster_sync_2:5001,cluster_sync_3:5002"]
+    command: [anel, demo, --together, "5", --client, "3", --nodes, "cluster_sync_4:5003,cluster_sync_5:5004,cluster_sync_1:5000,cluster_sync_2:5001,cluster_sync_3:5002"]
   client_5:
     <<: *client
-    command: [anel, demo, --client, "4", --nodes, "cluster_sync_5:5004,cluster_sync_1:5000,cluster_sync_2:5001,cluster_sync_3:5002,cluster_sync_4:5003"]
+    command: [anel, demo, --together, "5", --client, "4", --nodes, "cluster_sync_5:5004,cluster_sync_1:5000,cluster_sync_2:5001,cluster_sync_3:5002,cluster_sync_4:5003"]
 
   prometheus:
     image: prom/prometheus:v2.53.0

@@ -70,7 +70,8 @@ def check(data, options):
     at_home, full, messages = set(), 0, 0
     for number, entries in enumerate(rounds, 1):
         findings += check_order(number, entries)
-        full += sorted(client for _, client, _, _ in entries) == list(range(options.clients))
+        one_of_each = sorted(client for _, client, _, _ in entries) == list(range(options.clients))
+        full += one_of_each and len({count for _, _, _, count in entries}) == 1
         messages += len(entries)
         for container, client, _, _ in entries:
             if container == client:
@@ -95,7 +96,7 @@ def main(arguments):
     parser.add_argument("--nodes", type=int, default=5)
     parser.add_argument("--clients", type=int, default=5)
     parser.add_argument("--runs", type=int, default=1, help="how often the demo was started on this file")
-    parser.add_argument("--min-full-rounds", type=int, default=1, help="rounds with one message of each client")
+    parser.add_argument("--min-full-rounds", type=int, default=1, help="rounds with one message of each client, of one number")
     parser.add_argument("--begins-with", type=Path, help="an older copy of which this file must be a continuation")
     options = parser.parse_args(arguments)
     data = options.output.read_bytes()

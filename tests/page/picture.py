@@ -19,7 +19,8 @@ SHOWN_AFTER_S = 40  # the charts then have something to show
 def clients(ring):
     """As the compose file has them: a message a second each, at a node of its own."""
     return [subprocess.Popen([os.path.join(BINARIES, "anel"), "demo", "--client", str(number), "--nodes", ring.addresses(),
-                              "--first-node", str(number)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+                              "--first-node", str(number), "--together", "5"],
+                             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             for number in range(5)]
 
 
@@ -35,7 +36,7 @@ def take(ring):
 
 
 if __name__ == "__main__":
-    with HttpRing(5, ANEL_LINGER_MS="1000") as ring:
+    with HttpRing(5, ANEL_LINGER_MS="800") as ring:
         ring.wait_healthy()
         people = clients(ring)
         try:

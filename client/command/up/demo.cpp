@@ -5,6 +5,8 @@
 
 #include "client/client.hpp"
 #include "client/command/commands.hpp"
+#include "client/command/status/ask_nodes.hpp"
+#include "client/command/up/demo_step.hpp"
 #include "common/random_number.hpp"
 #include "ring/daemon/clock.hpp"
 
@@ -22,6 +24,7 @@ struct DemoOptions {
     std::string id;
     std::uint64_t count = 0;
     std::uint64_t interval_ms = 1000;
+    std::uint64_t together = 0;
 };
 
 microseconds wall() { return microseconds{moment_now().wall_us}; }
@@ -38,14 +41,37 @@ std::optional<client::Outcome> wait_for(std::future<client::Outcome>& outcome) {
     return outcome.get();
 }
 
+/// Waits until the nodes know so many clients and have decided all their hellos.
+/// @return the last round then; none: they did not come within 15 seconds.
+std::optional<Round> wait_for_others(const std::vector<std::string>& nodes, std::uint64_t wanted) {
+    for (const auto until = steady_now() + 15s; !signalled() && steady_now() < until; sleep_for(50ms)) {
+        std::uint64_t clients = 0;
+        std::uint64_t pending = 0;
+        Round last;
+        for (const auto& answer : ask_all(nodes, 200)) {
+            if (!answer.status) continue;
+            const auto number = [&](const char* name) {
+                const auto found = answer.status->find(name);
+                return found != answer.status->end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
+            };
+            clients += number("clients");
+            pending += number("pending_bytes");
+            last = std::max(last, Round{number("round")});
+        }
+        if (clients >= wanted && pending == 0) return last;
+    }
+    return std::nullopt;
+}
+
 int run(const DemoOptions& options) {
     auto nodes = client::parse_nodes(options.nodes);
     if (!nodes) return fail("demo", "--nodes: " + nodes.error().text, exit_usage);
-    client::Options wanted{.nodes = std::move(*nodes)};
+    client::Options wanted{.nodes = *nodes};
     wanted.client_id = options.id;
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     else if (options.id.empty()) wanted.client_id = fmt::format("client-{}", options.client);
     wanted.first_node = options.first_node;
+    wanted.batch_messages = 1;  // or the second of two messages would wait for the ack of the first
     catch_signals();
     auto started = client::Client::start(std::move(wanted));
     if (!started) return fail("demo", started.error().text, exit_usage);
@@ -54,15 +80,25 @@ int run(const DemoOptions& options) {
     std::mt19937_64 random{random_number()};
     const microseconds interval = std::chrono::milliseconds{options.interval_ms};
     std::uniform_int_distribution<std::int64_t> within{0, std::max<std::int64_t>(interval.count() - 1, 0)};
-    for (std::uint64_t number = 0; !signalled() && (options.count == 0 || number < options.count); ++number) {
-        if (interval.count() > 0) {
-            // Takes a random time within the next whole interval. So five clients spread their messages over each
-            // second, and need no common schedule.
-            sleep_for(interval - wall() % interval + microseconds{within(random)});
+    std::optional<DemoStep> step;
+    if (options.together > 0) {
+        step.emplace(wait_for_others(*nodes, options.together));
+        sleep_for(interval / 2);  // so that the others see an idle ring, too
+    }
+    const auto end = options.count == 0 ? UINT64_MAX : options.count;
+    for (std::uint64_t next = 0, due = 1; !signalled() && next < end;) {
+        if (step) {
+            sleep_for(DemoStep::pause(interval, random));
+        } else if (interval.count() > 0) {
+            sleep_for(interval - wall() % interval + microseconds{within(random)});  // some time in the next interval
         }
         if (signalled()) break;
         const auto time = wall().count() % 1'000'000;
-        auto pushed = client.push(fmt::format("client {} time: {} - message: {}", options.client, time, number), time);
+        std::future<client::Outcome> pushed;
+        for (const auto last = std::min(end, next + due); next < last; ++next) {
+            pushed = client.push(fmt::format("client {} time: {} - message: {}", options.client, time, next), time);
+        }
+        const auto number = next - 1;
         const auto outcome = wait_for(pushed);
         if (!outcome) break;
         if (const auto* refused = std::get_if<client::Refused>(&*outcome)) {
@@ -71,6 +107,7 @@ int run(const DemoOptions& options) {
         if (const auto* unknown = std::get_if<client::Unknown>(&*outcome)) {
             return fail("demo", fmt::format("message {}: outcome unknown: {}", number, unknown->why), 3);
         }
+        if (step) due = step->acked(std::get<client::Durable>(*outcome).acked_round);
     }
     return exit_success;
 }
@@ -91,6 +128,8 @@ Command demo_command() {
         .add("--interval-ms", &options->interval_ms,
              "Time between two messages; 0: send the next as soon as the last is durable", "MS")
         .show_default = true;
+    command.add("--together", &options->together,
+                "Keep in step with others, N clients in all; the nodes need a linger of 0.8 intervals", "N");
     command.footer =
         "Exit code: 0 all durable, or told to stop, 1 a message was refused, 2 usage, 3 an outcome is unknown.\n\n"
         "Example:\n  anel demo --client 2 --nodes 127.0.0.1:5000..5004 --count 10";

@@ -13,6 +13,7 @@
 #include "client/command/lasting_folder.hpp"
 #include "client/command/print_json.hpp"
 #include "client/command/up/children.hpp"
+#include "client/command/up/demo_step.hpp"
 #include "client/command/up/local_ring.hpp"
 #include "common/reading/tailer.hpp"
 #include "ring/reading/folder_source.hpp"
@@ -38,11 +39,15 @@ constexpr auto client_stop_timeout = 3s;
 constexpr auto node_stop_timeout = 10s;
 constexpr auto form_timeout = 10s;
 
+bool in_step(const UpOptions& options) { return options.clients > 0 && options.interval_ms > 0 && !options.linger_ms; }
+
 /// Completes the options of the ring: checks them, and makes the data folder and one for the logs.
 /// @return an error for people; empty: none.
 std::string prepare(UpOptions& options) {
     auto& ring = options.ring;
-    ring.linger_ms = options.linger_ms.value_or(options.clients > 0 ? 1000 : 0);
+    const auto linger =
+        DemoStep::linger(std::chrono::milliseconds{std::min<std::uint64_t>(options.interval_ms, 60'000)});
+    ring.linger_ms = options.linger_ms.value_or(in_step(options) ? static_cast<std::uint64_t>(linger / 1ms) : 0);
     if (auto problem = LocalRing::problem_of(ring); !problem.empty()) return problem;
     if (program_folder().empty()) return "its own program cannot be found";
     std::error_code error;
@@ -103,7 +108,8 @@ private:
             const auto problem = children_.start(
                 {"client " + number,
                  {(program_folder() / "anel").string(), "demo", "--client", number, "--nodes", nodes, "--first-node",
-                  std::to_string(client % ring.nodes), "--interval-ms", std::to_string(options_.interval_ms)},
+                  std::to_string(client % ring.nodes), "--interval-ms", std::to_string(options_.interval_ms),
+                  "--together", std::to_string(in_step(options_) ? options_.clients : 0)},
                  {},
                  ring.logs / fmt::format("client_{}.log", client)});
             if (!problem.empty()) return problem;
@@ -189,7 +195,7 @@ Command up_command() {
         .show_default = true;
     command.add("--seconds", &options->seconds, "Stop after this many seconds", "S");
     command.add("--linger-ms", &options->linger_ms,
-                "How long a round waits for messages from other nodes (default: 1000 with clients, else 0)", "MS");
+                "How long an idle ring waits for more messages (default: until each demo client has sent one)", "MS");
     command.add("--interval-ms", &options->interval_ms, "Time between two messages of a demo client").show_default =
         true;
     command.add("--quiet", &options->quiet, "Do not show output.txt");

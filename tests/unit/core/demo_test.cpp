@@ -1,0 +1,112 @@
+// The demonstration in simulated time: five nodes that linger, and five clients that keep in step as `anel demo` does.
+#include <fmt/format.h>
+
+#include "client/command/up/demo_step.hpp"
+#include "tests/unit/core/world/ring_checks.hpp"
+
+using namespace anel;
+using namespace anel::testing;
+using namespace std::chrono_literals;
+
+BOOST_AUTO_TEST_SUITE(demo)
+
+namespace {
+
+using command::DemoStep;
+
+struct Demonstration {
+    static constexpr Duration interval = 1s;
+    struct DemoClient {
+        std::string id;
+        DemoStep step;
+        std::optional<Instant> sends_at;  ///< none: it waits for its ack
+        std::uint64_t sent = 0;
+        std::uint64_t due = 1;
+    };
+    SmallRing ring{5, {.self = {}, .linger = DemoStep::linger(interval), .client_limits = {}}};
+    std::mt19937_64 random;
+    std::vector<DemoClient> clients;
+
+    explicit Demonstration(std::uint64_t seed) : random{seed} {
+        ring.link_delay = 1ms;
+        ring.boot_all();
+        ring.run(2s);
+        for (std::uint64_t node = 0; node < 5; ++node) {  // they start over several seconds
+            ring.say(node, "c", hello(std::to_string(node), 7));
+            ring.run(Duration{random() % 1'000'000});
+        }
+        ring.run(2s);
+        for (std::uint64_t node = 0; node < 5; ++node) {
+            clients.push_back({std::to_string(node), DemoStep{ring.ledger.tip().round}, after_a_pause()});
+        }
+    }
+
+    Instant after_a_pause() { return ring.now + DemoStep::pause(interval, random); }
+
+    void run(Duration time) {
+        for (const auto until = ring.now + time; ring.now < until; ring.run(5ms)) {
+            for (std::uint64_t node = 0; node < 5; ++node) act(node, clients[node]);
+        }
+    }
+    void act(std::uint64_t node, DemoClient& client) {
+        for (const auto& reply : std::exchange(ring.hosts[{node}].replies["c"], {})) {
+            const auto* ack = std::get_if<Ack>(&reply);
+            if (!ack || ack->last.value != client.sent) continue;
+            client.due = client.step.acked(ack->round);
+            client.sends_at = after_a_pause();
+        }
+        if (!client.sends_at || ring.now < *client.sends_at) return;
+        client.sends_at.reset();
+        for (; client.due > 0; --client.due, ++client.sent) {
+            ring.say(node, "c", push(client.id, 7, client.sent + 1, {std::to_string(client.sent)}));
+        }
+    }
+
+    /// The text of each round that has messages.
+    std::vector<std::string> rounds() const {
+        std::vector<std::string> texts;
+        std::size_t offset = 0;
+        for (const auto& round : ring.ledger.rounds) {
+            if (round.count > 0) texts.push_back(ring.ledger.output.substr(offset, round.output_bytes));
+            offset += round.output_bytes;
+        }
+        return texts;
+    }
+};
+
+std::string round_in_step(std::size_t number) {
+    std::string text;
+    for (int node = 0; node < 5; ++node) text += fmt::format("Container {} \nMensagem: {}\n", node, number);
+    return text + std::string(56, '#') + "\n";
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(each_second_has_a_round_with_one_message_of_each_client_and_all_have_the_same_number) {
+    for (std::uint64_t seed = 0; seed < 10; ++seed) {
+        BOOST_TEST_INFO_SCOPE("seed " << seed);
+        Demonstration demo{seed};
+        demo.run(100s);
+        const auto rounds = demo.rounds();
+        BOOST_TEST((rounds.size() >= 95 && rounds.size() <= 105), rounds.size());
+        for (std::size_t number = 0; number < rounds.size(); ++number) {
+            BOOST_REQUIRE_EQUAL(rounds[number], round_in_step(number));
+        }
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_client_that_has_missed_rounds_comes_into_step_again) {
+    for (std::uint64_t seed = 0; seed < 10; ++seed) {
+        BOOST_TEST_INFO_SCOPE("seed " << seed);
+        Demonstration demo{seed};
+        *demo.clients[seed % 5].sends_at += 1s + static_cast<int>(seed) * 370ms;
+        demo.run(20s);
+        const auto rounds = demo.rounds();
+        BOOST_TEST(rounds.at(0) != round_in_step(0));
+        for (std::size_t number = 10; number < rounds.size(); ++number) {
+            BOOST_REQUIRE_EQUAL(rounds[number], round_in_step(number));
+        }
+    }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
