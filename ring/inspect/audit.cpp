@@ -61,7 +61,7 @@ private:
         if (newest.value == 0) return {};
         auto segment = ANEL_TRY(view_.open_segment(newest, Access::read));
         if (!segment) return fenced("the newest segment was trimmed meanwhile");
-        return output_.file().follow(segment->header().output);
+        return output_.file().open_up_to(segment->header().output);
     }
 
     Result<void> check_series() {
@@ -126,7 +126,7 @@ private:
         if (!continues(header)) return modified_externally("{} does not continue the segment before it", name);
         auto slots = ANEL_TRY(segment.slots());
         // The text of these rounds may be in a new file that got its name only after the audit began.
-        if (slots > 0) ANEL_TRY(output_.file().follow(header.output));
+        if (slots > 0) ANEL_TRY(output_.file().open_up_to(header.output));
         ANEL_TRY(check_filler(header, newest && slots == 0));
         at_ = ANEL_TRY(segment.position_at(0));
         ahead_.forget();

@@ -91,7 +91,7 @@ Result<void> copy_journal(FileSystem& files, Moment& moment, const Folders& to) 
 Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders& from, Output& output,
                          const Folders& to, const Progress& progress) {
     const OutputFile newest = moment.segments.empty() ? OutputFile{} : moment.segments.back()->header().output;
-    ANEL_TRY(output.follow(newest));
+    ANEL_TRY(output.open_up_to(newest));
     auto series = output.series();
     series.resize(std::min<std::size_t>(series.size(), newest.number));
     if (series.back().number < newest.number) {

@@ -23,7 +23,7 @@ add_library(ring_ledger STATIC
   check_start.cpp
   checkpoint_thread.cpp
   file_ledger.cpp
-  follow.cpp
+  newest_segment.cpp
   grant.cpp
   key_files.cpp
   register_files.cpp

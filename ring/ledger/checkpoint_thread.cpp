@@ -19,7 +19,7 @@ CheckpointThread::~CheckpointThread() {
     thread_.join();
 }
 
-void CheckpointThread::follow(Output output) {
+void CheckpointThread::take_output(Output output) {
     const std::scoped_lock guard{mutex_};
     newer_outputs_.push_back(std::move(output));
     changed_.notify_all();
@@ -27,7 +27,7 @@ void CheckpointThread::follow(Output output) {
 
 Result<void> CheckpointThread::catch_up() {
     auto mark = ANEL_TRY(view_.newest_mark());
-    const Round written = output_.unheard();
+    const Round written = output_.opened_after();
     if (written > (mark ? mark->round : Round{})) {
         auto walk = walk_to(written, mark);
         // If the journal was trimmed meanwhile, the next checkpoint writes the text.
@@ -226,7 +226,7 @@ Result<void> CheckpointThread::take_gap(Walk& walk) {
         walk.fronts.push_back({header.output.number, walk.sums.partial()});
     }
     if (walk.sums.offset() != header.gap_begin || header.gap_begin == header.base_offset) return {};
-    if (!ANEL_TRY(output_.hears_of({header.base_round}, header.gap_begin))) {
+    if (!ANEL_TRY(output_.reports_write_errors({header.base_round}, header.gap_begin))) {
         ANEL_TRY(output_.write_filler(header.gap_begin, header.base_offset));
     }
     return for_each_filler(header.gap_begin, header.base_offset, [&](std::string_view part, std::uint64_t) {
@@ -263,12 +263,12 @@ Result<void> CheckpointThread::take_slot(Walk& walk, std::uint64_t slot, Round l
     auto header = ANEL_TRY(walk.segment->header_at(slot));
     const bool fits = walk.sums.fits(header.text_bytes);
     BytesView text;
-    auto heard = ANEL_TRY(output_.hears_of(after.round, header.output_offset));
+    auto is_reported = ANEL_TRY(output_.reports_write_errors(after.round, header.output_offset));
     // The holder may have been paused after it decided the last round and before it wrote the text.
-    if (!heard || after.round == last) {
+    if (!is_reported || after.round == last) {
         auto record = ANEL_TRY(walk.segment->read(slot, buffer_));
-        ANEL_TRY(heard ? output_.write_if_missing(record.text, header.output_offset)
-                       : output_.write(record.text, header.output_offset));
+        ANEL_TRY(is_reported ? output_.write_if_missing(record.text, header.output_offset)
+                             : output_.write(record.text, header.output_offset));
         text = as_bytes(record.text);
     } else if (!fits) {
         text = ANEL_TRY(walk.segment->read_text(slot, buffer_));

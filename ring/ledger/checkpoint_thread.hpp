@@ -26,7 +26,7 @@ public:
     ~CheckpointThread();
 
     /// The output continues in a new file. `output` was just opened for this thread alone.
-    void follow(Output output);
+    void take_output(Output output);
     /// Makes a checkpoint soon. If one still waits, this one takes its place.
     void begin(SegmentNumber segment, Snapshot snapshot);
     /// Closes a segment soon.

@@ -74,7 +74,7 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     ANEL_TRY(sync_->check());
     auto found = segments_.find(number);
     if (found == segments_.end()) {
-        ANEL_TRY(follow());
+        ANEL_TRY(go_to_newest());
         found = segments_.find(number);
     }
     if (found == segments_.end() || found->second.get() != newest()) {
@@ -161,7 +161,7 @@ void FileLedger::checkpoint(Snapshot snapshot) {
     if (snapshot.round.value == 0 || newest() == nullptr || newest()->from_earlier_boot()) return;
     auto known = enter_output(*newest());
     if (known && newer_output_) {
-        known = follow();
+        known = go_to_newest();
     }
     if (!known) {
         return;  // no checkpoint then; the next call that needs the journal reports the error
@@ -177,7 +177,7 @@ bool FileLedger::has_room(std::size_t bytes) {
 
 Result<SegmentState> FileLedger::segment_state(SegmentNumber number) {
     if (!segments_.contains(number)) {
-        ANEL_TRY(follow());
+        ANEL_TRY(go_to_newest());
     }
     const auto entry = segments_.find(number);
     if (entry == segments_.end()) {

@@ -92,10 +92,10 @@ private:
     [[nodiscard]] LedgerView view() const { return {files_, folders_, file_, boot_}; }
     [[nodiscard]] Segment* newest() const { return segments_.empty() ? nullptr : segments_.rbegin()->second.get(); }
 
-    // follow.cpp
+    // newest_segment.cpp
     /// Moves on to the newest segment, from the newest one known here.
-    [[nodiscard]] Result<void> follow();
-    [[nodiscard]] Result<void> follow_segments();
+    [[nodiscard]] Result<void> go_to_newest();
+    [[nodiscard]] Result<void> walk_segments();
     [[nodiscard]] Result<void> find_newest();
     /// Moves on to the file of the output that the segment names.
     [[nodiscard]] Result<void> enter_output(const Segment& segment);

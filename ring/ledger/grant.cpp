@@ -23,7 +23,7 @@ namespace anel {
 
 Result<Grant> FileLedger::grant(Epoch highest_named) {
     ANEL_TRY(sync_->check());
-    ANEL_TRY(follow());
+    ANEL_TRY(go_to_newest());
     if (newest() != nullptr && newest()->epoch() > highest_named) {
         return failure(ErrorCode::newer_epoch, fmt::format("the ledger has epoch {}, the highest named was {}",
                                                            newest()->epoch().value, highest_named.value));
@@ -51,7 +51,7 @@ Result<Grant> FileLedger::grant(Epoch highest_named) {
 
 Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std::optional<WallTime> new_output) {
     ANEL_TRY(sync_->check());
-    ANEL_TRY(follow());
+    ANEL_TRY(go_to_newest());
     if (newest() == nullptr || newest()->number() != current || newest()->from_earlier_boot()) {
         return fenced("segment {} is not the newest", current.value);
     }
@@ -166,7 +166,7 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, const Segm
     ANEL_TRY(switch_to(std::move(segment), true));
     file_.raise_named_segment(number);
     ANEL_TRY(output_.write_filler(header.gap_begin, header.base_offset));
-    if (newer_output_) ANEL_TRY(follow());
+    if (newer_output_) ANEL_TRY(go_to_newest());
     return number;
 }
 

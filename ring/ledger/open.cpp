@@ -105,12 +105,12 @@ Result<void> FileLedger::start(const LedgerOptions& options) {
     auto callback = options.durable ? options.durable : [](const tl::expected<Round, Error>&) {};
     sync_ = std::make_unique<SyncThread>(files_, std::move(callback), options.sync_took);
     auto own = ANEL_TRY(Output::reopen(files_, folders_));
-    ANEL_TRY(follow());
+    ANEL_TRY(go_to_newest());
     // The output may have moved to a new file since `own` was opened. Open that one, too, and then check what is
     // decided.
     while (own.newest().number < output_.newest().number) {
-        ANEL_TRY(own.follow(output_.newest()));
-        ANEL_TRY(follow());
+        ANEL_TRY(own.open_up_to(output_.newest()));
+        ANEL_TRY(go_to_newest());
     }
     Round written;
     if (newest() != nullptr) {

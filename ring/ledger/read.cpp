@@ -19,7 +19,7 @@ tl::unexpected<Error> FileLedger::lost_after(Round round) const {
 Result<History> FileLedger::read(Round applied) {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
         History history;
-        ANEL_TRY(follow());
+        ANEL_TRY(go_to_newest());
         if (newest() == nullptr) return history;
         Round from = applied;
         // A node that starts takes the checkpoint even if the journal has all rounds, because that is shorter.
@@ -33,7 +33,7 @@ Result<History> FileLedger::read(Round applied) {
             } else if (applied.value == 0) {
                 lowest = SegmentNumber{1};
             } else if (checkpoint && checkpoint->mark.segment > newest()->number()) {
-                continue;  // the ring has moved on since follow(), without a new round
+                continue;  // the ring has moved on since go_to_newest(), without a new round
             } else {
                 return lost_after(applied);
             }

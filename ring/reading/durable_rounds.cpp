@@ -61,7 +61,7 @@ Result<void> DurableRounds::follow_journal() {
         const std::uint64_t slots = next || segment.from_earlier_boot() ? decided : std::min(durable, decided);
         ANEL_TRY(take_slots(segment, slots));
         is_settled_ = slots == decided;
-        if (!next) return opened_.output.follow(segment.header().output);
+        if (!next) return opened_.output.open_up_to(segment.header().output);
         // A segment that was made since the machine started proves that all text before it is in the output.
         if (!next->from_earlier_boot()) segments_.clear();
         segments_.push_back(std::move(next));

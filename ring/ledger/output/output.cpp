@@ -217,14 +217,14 @@ void Output::evict_old_text(std::uint64_t begin, std::uint64_t end) const {
 
 void Output::opened_before(Round round) {
     for (auto& [number, file] : open_) {
-        file.unheard = std::min(file.unheard, round);
+        file.opened_after = std::min(file.opened_after, round);
         file.vouches = true;
     }
 }
 
-Result<bool> Output::hears_of(Round round, std::uint64_t offset) const {
+Result<bool> Output::reports_write_errors(Round round, std::uint64_t offset) const {
     const auto* one = ANEL_TRY(opened(series_[index_at(offset)].number));
-    return one == nullptr || round > one->unheard;
+    return one == nullptr || round > one->opened_after;
 }
 
 Result<std::uint64_t> Output::tail_hash(std::uint64_t end) const {

@@ -82,10 +82,10 @@ public:
     /// reports a failed write-back only to descriptors that were open at that time.
     void opened_before(Round round);
     /// Text of rounds up to this one may have been written before output.txt was opened here.
-    [[nodiscard]] Round unheard() const { return open_.rbegin()->second.unheard; }
+    [[nodiscard]] Round opened_after() const { return open_.rbegin()->second.opened_after; }
     /// Whether make_durable() would report a failed write-back of this round's text. If not, the text has to be
     /// written again first.
-    [[nodiscard]] Result<bool> hears_of(Round round, std::uint64_t offset) const;
+    [[nodiscard]] Result<bool> reports_write_errors(Round round, std::uint64_t offset) const;
 
     /// XXH3 of the last 64 KiB before `end`, as far as they are in one file; 0: that file is finished.
     /// `modified_externally` if output.txt lacks them.
@@ -108,7 +108,7 @@ public:
     /// new file, before that has its first byte. `disk_full`: call it again.
     [[nodiscard]] Result<void> show_move();
     /// Moves on to newer files that have or had output.txt's name. It is for readers, and renames nothing.
-    [[nodiscard]] Result<void> follow(const OutputFile& file);
+    [[nodiscard]] Result<void> open_up_to(const OutputFile& file);
     /// Takes over the newer files that another Output has open.
     void take(Output other);
     /// Closes the files that end at this offset or before.
@@ -124,7 +124,7 @@ private:
         Descriptor fd;
         FileIdentity identity;
         Reservation reservation;
-        Round unheard{std::numeric_limits<std::uint64_t>::max()};  ///< see unheard()
+        Round opened_after{std::numeric_limits<std::uint64_t>::max()};  ///< see opened_after()
         /// It has to stay open, because its next sync reports whether some text reached the disk.
         bool vouches = false;
     };

@@ -64,7 +64,7 @@ Result<Output> Output::reopen(FileSystem& files, const Folders& folders) {
     return std::move(*output);
 }
 
-Result<void> Output::follow(const OutputFile& file) {
+Result<void> Output::open_up_to(const OutputFile& file) {
     if (file.number > newest().number && !ANEL_TRY(open_newest())) {
         return modified_externally("output.txt was removed while the ring ran");
     }
@@ -137,7 +137,7 @@ Result<void> Output::turn(const OutputFile& next) {
     // It is entered in the series before it has the name, so that every node that opens output.txt knows which file it
     // is.
     ANEL_TRY(write_series_entry(*files_, anel_, next));
-    ANEL_TRY(follow(next));
+    ANEL_TRY(open_up_to(next));
     if (newest().number + 1 == next.number) {
         ANEL_TRY(name_finished(next));
         fail_points::pass("output.before_turn");
@@ -148,7 +148,7 @@ Result<void> Output::turn(const OutputFile& next) {
     }
     // The sync comes last because it takes a while: programs that follow the output get to the new file before it has
     // its first byte. It is needed also if another node renamed the file, because that one may not have synced yet.
-    ANEL_TRY(follow(next));
+    ANEL_TRY(open_up_to(next));
     static_cast<void>(show_move());  // the next write tries again and reports the error
     ANEL_TRY(fsync_folder(*files_, data_, "the data folder"));
     if (newest().number < next.number) {
@@ -160,7 +160,7 @@ Result<void> Output::turn(const OutputFile& next) {
 // Some programs follow a file by inotify on the file itself. They are notified when it is moved or removed, and then
 // open whatever has its name now. But output.txt only loses its name to a newer file, which inotify reports as neither.
 // So the old file gets one more name, which is moved and then removed. Each node does this before it writes the first
-// byte of the new file, also if the node that renamed the file died. So the followers find the new file empty, and miss
+// byte of the new file, also if the node that renamed the file died. So such programs find the new file empty, and miss
 // nothing.
 Result<void> Output::show_move() {
     if (shown_ == newest().number) return {};
@@ -173,7 +173,7 @@ Result<void> Output::show_move() {
         const auto hidden = [&] { return waiting_name({.number = newest().number + 1, .tag = random_number()}); };
         const auto first = hidden();
         const auto second = hidden();
-        // If somebody removes the file at this moment, it cannot get another name: the followers see the removal
+        // If somebody removes the file at this moment, it cannot get another name: such programs see the removal
         // instead.
         if ((files_->link(finished.get(), data_, first.c_str()) != 0 ||
              files_->rename(data_, first.c_str(), second.c_str()) != 0) &&

@@ -6,19 +6,19 @@
 
 namespace anel {
 
-Result<void> FileLedger::follow() {
-    ANEL_TRY(follow_segments());
+Result<void> FileLedger::go_to_newest() {
+    ANEL_TRY(walk_segments());
     if (newer_output_ && newest() != nullptr) {
         // No segment follows this one now. So what was written before the descriptor was opened belongs to rounds up to
         // here.
         auto slots = ANEL_TRY(newest()->slots());
         newer_output_->opened_before({newest()->base_round().value + slots});
-        checkpoints_->follow(std::move(*std::exchange(newer_output_, std::nullopt)));
+        checkpoints_->take_output(std::move(*std::exchange(newer_output_, std::nullopt)));
     }
     return {};
 }
 
-Result<void> FileLedger::follow_segments() {
+Result<void> FileLedger::walk_segments() {
     while (newest() != nullptr) {
         if (!newest()->sealed() && !newest()->from_earlier_boot()) return {};
         const SegmentNumber named = file_.named_segment();  // read first, so the search below has to find it
