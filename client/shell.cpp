@@ -371,7 +371,7 @@ void Client::Shell::perform(const Action& action) {
             [&](const KeepSent& sent) {
                 keep([&](OutboxFile& outbox) {
                     ++written_;
-                    return outbox.mark_pushed(sent.last);
+                    return outbox.note_pushed(sent.last);
                 });
                 sync_outbox();
                 end_if_outbox_failed();

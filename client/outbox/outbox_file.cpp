@@ -225,7 +225,7 @@ Result<void> OutboxFile::begin_session(Instance instance, Round birth, ClientSeq
     return append(session_records(client_id_, instance, birth, acked));
 }
 
-Result<void> OutboxFile::mark_pushed(ClientSequence last) { return append(record_of(kind_pushed, last.value)); }
+Result<void> OutboxFile::note_pushed(ClientSequence last) { return append(record_of(kind_pushed, last.value)); }
 Result<void> OutboxFile::forget(ClientSequence last) { return append(record_of(kind_acked, last.value)); }
 Result<void> OutboxFile::take_numbers_back() { return append(record_of(kind_identity, 0, client_id_)); }
 

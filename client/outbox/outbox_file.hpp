@@ -39,7 +39,7 @@ public:
     /// was pushed yet.
     [[nodiscard]] Result<void> begin_session(Instance instance, Round birth, ClientSequence acked);
     /// Client sequences up to here may have been pushed from now on.
-    [[nodiscard]] Result<void> mark_pushed(ClientSequence last);
+    [[nodiscard]] Result<void> note_pushed(ClientSequence last);
     /// The outcome of the messages up to here is known.
     [[nodiscard]] Result<void> forget(ClientSequence last);
     /// The messages have no client sequences any more.

@@ -64,7 +64,9 @@ MaybeFound find_entry(ReplicatedLog& log, std::uint64_t position, std::uint64_t 
     return std::nullopt;
 }
 
-bool is_anchor(const LogEntry& entry) { return entry.part == 0 && (entry.kind != LogEntry::Kind::mark || entry.exact); }
+bool is_anchor(const LogEntry& entry) {
+    return entry.part == 0 && (entry.kind != LogEntry::Kind::barrier || entry.exact);
+}
 
 /// Whether the last anchor of the log, which names the copy's last round, means the same bytes.
 Result<bool> ends_as_copy(ReplicatedLog& log, const FoundEntry& last, std::uint64_t end, const Position& copy) {

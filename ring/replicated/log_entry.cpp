@@ -47,7 +47,7 @@ std::optional<LogEntry> decode_log_entry(BytesView bytes) {
     entry.parts = reader.number<std::uint32_t>();
     const auto sum = reader.number<std::uint32_t>();
     if (!reader.ok() || sum != crc32c(bytes.first(head_bytes - sizeof sum))) return std::nullopt;
-    if (entry.kind < LogEntry::Kind::grant || entry.kind > LogEntry::Kind::mark) return std::nullopt;
+    if (entry.kind < LogEntry::Kind::grant || entry.kind > LogEntry::Kind::barrier) return std::nullopt;
     entry.bytes = bytes.subspan(head_bytes);
     return entry;
 }

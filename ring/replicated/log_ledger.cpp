@@ -14,11 +14,11 @@ constexpr std::chrono::milliseconds look_every{200};  ///< whether the node ends
 /// An append without an answer is tried again after this, and each time later, up to `again_at_most`.
 constexpr std::chrono::milliseconds again_after{20};
 constexpr std::chrono::milliseconds again_at_most{250};
-/// After this many failed tries a mark shows where the log ends. A log that has lost its end would refuse them for
+/// After this many failed tries a barrier shows where the log ends. A log that has lost its end would refuse them for
 /// ever.
-constexpr unsigned tries_before_mark = 20;
+constexpr unsigned tries_before_barrier = 20;
 
-constexpr std::chrono::milliseconds marks_apart{10};
+constexpr std::chrono::milliseconds barriers_apart{10};
 /// An exiting node waits this long for rounds that it knows of and has not read. Otherwise its next life reads them.
 constexpr std::chrono::seconds finish_patience{2};
 
@@ -98,7 +98,7 @@ Result<void> LogLedger::take(const ReplicatedLog::Entry& entry) {
     switch (decoded->kind) {
         case LogEntry::Kind::grant: return take_grant(*decoded);
         case LogEntry::Kind::part: return take_part(*decoded);
-        case LogEntry::Kind::mark: return {};
+        case LogEntry::Kind::barrier: return {};
     }
     return {};
 }
@@ -182,14 +182,14 @@ Result<bool> LogLedger::try_append(Lock& lock, std::size_t count, const std::fun
 void LogLedger::read_on(Lock& lock, std::uint64_t before, unsigned& in_vain) {
     const auto again = std::min(again_after * (1 << std::min(in_vain, 4U)), again_at_most);
     if (moved_.wait_for(lock, again, [&] { return position_ > before || !check(); })) in_vain = 0;
-    else if (++in_vain % tries_before_mark == 0) append_mark(lock);
+    else if (++in_vain % tries_before_barrier == 0) append_barrier(lock);
 }
 
-std::optional<std::uint64_t> LogLedger::append_mark(Lock& lock) {
-    const auto mark = encode(entry(LogEntry::Kind::mark));
+std::optional<std::uint64_t> LogLedger::append_barrier(Lock& lock) {
+    const auto barrier = encode(entry(LogEntry::Kind::barrier));
     const auto before = position_;
     lock.unlock();
-    const auto at = log_->append(mark);
+    const auto at = log_->append(barrier);
     lock.lock();
     if (at && *at <= before) {
         fail({ErrorCode::ledger_damaged,
@@ -220,8 +220,8 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             parts.emplace(*own_, copy_.end(), entry(LogEntry::Kind::part));
             went_on = ANEL_TRY(try_append(lock, parts->count(), [&](std::size_t at) { return parts->entry(at); }));
         } else {
-            // If a mark takes the position of part 1, part 2 gets in after it and counts for nothing. It would be in
-            // the way of the next row of parts as the mark was, and so on. So the missing ones go one by one.
+            // If a barrier takes the position of part 1, part 2 gets in after it and counts for nothing. It would be in
+            // the way of the next row of parts as the barrier was, and so on. So the missing ones go one by one.
             went_on = ANEL_TRY(try_append(lock, parts->entry(next_part_)));
         }
         if (!went_on) read_on(lock, before, in_vain);
@@ -250,21 +250,21 @@ Result<Grant> LogLedger::grant(Epoch highest_named) {
 // --- what the core asks --------------------------------------------------------------------------
 
 Result<void> LogLedger::catch_up(Lock& lock) {
-    // Each mark makes the holder append its round again, so a node with many new clients must not add one after the
+    // Each barrier makes the holder append its round again, so a node with many new clients must not add one after the
     // other.
-    while (std::chrono::steady_clock::now() < next_mark_) {
+    while (std::chrono::steady_clock::now() < next_barrier_) {
         ANEL_TRY(check());
-        moved_.wait_until(lock, next_mark_);
+        moved_.wait_until(lock, next_barrier_);
     }
-    next_mark_ = std::chrono::steady_clock::now() + marks_apart;
-    // In a quiet ring the mark lands right after what was read here, and nothing is left to read.
-    auto exact = entry(LogEntry::Kind::mark);
+    next_barrier_ = std::chrono::steady_clock::now() + barriers_apart;
+    // In a quiet ring the barrier lands right after what was read here, and nothing is left to read.
+    auto exact = entry(LogEntry::Kind::barrier);
     exact.exact = next_part_ == 0;  // a node that began to read inside a round would miss that round
     if (ANEL_TRY(try_append(lock, encode(exact)))) return {};
     std::optional<std::uint64_t> end;
     while (!end) {
         ANEL_TRY(check());
-        end = append_mark(lock);
+        end = append_barrier(lock);
         if (!end) moved_.wait_for(lock, again_at_most, [&] { return !check(); });
     }
     moved_.wait(lock, [&] { return position_ >= *end || !check(); });

@@ -68,9 +68,9 @@ private:
     /// Waits until more than `before` was read, or an append is due again.
     /// @param in_vain  counts the waits in a row in which nothing was read
     void read_on(Lock& lock, std::uint64_t before, unsigned& in_vain);
-    /// Appends a mark wherever the log ends, and fails the ledger if that is before what was read here.
+    /// Appends a barrier wherever the log ends, and fails the ledger if that is before what was read here.
     /// @return its position; none: no answer came
-    std::optional<std::uint64_t> append_mark(Lock& lock);
+    std::optional<std::uint64_t> append_barrier(Lock& lock);
     /// Reads everything that was in the log when this was called.
     [[nodiscard]] Result<void> catch_up(Lock& lock);
     /// Why the ledger cannot be used any more: an error of the copy, or `fenced` after stop().
@@ -91,7 +91,7 @@ private:
     Bytes pieces_;                ///< of a round whose last part has not come
     std::uint32_t next_part_ = 0;
     std::optional<LoggedRound> own_;  ///< the round that this node appends; it need not be decoded when it is there
-    std::chrono::steady_clock::time_point next_mark_;
+    std::chrono::steady_clock::time_point next_barrier_;
     std::optional<Error> error_;
     bool stopped_ = false;
     std::thread follower_;  ///< reads the log; starts after all other members are constructed

@@ -48,12 +48,12 @@ class Axis:
         if self.logarithmic:
             first, last = math.floor(math.log10(self.low)), math.ceil(math.log10(self.high))
             steps = (1, 2, 5) if last - first <= 2 else (1,)
-            marks = [step * 10 ** power for power in range(first, last + 1) for step in steps]
+            ticks = [step * 10 ** power for power in range(first, last + 1) for step in steps]
         else:
             step = 10 ** math.floor(math.log10((self.high - self.low) / 2 or 1))
             step *= 2 if (self.high - self.low) / step > 6 else 1
-            marks = [step * count for count in range(int(self.high / step) + 1)]
-        return [mark for mark in marks if self.low <= mark <= self.high]
+            ticks = [step * count for count in range(int(self.high / step) + 1)]
+        return [tick for tick in ticks if self.low <= tick <= self.high]
 
 
 def text(x, y, words, anchor="middle", kind=""):
@@ -73,12 +73,12 @@ def frame(title, x, y, x_name, y_name, x_ticks=None):
     parts = [text(LEFT, 18, title, "start", "title"), text((LEFT + WIDTH - RIGHT) / 2, HEIGHT - 8, x_name),
              f'<text transform="translate(14 {(TOP + HEIGHT - BOTTOM) / 2}) rotate(-90)" text-anchor="middle">'
              f"{html.escape(y_name)}</text>"]
-    for mark in y.ticks():
-        parts += [segment(LEFT, y.at(mark), WIDTH - RIGHT, y.at(mark), "grid"),
-                  text(LEFT - 8, y.at(mark) + 4, short(mark), "end")]
-    for mark, words in x_ticks or [(mark, short(mark)) for mark in x.ticks()]:
-        parts += [segment(x.at(mark), HEIGHT - BOTTOM, x.at(mark), HEIGHT - BOTTOM + 4, "axis"),
-                  text(x.at(mark), HEIGHT - BOTTOM + 18, words)]
+    for tick in y.ticks():
+        parts += [segment(LEFT, y.at(tick), WIDTH - RIGHT, y.at(tick), "grid"),
+                  text(LEFT - 8, y.at(tick) + 4, short(tick), "end")]
+    for tick, words in x_ticks or [(tick, short(tick)) for tick in x.ticks()]:
+        parts += [segment(x.at(tick), HEIGHT - BOTTOM, x.at(tick), HEIGHT - BOTTOM + 4, "axis"),
+                  text(x.at(tick), HEIGHT - BOTTOM + 18, words)]
     return parts + [segment(LEFT, HEIGHT - BOTTOM, WIDTH - RIGHT, HEIGHT - BOTTOM, "axis")]
 
 

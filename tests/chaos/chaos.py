@@ -133,15 +133,15 @@ class Chaos:
         self.ring.wait_healthy()
 
     def wait_acks(self):
-        marks = {client: client.acked for client in self.clients}
+        targets = {client: client.acked for client in self.clients}
 
         def reached():
             self.look()
-            return all(client.acked > mark for client, mark in marks.items())
+            return all(client.acked > target for client, target in targets.items())
         try:
             wait_until(reached, "every client gets something acked")
         except TimedOut:
-            stuck = [f"{client.client_id} at {mark}" for client, mark in marks.items() if client.acked <= mark]
+            stuck = [f"{client.client_id} at {target}" for client, target in targets.items() if client.acked <= target]
             raise TimedOut(f"nothing was acked for {PATIENCE} s: {', '.join(stuck)}") from None
 
     # --- the end ------------------------------------------------------------------------------------

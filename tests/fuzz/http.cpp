@@ -56,7 +56,7 @@ void read_http(BytesView input) {
     auto request = std::string{as_text(input)} + "\r\n\r\n";
     const bool by_proxy = input.size() % 2 == 0;
     if (by_proxy) request.insert(request.find('\n') + 1, "Via: 1.1 proxy\r\n");
-    if (const auto mark = request.find('$'); mark != std::string::npos) request.replace(mark, 1, token);
+    if (const auto dollar = request.find('$'); dollar != std::string::npos) request.replace(dollar, 1, token);
     static_cast<void>(page.ask(request));
     const bool may_see = !by_proxy || request.find(token) != std::string::npos;
     require(!page.shown.exchange(false) || may_see, "a stranger without the token sees nothing");

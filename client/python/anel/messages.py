@@ -70,8 +70,8 @@ class RoundText(NamedTuple):
             raise ValueError("text after the last message")
 
 
-def _value(base64_mark: bytes | None, text: bytes) -> bytes:
-    return base64.b64decode(text, validate=True) if base64_mark else _unescaped(text)
+def _value(base64_suffix: bytes | None, text: bytes) -> bytes:
+    return base64.b64decode(text, validate=True) if base64_suffix else _unescaped(text)
 
 
 def _unescaped(text: bytes) -> bytes:

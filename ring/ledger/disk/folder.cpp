@@ -200,18 +200,18 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
     auto left = MappedPage::map(fd.get(), true, "a trial file");
     auto right = MappedPage::map(again.get(), false, "a trial file");
     if (!left || !right) return lacks("map a file that others map too (MAP_SHARED)", ENODEV);
-    const std::uint64_t mark = random_number();
-    if (auto stored = left->store(0, mark); !stored) {
+    const std::uint64_t pattern = random_number();
+    if (auto stored = left->store(0, pattern); !stored) {
         return {};  // the disk is full, as above
     }
-    std::array<std::byte, sizeof mark> read{};
+    std::array<std::byte, sizeof pattern> read{};
     auto got = read_at(again.get(), read, 0, "a trial file");
     const auto present = identity_of(fd.get(), "a trial file");
     const auto named = identity_of(again.get(), "a trial file");
     if (!present || !named || !same_file(*present, *named)) {
         return lacks("tell that a file with a name is the one that had none", ENOTSUP);
     }
-    if (right->load(0) != mark || !got || std::memcmp(read.data(), &mark, sizeof mark) != 0) {
+    if (right->load(0) != pattern || !got || std::memcmp(read.data(), &pattern, sizeof pattern) != 0) {
         return lacks("show every process the same bytes at once (shared maps)", ENOTSUP);
     }
     return {};

@@ -149,25 +149,25 @@ class Load:
 
     def wait_acks(self, more=10):
         """Until every client has got `more` messages acked that it had not got acked before."""
-        marks = {pusher: pusher.acked + more for pusher in self.pushers if not pusher.ending}
+        targets = {pusher: pusher.acked + more for pusher in self.pushers if not pusher.ending}
         if self.on_demand:
-            for pusher, mark in marks.items():
-                pusher.limit = mark
+            for pusher, target in targets.items():
+                pusher.limit = target
 
         def reached():
             self.look()
-            return all(pusher.acked >= mark for pusher, mark in marks.items())
+            return all(pusher.acked >= target for pusher, target in targets.items())
         wait_until(reached, f"{more} more acks for each client")
 
     def wait_reject(self, code):
         """Until every client was refused with `code` once more."""
-        marks = {pusher: pusher.rejects.get(code, 0) for pusher in self.pushers}
+        targets = {pusher: pusher.rejects.get(code, 0) for pusher in self.pushers}
         for pusher in self.pushers:
             pusher.limit = math.inf
 
         def reached():
             self.look()
-            return all(pusher.rejects.get(code, 0) > mark for pusher, mark in marks.items())
+            return all(pusher.rejects.get(code, 0) > target for pusher, target in targets.items())
         wait_until(reached, f"each client is told {code}")
 
     def finish(self):

@@ -168,7 +168,7 @@ private:
     }
     void perform(const KeepUnsent&) { BOOST_REQUIRE(outbox_->take_numbers_back()); }
     void perform(const KeepSession& one) { BOOST_REQUIRE(outbox_->begin_session(one.instance, one.birth, one.acked)); }
-    void perform(const KeepSent& sent) { BOOST_REQUIRE(outbox_->mark_pushed(sent.last)); }
+    void perform(const KeepSent& sent) { BOOST_REQUIRE(outbox_->note_pushed(sent.last)); }
     void perform(const ForgetKept& forget) { BOOST_REQUIRE(outbox_->forget(forget.last)); }
     void perform(const ReplaceKept&) { BOOST_REQUIRE(outbox_->replace(session_->outbox())); }
     void perform(const SetAside& aside) { BOOST_REQUIRE(outbox_->set_aside(aside.payloads)); }

@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(a_reopened_outbox_has_the_unsettled_messages_and_knows_whic
         BOOST_REQUIRE(outbox);
         take(*outbox, {"a", "b", "c"});
         BOOST_REQUIRE(outbox->begin_session({77}, {5}, {41}));
-        BOOST_REQUIRE(outbox->mark_pushed({44}));
+        BOOST_REQUIRE(outbox->note_pushed({44}));
         take(*outbox, {"d", std::string("e\0\n", 3)});
         BOOST_REQUIRE(outbox->forget({42}));
     }
@@ -69,14 +69,14 @@ BOOST_AUTO_TEST_CASE(a_message_that_was_never_pushed_stays_unsent_whatever_sessi
         take(*outbox, {"a", "b"});
         BOOST_REQUIRE(
             outbox->begin_session({77}, {6}, {3}));  // nothing had been pushed, and the session was another one
-        BOOST_REQUIRE(outbox->mark_pushed({4}));
+        BOOST_REQUIRE(outbox->note_pushed({4}));
         BOOST_REQUIRE(outbox->forget({4}));
     }
     {
         auto outbox = OutboxFile::open(folder.file(), wanted("tea"));
         BOOST_TEST(payloads_of(outbox->kept()) == Payloads{"b"}, per_element());
         BOOST_TEST(outbox->kept().sent == 0U);
-        BOOST_REQUIRE(outbox->mark_pushed({5}));
+        BOOST_REQUIRE(outbox->note_pushed({5}));
         BOOST_REQUIRE(outbox->take_numbers_back());
     }
     auto outbox = OutboxFile::open(folder.file(), wanted("tea"));
@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(a_rewritten_outbox_says_the_same) {
     {
         auto outbox = OutboxFile::open(folder.file(), wanted());
         BOOST_TEST(outbox->kept().sent == 2U);
-        BOOST_REQUIRE(outbox->mark_pushed({8}));
+        BOOST_REQUIRE(outbox->note_pushed({8}));
     }
     auto outbox = OutboxFile::open(folder.file(), wanted());
     BOOST_REQUIRE(outbox);

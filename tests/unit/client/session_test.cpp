@@ -50,7 +50,7 @@ BOOST_AUTO_TEST_CASE(full_batches_go_out_while_others_are_under_way) {
     world.push_many(8);
     BOOST_REQUIRE_EQUAL(world.pushes.size(), 2U);
     BOOST_TEST(world.pushes[1].first.value == 5U);
-    BOOST_TEST((world.marked == std::vector<ClientSequence>{{4}, {8}}));
+    BOOST_TEST((world.noted == std::vector<ClientSequence>{{4}, {8}}));
 }
 
 BOOST_AUTO_TEST_CASE(an_ack_covers_all_before_it_and_may_end_inside_a_batch) {

@@ -28,7 +28,7 @@ BOOST_AUTO_TEST_CASE(a_node_lost_in_the_middle_of_a_batch_is_followed_by_the_nex
     BOOST_TEST(world.outcomes.size() == 6U);
     world.ack(8);
     BOOST_TEST(world.outcomes.size() == 8U);
-    BOOST_TEST((world.marked == std::vector<ClientSequence>{{4}, {8}}));  // of resends the outbox knows
+    BOOST_TEST((world.noted == std::vector<ClientSequence>{{4}, {8}}));  // of resends the outbox knows
 }
 
 BOOST_AUTO_TEST_CASE(a_silent_node_is_left_after_the_answer_timeout) {

@@ -37,7 +37,7 @@ public:
     explicit World(Options wanted, const KeptOutbox& earlier = {})
         : session{std::move(wanted), [next = Instance{7}]() mutable { return std::exchange(next, next.next()); },
                   earlier},
-          marked_{earlier.acked.value + earlier.sent},
+          noted_{earlier.acked.value + earlier.sent},
           session_{earlier.instance, earlier.birth, earlier.acked} {}
 
     static Options options(std::size_t nodes, std::uint32_t batch_messages, std::size_t window_messages) {
@@ -104,7 +104,7 @@ public:
     std::vector<std::size_t> opened;
     std::vector<HelloRequest> hellos;
     std::vector<SentPush> pushes;
-    std::vector<ClientSequence> marked;  ///< as perhaps pushed
+    std::vector<ClientSequence> noted;  ///< as perhaps pushed
     std::vector<ClientSequence> forgotten;
     std::map<std::uint64_t, Outcome> outcomes;  ///< by ordinal; each settled once, or the test fails
     std::size_t runs = 0;                       ///< so many times was told what became of messages
@@ -129,7 +129,7 @@ private:
             // Else a restart cannot say which session it was pushed under, or sends it as if it had never been pushed.
             BOOST_TEST((push->instance == session_.instance));
             BOOST_TEST((session_.birth == birth));
-            BOOST_TEST(push->last().value <= marked_.value, "sent before the outbox knows: " << push->last().value);
+            BOOST_TEST(push->last().value <= noted_.value, "sent before the outbox knows: " << push->last().value);
             pushes.push_back(read(*push));
         }
     }
@@ -147,12 +147,12 @@ private:
                     [&](const KeepSession& one) {
                         sessions.push_back(one);
                         session_ = one;
-                        marked_ = one.acked;
+                        noted_ = one.acked;
                     },
                     [&](const KeepSent& one) {
-                        BOOST_TEST(marked_.value < one.last.value);
-                        marked.push_back(one.last);
-                        marked_ = one.last;
+                        BOOST_TEST(noted_.value < one.last.value);
+                        noted.push_back(one.last);
+                        noted_ = one.last;
                     },
                     [&](const ForgetKept& one) { forgotten.push_back(one.last); },
                     [&](const ReplaceKept&) { ++replaced; }, [&](const SetAside& one) { aside.push_back(one); },
@@ -167,7 +167,7 @@ private:
         }
     }
 
-    ClientSequence marked_;
+    ClientSequence noted_;
     KeepSession session_;
 };
 

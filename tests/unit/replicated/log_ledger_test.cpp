@@ -134,11 +134,11 @@ BOOST_FIXTURE_TEST_CASE(an_entry_that_is_missing_ends_the_node, TwoMachines) {
     BOOST_TEST(two.failed.find("of the replicated log is missing") != std::string::npos);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_mark_may_stand_between_the_parts_of_a_round, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(a_barrier_may_stand_between_the_parts_of_a_round, TwoMachines) {
     constexpr std::size_t two_parts = 1'500'000;
     one.lead();
     const auto before = engine.entries.size();
-    engine.mark_at = before + 2;
+    engine.barrier_at = before + 2;
     one.must_write(two_parts);
     BOOST_TEST(engine.entries.size() == before + 3);  // no part is there twice
     BOOST_TEST(two.tip().round.value == 1U);
@@ -197,9 +197,9 @@ BOOST_FIXTURE_TEST_CASE(parts_that_got_in_after_a_refused_one_are_sent_again, Tw
     constexpr std::size_t four_parts = 3'500'000;
     one.lead();
     const auto before = engine.entries.size();
-    engine.mark_at = before + 2;
+    engine.barrier_at = before + 2;
     one.must_write(four_parts);
-    BOOST_TEST(engine.entries.size() == before + 7);  // 0, the mark, 2, 3, and then 1, 2, 3
+    BOOST_TEST(engine.entries.size() == before + 7);  // 0, the barrier, 2, 3, and then 1, 2, 3
     BOOST_TEST(two.tip().round.value == 1U);
     BOOST_TEST((two.output() == texts(1, four_parts)));
 }

@@ -22,7 +22,7 @@ public:
     std::vector<Blob> entries;
     std::uint64_t first = 1;       ///< entries below were trimmed
     double faults = 0;             ///< how likely something becomes of an append
-    std::uint64_t mark_at = 0;     ///< another node's entry is first at this position
+    std::uint64_t barrier_at = 0;  ///< another node's entry is first at this position
     std::uint64_t unreadable = 0;  ///< this position cannot be read alone
     /// The next append gets no answer, and so many after it are refused. Only then it is taken, or vanishes.
     struct Hold {
@@ -46,7 +46,7 @@ public:
         if (const auto late = std::exchange(late_, std::nullopt)) take(late->entry, late->position);
         if (strikes()) late_ = Late{entry, position};
         if (strikes()) return false;
-        if (entries.size() + 1 == mark_at || strikes()) entries.push_back(mark());
+        if (entries.size() + 1 == barrier_at || strikes()) entries.push_back(barrier());
         const bool answered = !strikes();
         return take(entry, position) && answered;
     }
@@ -64,7 +64,7 @@ private:
         std::uint64_t position;
     };
     /// Another node's entry.
-    [[nodiscard]] static Blob mark() { return encode(LogEntry{}); }
+    [[nodiscard]] static Blob barrier() { return encode(LogEntry{}); }
     [[nodiscard]] bool strikes() { return static_cast<double>(random_() % 1000) < faults * 1000; }
     void end_hold() {
         const auto hold = std::exchange(holds_next, std::nullopt);

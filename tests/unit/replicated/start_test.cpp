@@ -138,12 +138,12 @@ BOOST_AUTO_TEST_CASE(a_copy_with_more_rounds_than_the_log_is_refused) {
 
 /// For example, a backup was started once with another name in ANEL_LEDGER. Its first grant would end all other nodes.
 BOOST_AUTO_TEST_CASE(a_copy_with_other_rounds_is_refused_whatever_the_log_ends_with) {
-    for (const std::string last : {"that round", "mark", "grant", "next round"}) {
+    for (const std::string last : {"that round", "barrier", "grant", "next round"}) {
         TwoMachines ring;
         TwoMachines other;
         ring.one.lead();
         ring.one.must_write();
-        if (last == "mark") static_cast<void>(ring.one.tip());
+        if (last == "barrier") static_cast<void>(ring.one.tip());
         if (last == "grant") ring.one.lead();
         if (last == "next round") ring.one.must_write();
         other.one.lead();
@@ -193,7 +193,7 @@ BOOST_AUTO_TEST_CASE(text_that_a_power_cut_tore_is_written_again_at_the_same_pla
 }
 
 /// The entries before the round decide where the halving of the log meets it.
-BOOST_AUTO_TEST_CASE(a_node_that_starts_does_not_begin_at_a_mark_inside_a_round) {
+BOOST_AUTO_TEST_CASE(a_node_that_starts_does_not_begin_at_a_barrier_inside_a_round) {
     for (int more_entries = 0; more_entries < 4; ++more_entries) {
         TwoMachines ring;
         ring.one.lead();
