@@ -9,8 +9,8 @@
 namespace anel {
 namespace {
 
-/// A turn reads this much from clients at most. Then it is the turn of the other nodes again.
-constexpr std::size_t client_bytes_per_turn = 4 * 1024 * 1024;
+/// A cycle reads this much from clients at most. Then the other nodes are heard again.
+constexpr std::size_t client_bytes_per_cycle = 4 * 1024 * 1024;
 /// A `status` or `nodes` request is never longer, however it is packed. Longer frames are not decoded twice.
 constexpr std::size_t question_bytes_max = 32;
 constexpr std::chrono::milliseconds close_linger{200};
@@ -30,7 +30,7 @@ Daemon::Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts text
 Ending Daemon::run() {
     reload_keys();
     step(Ticked{});
-    while (!ending_) take_turn();
+    while (!ending_) run_cycle();
     if (ending_->exit_code == 0) {
         read_register();  // so that nothing lingers for nodes that have already ended
         parts_.transport.finish(close_linger);
@@ -38,7 +38,7 @@ Ending Daemon::run() {
     return *ending_;
 }
 
-void Daemon::take_turn() {
+void Daemon::run_cycle() {
     auto until = parts_.node.next_wakeup();
     if (reload_keys_at_) until = std::min(until.value_or(*reload_keys_at_), *reload_keys_at_);
     parts_.transport.wait(time_until(until, steady_now()),
@@ -146,13 +146,13 @@ bool Daemon::is_from_stranger(const Input& input) {
 
 void Daemon::take_clients() {
     if (!parts_.transport.clients_waiting()) return;
-    for (std::size_t bytes = 0; bytes < client_bytes_per_turn && !ending_;) {
+    for (std::size_t bytes = 0; bytes < client_bytes_per_cycle && !ending_;) {
         auto arrived = parts_.transport.next_from_client();
         if (!arrived) break;
         bytes += arrived->frame.size();
         if (!answer_question(*arrived)) step(std::move(*arrived));
     }
-    // All clients that asked in this turn get one text: writing it takes as long as accepting a batch of messages.
+    // All clients that asked in this cycle get one text: writing it takes as long as accepting a batch of messages.
     if (status_asked_.empty()) return;
     const auto text = texts_.status(report());
     for (const auto& client : std::exchange(status_asked_, {})) {

@@ -71,8 +71,8 @@ private:
         bool keys = false;
         bool refusals = false;
     };
-    /// One turn of the loop: waits, takes inputs from the ledger, the ring and the clients, and then starts the sync.
-    void take_turn();
+    /// One cycle of the loop: waits, takes inputs from the ledger, the ring and the clients, and then starts the sync.
+    void run_cycle();
     void take_clients();
     /// Whether a message comes from anything but a living node of this folder.
     [[nodiscard]] bool is_from_stranger(const Input& input);
@@ -84,7 +84,7 @@ private:
     bool tell_nodes(const Connection& client);
     /// Sends the list of living nodes to the clients that asked for it, so that they survive the loss of this node.
     void tell_clients();
-    /// Answers requests about the node rather than the ledger. `status` is answered at the end of the turn.
+    /// Answers requests about the node rather than the ledger. `status` is answered at the end of the cycle.
     /// @return false: it is another request
     [[nodiscard]] bool answer_question(const ClientArrived& arrived);
     [[nodiscard]] Report report() const;
@@ -107,7 +107,7 @@ private:
     void perform(SendLink& action);
     void perform(const auto& action) { parts_.transport.perform(action); }
     /// Starts the sync that MakeDurable asked for. BecameDurable comes back through `Parts::answers`.
-    /// @param is_idle  the turn is over and nothing waits to be sent, so this thread may do a short sync itself
+    /// @param is_idle  the cycle is over and nothing waits to be sent, so this thread may do a short sync itself
     void sync(bool is_idle);
     void ask_ledger(LedgerAction action);
     void end(const Error& error);
@@ -128,7 +128,7 @@ private:
     Ready ready_;
     std::vector<Input> arrived_;
     std::deque<Input> pending_;            ///< inputs that step() still has to give to the core
-    std::optional<MakeDurable> unsynced_;  ///< the last round of this turn; one sync serves all before it
+    std::optional<MakeDurable> unsynced_;  ///< the last round of this cycle; one sync serves all before it
     std::optional<Ending> ending_;
 };
 

@@ -21,7 +21,7 @@ struct SyncRounds {
     Round round;
     bool is_idle = false;
 };
-/// What a loop asks the ledger for: an action of the core, a sync of the rounds of its turn, or a checkpoint.
+/// What a loop asks the ledger for: an action of the core, a sync of the rounds of its cycle, or a checkpoint.
 using LedgerAction =
     std::variant<AskGrant, CatchUp, DecideRound, RotateSegment, ReadSegmentState, LookForRoom, SyncRounds, Snapshot>;
 

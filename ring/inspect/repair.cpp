@@ -64,7 +64,7 @@ private:
         const auto& file = newest->header().output;
         // After a restart of the machine the previous file may be torn. The ring writes it again and names the new one.
         const bool torn = newest->from_earlier_boot() && options_.mode != RepairMode::adopt;
-        return options_.dry_run || torn ? output_->open_up_to(file) : output_->turn(file);
+        return options_.dry_run || torn ? output_->open_up_to(file) : output_->rename_next(file);
     }
 
     Result<void> check_journal() {

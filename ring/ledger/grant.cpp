@@ -59,7 +59,7 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
     ANEL_TRY(enter_output(*newest()));
     auto prepared = ANEL_TRY(prepare_segment());
     if (new_output) {
-        ANEL_TRY(fenced_if_slept(*newest(), output_.check_turn()));
+        ANEL_TRY(fenced_if_slept(*newest(), output_.check_next()));
         prepared.output = ANEL_TRY(output_.prepare_next());
         prepared.output->begun_us = *new_output;
     }

@@ -51,7 +51,7 @@ Result<void> FileLedger::find_newest() {
 Result<void> FileLedger::enter_output(const Segment& segment) {
     const auto& file = segment.header().output;
     if (file.number <= output_.newest().number) return output_.show_move();
-    ANEL_TRY(output_.turn(file));
+    ANEL_TRY(output_.rename_next(file));
     output_.forget_finished();
     if (!checkpoints_) return output_.show_move();
     // Opened as soon as we know of the file, because a descriptor misses write errors from before it was opened.

@@ -5,7 +5,7 @@
 namespace anel {
 namespace {
 
-constexpr int messages_per_turn = 256;
+constexpr int messages_per_cycle = 256;
 /// Each node has one connection for its messages and one for its status page. The rest is for handshakes.
 constexpr std::size_t connections_max = 2 * limits::nodes_max + 32;
 
@@ -23,7 +23,7 @@ ControlPort::ControlPort(zmq::context_t& context, const Endpoint& at, NodeId sel
 
 void ControlPort::receive(std::vector<Input>& inputs) {
     if (!readable_) return;
-    for (int count = 0; count < messages_per_turn; ++count) {
+    for (int count = 0; count < messages_per_cycle; ++count) {
         const auto received = receive_frames(socket_, 2, 2 * limits::control_bytes_max);
         if (!received) return;
         guard_.count_read(received->descriptor, received->wire_bytes);

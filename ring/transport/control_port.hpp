@@ -19,7 +19,7 @@ public:
                 Guard& guard, ControlCounters& counters);
 
     void watch(PollSet& set) { set.add(socket_, readable_); }
-    /// Reads the messages that other nodes have sent, up to a limit for each turn.
+    /// Reads the messages that other nodes have sent, up to a limit for each cycle.
     void receive(std::vector<Input>& inputs);
     /// Another node has asked for this node's figures and waits for them.
     [[nodiscard]] bool figures_asked() const { return !figures_asked_.empty(); }
@@ -40,7 +40,7 @@ private:
     Guard& guard_;
     GuardedPort guarded_;
     bool readable_ = false;
-    std::vector<FiguresAsked> figures_asked_;  ///< at most as many as one turn receives
+    std::vector<FiguresAsked> figures_asked_;  ///< at most as many as one cycle receives
     ControlCounters& counters_;
 };
 

@@ -8,7 +8,7 @@ namespace anel {
 namespace {
 
 /// How many messages of one link are read before other sockets have their turn.
-constexpr int link_messages_per_turn = 64;
+constexpr int link_messages_per_cycle = 64;
 /// One is the peer's. The rest is for handshakes.
 constexpr std::size_t link_connections_max = 17;
 
@@ -109,7 +109,7 @@ void Links::watch(PollSet& set) {
 }
 
 void Links::receive_from(Link& link, LinkId id, std::vector<Input>& inputs) {
-    for (int count = 0; count < link_messages_per_turn; ++count) {
+    for (int count = 0; count < link_messages_per_cycle; ++count) {
         auto received = receive_frames(link.socket, 1, options_.frame_bytes_max);
         if (!received) return;
         auto message = received->overlong ? failure(ErrorCode::too_large, "more than one frame")

@@ -149,7 +149,7 @@ private:
     Socket events_;
 };
 
-/// What one turn of the loop waits for. It is filled anew for each turn.
+/// What one cycle of the loop waits for. It is filled anew for each cycle.
 class PollSet {
 public:
     void clear() {

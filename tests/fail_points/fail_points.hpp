@@ -15,7 +15,7 @@
 // a grant or rotation: segment.reserve, grant.before_seal grant.sealed or rotate.sealed, grant.durable,
 //   segment.write, grant.before_link, grant.linked, output.filler; segment.write_again after a restart
 // a new file of the output: output.prepared before the seal;
-//   series.write output.before_turn output.turned after the link
+//   series.write output.before_rename output.renamed after the link
 // a checkpoint: output.sync blocks.write checkpoint.write checkpoint.before_link trim.unlink
 // the first start: probe.write ledger.write ledger.before_link
 // a repair: repair.write repair.before_link; a backup: backup.write

@@ -13,8 +13,8 @@ from parts.load import Load, arm, check, read_output, verify
 from parts.readers import ANEL, Program, RingWithFeeds
 
 # Where a holder or whoever enters the new file may stand: before, in and behind everything that gives it its name.
-PLACES = ("output.prepared", "rotate.sealed", "grant.before_link", "grant.linked", "series.write", "output.before_turn",
-          "output.turned")
+PLACES = ("output.prepared", "rotate.sealed", "grant.before_link", "grant.linked", "series.write", "output.before_rename",
+          "output.renamed")
 
 
 def finished(ring):

@@ -252,7 +252,7 @@ void Host::rotate(const RotateSegment& rotate) {
 }
 
 void Host::enter_output(const SharedSegment& segment) {
-    ledger_->turn_output(*segment);
+    ledger_->rename_output(*segment);
     if (!segment->output.tag) return finish(Rotated{segment->number});
     disk_step(sync_time(), [this, segment] {
         volume_.sync_output_name();

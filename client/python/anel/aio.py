@@ -45,9 +45,9 @@ class Client(Shell):
         self._line: OrderedDict[asyncio.Event, None] = OrderedDict()  # calls that must not overtake each other
         self._pushed = 0  # the token of a message is this count and its future
         self._closing = False
-        self._turn_is_due = False
+        self._cycle_is_due = False
         self._timer: asyncio.TimerHandle | None = None
-        self._turn_soon()
+        self._cycle_soon()
 
     async def push(self, text: Text, time: int | None = None) -> asyncio.Future[Durable]:
         """Adds a message. Waits while the window is full; if that wait is cancelled, the message was not added.
@@ -61,7 +61,7 @@ class Client(Shell):
         session = self._session
         if self._closing:
             raise session.refusal.again()
-        if self._line or self._turn_is_due or not session.has_room():
+        if self._line or self._cycle_is_due or not session.has_room():
             await self._wait_in_line(lambda: session.has_room() or self._ended)
         # From here on nothing is awaited, so nothing can be cancelled.
         future: asyncio.Future[Durable] = self._loop.create_future()
@@ -69,7 +69,7 @@ class Client(Shell):
         session.push(timestamp, payload, (self._pushed, future))
         self._pending += 1
         if session.wants_step():
-            self._turn_soon()
+            self._cycle_soon()
         return future
 
     async def send(self, text: Text, time: int | None = None) -> Durable:
@@ -106,7 +106,7 @@ class Client(Shell):
                 await self._wait_for_earlier_pushes()
                 if bye:
                     self._step(Leave())
-                    self._turn_soon()
+                    self._cycle_soon()
                     await self._wait_for(lambda: self._ended)
         except TimeoutError:
             pass  # the outcomes say so below
@@ -165,19 +165,19 @@ class Client(Shell):
                 self._waiters.pop(waiter, None)
 
     # --- callbacks of the loop ------------------------------------------------------------------------
-    def _turn_soon(self) -> None:
-        if not self._turn_is_due:
-            self._turn_is_due = True
-            self._loop.call_soon(self._turn)
+    def _cycle_soon(self) -> None:
+        if not self._cycle_is_due:
+            self._cycle_is_due = True
+            self._loop.call_soon(self._cycle)
 
-    def _turn(self) -> None:
-        self._turn_is_due = False
+    def _cycle(self) -> None:
+        self._cycle_is_due = False
         if self._ended:
             return
         self._pump()
         self._set_timer()
         if self._link.is_ready():
-            self._turn_soon()
+            self._cycle_soon()
 
     def _set_timer(self) -> None:
         if self._timer is not None:
@@ -185,11 +185,11 @@ class Client(Shell):
             self._timer = None
         due = self._session.next_wakeup()
         if due is not None:
-            self._timer = self._loop.call_later(max(0.0, due - monotonic()), self._turn_soon)
+            self._timer = self._loop.call_later(max(0.0, due - monotonic()), self._cycle_soon)
 
     def _wake(self) -> None:
         try:
-            self._loop.call_soon_threadsafe(self._turn_soon)
+            self._loop.call_soon_threadsafe(self._cycle_soon)
         except RuntimeError:
             return  # a look-up ended after the loop was closed
 
@@ -210,7 +210,7 @@ class Client(Shell):
         self._waiters.clear()
 
     def _watch(self, descriptor: int) -> None:
-        self._loop.add_reader(descriptor, self._turn)
+        self._loop.add_reader(descriptor, self._cycle)
 
     def _unwatch(self, descriptor: int) -> None:
         self._loop.remove_reader(descriptor)

@@ -56,7 +56,7 @@ class ReaderShell:
         check_process(self._process)
         until = math.inf if timeout is None else monotonic() + timeout
         while (message := self._tailer.place.next()) is None:
-            wait = self._turn()
+            wait = self._cycle()
             if message := self._tailer.place.next():
                 break
             if (left := until - monotonic()) <= 0:
@@ -68,7 +68,7 @@ class ReaderShell:
         """They signal what arrives after a receive that found nothing."""
         return [int(one.getsockopt(zmq.FD)) for one in self._sockets]
 
-    def _turn(self) -> float:
+    def _cycle(self) -> float:
         """Does what can be done without waiting. @return the seconds until there is more to do, if nothing arrives."""
         tailer = self._tailer
         if self._visit != tailer.visit:

@@ -50,8 +50,8 @@ void Calling::go_on() {
         answers_are_over();
     } else if (const auto until = excluded_.keeps_away_until(now); until && living_.size() > 1) {
         look_at_ = std::min(*until, now + context_.config.timing.call_again);
-    } else if (now < turn()) {
-        look_at_ = turn();
+    } else if (now < calls_at()) {
+        look_at_ = calls_at();
     } else {
         call();
     }
@@ -62,7 +62,7 @@ void Calling::go_on() {
 ///
 /// A node that found no space for an epoch calls after all others, because one of them may find some. If it called
 /// first each time, the others would answer it, and there would never be a ring.
-Instant Calling::turn() const {
+Instant Calling::calls_at() const {
     if (first_) return not_before_;
     std::int64_t rank = context_.now.steady < others_first_until_ ? std::ssize(living_) : 0;
     for (const auto node : expected()) {

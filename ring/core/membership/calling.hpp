@@ -95,7 +95,7 @@ private:
     void offer_link(NodeId candidate, CallId call);
     void ask_for_epoch();
     void answers_are_over();
-    [[nodiscard]] Instant turn() const;
+    [[nodiscard]] Instant calls_at() const;
     [[nodiscard]] std::set<NodeId> expected() const;
     [[nodiscard]] bool all_answered() const;
     [[nodiscard]] bool most_answered() const;

@@ -97,13 +97,13 @@ public:
     /// Checks the same before each decide, and that nothing follows those bytes.
     [[nodiscard]] Result<void> check_end(std::uint64_t bytes) const;
     /// Checks that nothing is in the way of a new file. `modified_externally`.
-    [[nodiscard]] Result<void> check_turn() const;
+    [[nodiscard]] Result<void> check_next() const;
 
     // --- output_next_file.cpp --------------------------------------------------------------------
     /// Makes the next file, under a hidden name. It becomes output.txt when a segment names it. `disk_full`.
     [[nodiscard]] Result<OutputFile> prepare_next() const;
     /// Gives output.txt's name to the file that a segment names, unless another node did. `modified_externally`.
-    [[nodiscard]] Result<void> turn(const OutputFile& file);
+    [[nodiscard]] Result<void> rename_next(const OutputFile& file);
     /// Makes programs that watch the finished file, and not its name, notice that it was replaced. Done once for each
     /// new file, before that has its first byte. `disk_full`: call it again.
     [[nodiscard]] Result<void> show_move();

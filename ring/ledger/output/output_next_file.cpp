@@ -88,7 +88,7 @@ void Output::forget_removed() {
     });
 }
 
-Result<void> Output::check_turn() const {
+Result<void> Output::check_next() const {
     ANEL_TRY(check(0));
     const auto finished = finished_name(newest().number);
     struct stat status {};
@@ -117,7 +117,7 @@ Result<OutputFile> Output::prepare_next() const {
 
 Result<void> Output::name_finished(const OutputFile& next) {
     const int fd = open_.rbegin()->second.fd.get();
-    auto linked = check_turn().and_then([&] { return link_file(*files_, fd, data_, finished_name(newest().number)); });
+    auto linked = check_next().and_then([&] { return link_file(*files_, fd, data_, finished_name(newest().number)); });
     if (!linked) {
         // If this node was paused here, another one may have done this step, and the old file may be removed by now.
         return ANEL_TRY(waits(next)) ? forward_error(linked) : Result<void>{};
@@ -130,7 +130,7 @@ Result<void> Output::name_finished(const OutputFile& next) {
     return fsync_folder(*files_, data_, "the data folder");
 }
 
-Result<void> Output::turn(const OutputFile& next) {
+Result<void> Output::rename_next(const OutputFile& next) {
     if (next.number <= newest().number) return {};
     // The segment is durable before the file has its name: a power cut must not leave a file that no segment names.
     ANEL_TRY(fsync_folder(*files_, journal_, ".anel/journal"));
@@ -140,11 +140,11 @@ Result<void> Output::turn(const OutputFile& next) {
     ANEL_TRY(open_up_to(next));
     if (newest().number + 1 == next.number) {
         ANEL_TRY(name_finished(next));
-        fail_points::pass("output.before_turn");
+        fail_points::pass("output.before_rename");
         if (files_->rename(data_, waiting_name(next).c_str(), name) != 0 && errno != ENOENT) {
             return io_failure("give output.txt's name to a new file", errno);
         }
-        fail_points::pass("output.turned");
+        fail_points::pass("output.renamed");
     }
     // The sync comes last because it takes a while: programs that follow the output get to the new file before it has
     // its first byte. It is needed also if another node renamed the file, because that one may not have synced yet.

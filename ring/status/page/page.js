@@ -104,10 +104,10 @@ function drawArcs(ring) {
   ring.members.forEach((id, index) => {
     const from = angleOf(ring, id);
     const next = ring.members[(index + 1) % ring.members.length];
-    const turn = (angleOf(ring, next) - from + 4 * Math.PI) % (2 * Math.PI) || 2 * Math.PI - 0.001;
+    const arc = (angleOf(ring, next) - from + 4 * Math.PI) % (2 * Math.PI) || 2 * Math.PI - 0.001;
     const [x1, y1] = placeAt(from, RADIUS);
-    const [x2, y2] = placeAt(from + turn, RADIUS);
-    const large = turn > Math.PI ? 1 : 0;
+    const [x2, y2] = placeAt(from + arc, RADIUS);
+    const large = arc > Math.PI ? 1 : 0;
     make(arcs, "path", { class: "arc", d: `M${x1} ${y1}A${RADIUS} ${RADIUS} 0 ${large} 1 ${x2} ${y2}` });
   });
 }
@@ -183,8 +183,8 @@ function tokenAngle(ring) {
   const index = Math.floor(token.at) % members.length;
   const from = angleOf(ring, members[index]);
   const to = angleOf(ring, members[(index + 1) % members.length]);
-  const turn = (to - from + 4 * Math.PI) % (2 * Math.PI) || (members.length === 1 ? 0 : 2 * Math.PI);
-  return from + turn * (token.at % 1);
+  const arc = (to - from + 4 * Math.PI) % (2 * Math.PI) || (members.length === 1 ? 0 : 2 * Math.PI);
+  return from + arc * (token.at % 1);
 }
 function placeToken(ring) {
   const [x, y] = placeAt(tokenAngle(ring), RADIUS - MEMBER - 14);
@@ -201,7 +201,7 @@ function tokenMotion(ring, picture) {
   if (rests || still.matches) return { speed: 0, rest };
   return { speed: Math.min(hops, LAPS_SHOWN_MAX * ring.members.length), rest: -1 };
 }
-function turnToken(now) {
+function animateToken(now) {
   token.frame = 0;
   if (!shown || paused) return;
   const { ring, picture } = shown;
@@ -220,7 +220,7 @@ function turnToken(now) {
     token.at = moves ? token.at + step : motion.rest;
   }
   placeToken(ring);
-  if (moves) token.frame = requestAnimationFrame(turnToken);
+  if (moves) token.frame = requestAnimationFrame(animateToken);
 }
 function moveToken(ring) {
   const known = ring.members.length > 0;
@@ -228,7 +228,7 @@ function moveToken(ring) {
   at("token_glow").toggleAttribute("hidden", !known);
   if (!known || token.frame) return;
   token.last = performance.now();
-  token.frame = requestAnimationFrame(turnToken);
+  token.frame = requestAnimationFrame(animateToken);
 }
 
 // ---- charts ---------------------------------------------------------------------------------------------------

@@ -28,7 +28,7 @@ void Simulation::begin_faults() {
     repeat_fault(plan.wall_jump_mean, [this] { any_host().jump_wall(); });
     repeat_fault(plan.power_cut_mean, [this] { cut_power(); });
     if (plan.power_cut_mean > Duration{0}) {
-        volume_.output_turned = [this] {
+        volume_.output_renamed = [this] {
             if (!world_.faults || !world_.random.chance(0.05)) return;
             world_.events.after(world_.random.between(1us, 100us), [this] { cut_power(); });
         };

@@ -88,14 +88,14 @@ bool SimLedger::begins_file(const SimSegment& segment, const Position& before, c
         {.bytes = before.offset - place.base, .begun_us = place.begun_us, .last_us = before.wall_us}, record);
 }
 
-void SimLedger::turn_output(const SimSegment& segment) {
+void SimLedger::rename_output(const SimSegment& segment) {
     // The folder of segments first: a power cut must not take the segment and leave what it says.
     volume_.sync_folder();
-    volume_.turn_output(segment.output);
+    volume_.rename_output(segment.output);
 }
 
 void SimLedger::enter_output(const SimSegment& segment) {
-    turn_output(segment);
+    rename_output(segment);
     volume_.sync_output_name();
 }
 

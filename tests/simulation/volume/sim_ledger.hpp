@@ -62,7 +62,7 @@ public:
 
     /// The file that the segment names becomes output.txt, unless somebody was quicker. A power cut may take it back
     /// until sync_output_name().
-    void turn_output(const SimSegment& segment);
+    void rename_output(const SimSegment& segment);
     void enter_output(const SimSegment& segment);
 
     /// None: the segment has a successor and is trimmed, so all of it is durable.

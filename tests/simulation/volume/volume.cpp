@@ -119,7 +119,7 @@ std::uint64_t SimVolume::prepare_output() {
     return tags_;
 }
 
-void SimVolume::turn_output(const SimPlace& place) {
+void SimVolume::rename_output(const SimPlace& place) {
     if (place.file == 1) return;
     if (!waiting_.erase(place.tag)) {
         if (named_.file < place.file) throw Violation{"S5: a new output.txt was lost before it had its name"};
@@ -130,10 +130,10 @@ void SimVolume::turn_output(const SimPlace& place) {
     }
     if (!output.whole(place.base))
         throw Violation{"S5: output.txt becomes a new file, and the one before is not whole"};
-    before_turn_ = named_;
+    before_rename_ = named_;
     named_ = place;
     world_.strike(Fault::output_goes_on);
-    if (output_turned) output_turned();
+    if (output_renamed) output_renamed();
 }
 
 /// In any order: no name may need one that was linked before it and was not synced.
@@ -199,12 +199,12 @@ void SimVolume::power_cut() {
     lose_unsynced_entries();
     for (auto& [number, shared] : segments_) lose_unsynced_records(*shared);
     ++boot_;
-    if (before_turn_ && world_.random.chance(0.5)) {
+    if (before_rename_ && world_.random.chance(0.5)) {
         world_.strike(Fault::output_name_lost);
         waiting_.insert(named_.tag);
-        named_ = *before_turn_;
+        named_ = *before_rename_;
     }
-    before_turn_.reset();
+    before_rename_.reset();
     if (output.power_cut(world_.random, safe_offset)) world_.strike(Fault::output_torn);
     if (watch) watch->power_was_cut();
 }

@@ -132,8 +132,8 @@ public:
     /// The file that output.txt is now.
     [[nodiscard]] const SimPlace& named_output() const { return named_; }
     /// The rename: it works once. Whoever comes later finds nothing to rename.
-    void turn_output(const SimPlace& place);
-    void sync_output_name() { before_turn_.reset(); }
+    void rename_output(const SimPlace& place);
+    void sync_output_name() { before_rename_.reset(); }
 
     SimOutput output;
     std::set<Process> living;         ///< the register
@@ -142,7 +142,7 @@ public:
     std::map<NodeId, Bytes> bids;  ///< what each node placed last
     bool disk_full = false;
     VolumeWatch* watch = nullptr;
-    std::function<void()> output_turned;  ///< output.txt has just become a new file, and no sync covers that yet
+    std::function<void()> output_renamed;  ///< output.txt has just become a new file, and no sync covers that yet
 
 private:
     void lose_unsynced_entries();
@@ -152,8 +152,8 @@ private:
     LedgerId id_;
     std::uint64_t boot_ = 1;
     SimPlace named_;
-    std::optional<SimPlace> before_turn_;  ///< what a power cut may take output.txt back to
-    std::set<std::uint64_t> waiting_;      ///< tags
+    std::optional<SimPlace> before_rename_;  ///< what a power cut may take output.txt back to
+    std::set<std::uint64_t> waiting_;        ///< tags
     std::uint64_t tags_ = 0;
     std::map<SegmentNumber, SharedSegment> segments_;
     SegmentNumber entries_synced_;  ///< folder entries up to here survive

@@ -176,11 +176,11 @@ BOOST_AUTO_TEST_CASE(a_crash_at_any_call_of_a_recovery_leaves_it_to_the_next_nod
 
 BOOST_AUTO_TEST_CASE(the_ledger_survives_a_crash_at_every_fail_point) {
     for (const char* point :
-         {"record.reserve",         "output.reserve",    "record.write",       "record.written", "decide.before",
-          "decide.after",           "output.first_half", "output.middle",      "output.written", "segment.sync",
-          "segment.synced",         "grant.before_seal", "grant.sealed",       "grant.durable",  "segment.write",
-          "grant.before_link",      "grant.linked",      "rotate.sealed",      "output.sync",    "blocks.write",
-          "output.prepared",        "series.write",      "output.before_turn", "output.turned",  "checkpoint.write",
+         {"record.reserve",         "output.reserve",    "record.write",         "record.written", "decide.before",
+          "decide.after",           "output.first_half", "output.middle",        "output.written", "segment.sync",
+          "segment.synced",         "grant.before_seal", "grant.sealed",         "grant.durable",  "segment.write",
+          "grant.before_link",      "grant.linked",      "rotate.sealed",        "output.sync",    "blocks.write",
+          "output.prepared",        "series.write",      "output.before_rename", "output.renamed", "checkpoint.write",
           "checkpoint.before_link", "trim.unlink"}) {
         BOOST_TEST_CONTEXT(point) {
             const Folder folder;

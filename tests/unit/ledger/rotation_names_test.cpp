@@ -324,7 +324,7 @@ BOOST_AUTO_TEST_CASE(a_watcher_of_the_old_file_sees_it_move_even_if_the_node_tha
         options.files = &files;
         auto member = starts_later ? nullptr : must_open(options);
         const int code = in_process([&] {
-            static_cast<void>(fail_points::arm("output.turned=exit"));
+            static_cast<void>(fail_points::arm("output.renamed=exit"));
             auto ledger = must_open(options_for(folder));
             static_cast<void>(ledger->rotate(must_grant(*ledger, 1).segment, {1}, 1));
             return 0;
@@ -339,11 +339,11 @@ BOOST_AUTO_TEST_CASE(a_watcher_of_the_old_file_sees_it_move_even_if_the_node_tha
 // The trap: the power fails between a new file's segment and its name, the file before is torn, and the next node
 // passes the name on.
 BOOST_AUTO_TEST_CASE(after_a_power_cut_a_torn_file_is_whole_again_before_its_name_passes) {
-    for (const char* point : {"grant.linked", "output.before_turn"}) {
+    for (const char* point : {"grant.linked", "output.before_rename"}) {
         BOOST_TEST_CONTEXT(point) { power_goes_at(point, false); }
     }
     // A repair before the ring starts again writes, and leaves the name to the ring.
-    power_goes_at("output.before_turn", true);
+    power_goes_at("output.before_rename", true);
 }
 
 BOOST_AUTO_TEST_CASE(a_file_in_the_way_is_named_before_anything_is_sealed) {
@@ -389,7 +389,7 @@ BOOST_AUTO_TEST_CASE(a_member_goes_on_in_the_file_that_a_holder_made_and_did_not
     auto member = must_open(options_for(folder));
     SegmentNumber segment;
     const int code = in_process([&] {
-        static_cast<void>(fail_points::arm("output.before_turn=exit"));
+        static_cast<void>(fail_points::arm("output.before_rename=exit"));
         auto ledger = must_open(options_for(folder));
         const auto grant = must_grant(*ledger, 0);
         must_append(*ledger, grant.segment, make_round(1));

@@ -324,7 +324,7 @@ BOOST_AUTO_TEST_CASE(an_audit_finds_nothing_wrong_with_a_file_that_gets_its_name
         auto ledger = must_open(options_for(folder));
         const auto segment = must_grant(*ledger, 0).segment;
         must_append(*ledger, segment, make_round(1));
-        static_cast<void>(fail_points::arm("output.before_turn=exit"));
+        static_cast<void>(fail_points::arm("output.before_rename=exit"));
         static_cast<void>(ledger->rotate(segment, {1}, 1));
         return 0;
     });
