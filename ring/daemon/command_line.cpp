@@ -37,10 +37,10 @@ Result<CommandLine> read_command_line(std::vector<std::string> arguments) {
     app.add_option("--config", file, "A TOML file of settings (ANEL_CONFIG)")->type_name("FILE");
     app.add_flag("--print-config", print_config, "Print all settings as such a file and exit");
     Values flags;
-    for (const auto& key : setting_keys()) {
+    for (const auto& setting : setting_table()) {
         app.add_option_function<std::string>(
-               flag_of(key.name), [&flags, &key](const std::string& value) { flags[key.name] = value; },
-               fmt::format("{}: {} ({})", key.help, key.allowed, key.environment))
+               flag_of(setting.name), [&flags, &setting](const std::string& value) { flags[setting.name] = value; },
+               fmt::format("{}: {} ({})", setting.help, setting.allowed, setting.environment))
             ->type_name("")
             ->group("Settings");
     }

@@ -109,8 +109,8 @@ std::string to_toml(const std::string& value) {
 }
 
 /// A wrong value, as an error may repeat it.
-std::string to_show(const Key& key, std::string_view value) {
-    return key.name == "ledger" ? hide_passwords(value) : std::string{value};
+std::string to_show(const Setting& setting, std::string_view value) {
+    return setting.name == "ledger" ? hide_passwords(value) : std::string{value};
 }
 
 constexpr auto lines_allowed = "allowed: lines of the form key = 123 or key = \"text\"";
@@ -121,8 +121,8 @@ Result<toml::table> parse_flat_toml(std::string_view text, const std::string& na
     for (std::size_t number = 1; !rest.empty(); ++number) {
         auto line = take_until('\n', rest);
         line = take_until('#', line);
-        const auto key = take_until('=', line);
-        if (key.find('[') != key.npos || trimmed(line).find_first_of("[{") == 0)
+        const auto setting = take_until('=', line);
+        if (setting.find('[') != setting.npos || trimmed(line).find_first_of("[{") == 0)
             return wrong(fmt::format("{}:{}: a table or a list begins; {}", name, number, lines_allowed));
     }
     return toml::parse(text);
@@ -134,13 +134,13 @@ Result<toml::table> parse_flat_toml(std::string_view text, const std::string& na
 
 Result<Settings> resolve_settings(const std::vector<Source>& sources) {
     Settings settings;
-    for (const auto& key : setting_keys()) {
+    for (const auto& setting : setting_table()) {
         for (const auto& source : sources) {
-            const auto value = source.values.find(key.name);
+            const auto value = source.values.find(setting.name);
             if (value == source.values.end()) continue;
-            if (!key.set(settings, value->second)) {
-                return wrong(fmt::format("{} = \"{}\" (from {}): invalid; allowed: {}", key.name,
-                                         to_show(key, value->second), source.name, key.allowed));
+            if (!setting.set(settings, value->second)) {
+                return wrong(fmt::format("{} = \"{}\" (from {}): invalid; allowed: {}", setting.name,
+                                         to_show(setting, value->second), source.name, setting.allowed));
             }
             break;
         }
@@ -159,30 +159,30 @@ std::string bind_host_of(const Settings& settings, const std::string& own_host) 
 
 Values values_of_environment() {
     Values values;
-    for (const auto& key : setting_keys()) {
-        const char* value = std::getenv(key.environment.c_str());
-        if (value != nullptr && *value != '\0') values[key.name] = value;
+    for (const auto& setting : setting_table()) {
+        const char* value = std::getenv(setting.environment.c_str());
+        if (value != nullptr && *value != '\0') values[setting.name] = value;
     }
     return values;
 }
 
 Result<Values> values_of_toml(std::string_view text, const std::string& name) {
     const auto table = ANEL_TRY(parse_flat_toml(text, name));
-    const auto& keys = setting_keys();
+    const auto& known = setting_table();
     Values values;
     for (const auto& [written, value] : table) {
         const auto where = fmt::format("{}:{}", name, written.source().begin.line);
-        const auto key = std::ranges::find(keys, written.str(), &Key::name);
-        if (key == keys.end()) {
+        const auto setting = std::ranges::find(known, written.str(), &Setting::name);
+        if (setting == known.end()) {
             std::string names;
-            for (const auto& one : keys) names += (names.empty() ? "" : ", ") + one.name;
+            for (const auto& one : known) names += (names.empty() ? "" : ", ") + one.name;
             return wrong(fmt::format("{}: {} is not a setting; allowed: {}", where, written.str(), names));
         }
-        if (const auto* number = value.as_integer()) values[key->name] = std::to_string(number->get());
-        else if (const auto* string = value.as_string()) values[key->name] = string->get();
+        if (const auto* number = value.as_integer()) values[setting->name] = std::to_string(number->get());
+        else if (const auto* string = value.as_string()) values[setting->name] = string->get();
         else
-            return wrong(
-                fmt::format("{}: {} is neither a whole number nor text; allowed: {}", where, key->name, key->allowed));
+            return wrong(fmt::format("{}: {} is neither a whole number nor text; allowed: {}", where, setting->name,
+                                     setting->allowed));
     }
     return values;
 }
@@ -204,10 +204,10 @@ Result<Values> values_of_file(const std::string& path) {
 
 std::string as_toml(const Settings& settings) {
     std::string text;
-    for (const auto& key : setting_keys()) {
-        const auto value = key.show(settings);
-        text += fmt::format("{}{} = {}  # {}; {}, {}\n", value.empty() ? "# " : "", key.name, to_toml(value), key.help,
-                            key.allowed, key.environment);
+    for (const auto& setting : setting_table()) {
+        const auto value = setting.show(settings);
+        text += fmt::format("{}{} = {}  # {}; {}, {}\n", value.empty() ? "# " : "", setting.name, to_toml(value),
+                            setting.help, setting.allowed, setting.environment);
     }
     return text;
 }

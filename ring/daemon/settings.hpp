@@ -42,7 +42,7 @@ struct Settings {
 [[nodiscard]] std::string bind_host_of(const Settings& settings, const std::string& own_host);
 
 /// One thing that can be set.
-struct Key {
+struct Setting {
     std::string name;  ///< as in the file; the flag is the same with dashes
     std::string environment;
     std::string allowed;  ///< which values are allowed, in words
@@ -51,12 +51,12 @@ struct Key {
     std::function<bool(Settings&, std::string_view)> set;
     std::function<std::string(const Settings&)> show;
 };
-[[nodiscard]] const std::vector<Key>& setting_keys();
+[[nodiscard]] const std::vector<Setting>& setting_table();
 
 /// "--token-timeout-ms" for "token_timeout_ms".
 [[nodiscard]] std::string flag_of(std::string_view name);
 
-/// Values by key name.
+/// Values by the names of their settings.
 using Values = std::map<std::string, std::string>;
 /// One place values come from.
 struct Source {
@@ -68,9 +68,9 @@ struct Source {
 /// together.
 [[nodiscard]] Result<Settings> resolve_settings(const std::vector<Source>& sources);
 
-/// The environment variables of the keys. An empty variable counts as not set.
+/// The environment variables of the settings. An empty variable counts as not set.
 [[nodiscard]] Values values_of_environment();
-/// A TOML file without tables. Values are strings and whole numbers. Unknown keys are refused.
+/// A TOML file without tables. Values are strings and whole numbers. Unknown names are refused.
 [[nodiscard]] Result<Values> values_of_file(const std::string& path);
 [[nodiscard]] Result<Values> values_of_toml(std::string_view text, const std::string& name);
 

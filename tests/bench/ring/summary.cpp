@@ -12,11 +12,11 @@ using nlohmann::json;
 
 constexpr std::size_t picture_columns = 50;
 
-/// The values of `all` at `key`, which is a name for objects and an index for arrays.
-template <class Key>
-std::vector<json> at_each(const std::vector<json>& all, const Key& key) {
+/// The values of `all` at `place`, which is a name for objects and an index for arrays.
+template <class Place>
+std::vector<json> at_each(const std::vector<json>& all, const Place& place) {
     std::vector<json> found;
-    for (const auto& one : all) found.push_back(one.at(key));
+    for (const auto& one : all) found.push_back(one.at(place));
     return found;
 }
 

@@ -36,14 +36,14 @@ BOOST_AUTO_TEST_CASE(flags_win_over_environment_and_that_over_the_file) {
     BOOST_TEST(settings->node.segment_bytes == 307'200);
 }
 
-BOOST_AUTO_TEST_CASE(a_wrong_value_of_any_key_names_key_value_source_and_what_is_allowed) {
-    for (const auto& key : setting_keys()) {
-        const std::string bad = key.name == "data" ? std::string(1, '\0') : "~no~";
-        const auto text = error_of({{"flag", {{key.name, bad}}}});
-        BOOST_TEST(text.find(key.name) != std::string::npos);
+BOOST_AUTO_TEST_CASE(a_wrong_value_of_any_setting_names_setting_value_source_and_what_is_allowed) {
+    for (const auto& setting : setting_table()) {
+        const std::string bad = setting.name == "data" ? std::string(1, '\0') : "~no~";
+        const auto text = error_of({{"flag", {{setting.name, bad}}}});
+        BOOST_TEST(text.find(setting.name) != std::string::npos);
         BOOST_TEST(text.find(bad) != std::string::npos);
         BOOST_TEST(text.find("from flag") != std::string::npos);
-        BOOST_TEST(text.find(key.allowed) != std::string::npos);
+        BOOST_TEST(text.find(setting.allowed) != std::string::npos);
         BOOST_TEST(text.find('\n') == std::string::npos);
     }
 }

@@ -27,7 +27,7 @@ bool set_number(string_view text, Number& number) {
 }
 
 struct Names {
-    const char* key;
+    const char* name;
     const char* environment;
 };
 struct Range {
@@ -43,8 +43,8 @@ auto at(Members... members) {
 }
 
 /// A number within `range`. @param unit  what it counts, for the text about allowed values
-Key counted(Names names, Range range, const char* unit, std::string help,
-            std::function<void(Settings&, std::uint64_t)> store, std::function<std::string(const Settings&)> show) {
+Setting counted(Names names, Range range, const char* unit, std::string help,
+                std::function<void(Settings&, std::uint64_t)> store, std::function<std::string(const Settings&)> show) {
     const auto set = [range, store = std::move(store)](Settings& settings, string_view text) {
         const auto value = parse_number(text);
         if (!value || !range.has(*value)) return false;
@@ -52,13 +52,13 @@ Key counted(Names names, Range range, const char* unit, std::string help,
         return true;
     };
     return {
-        names.key, names.environment, fmt::format("{} from {} to {}", unit, range.least, range.most), std::move(help),
-        set,       std::move(show)};
+        names.name, names.environment, fmt::format("{} from {} to {}", unit, range.least, range.most), std::move(help),
+        set,        std::move(show)};
 }
 
 /// If the range begins above 0, then 0 means that the node chooses, and is shown as nothing.
 template <class Field>
-Key number(Names names, Range range, Field field, std::string help) {
+Setting number(Names names, Range range, Field field, std::string help) {
     return counted(
         names, range, "an integer", std::move(help),
         [field](Settings& settings, std::uint64_t value) {
@@ -71,7 +71,7 @@ Key number(Names names, Range range, Field field, std::string help) {
 }
 
 template <class Field>
-Key milliseconds(Names names, Range range, Field field, std::string help) {
+Setting milliseconds(Names names, Range range, Field field, std::string help) {
     return counted(
         names, range, "milliseconds", std::move(help),
         [field](Settings& settings, std::uint64_t value) { field(settings) = std::chrono::milliseconds{value}; },
@@ -80,10 +80,10 @@ Key milliseconds(Names names, Range range, Field field, std::string help) {
 
 /// A number of bytes, also as "64KiB", "64MiB" or "64GiB".
 template <class Field>
-Key bytes(Names names, Range range, Field field, std::string help) {
-    auto key = number(names, range, field, std::move(help));
-    key.allowed = fmt::format("bytes from {} to {}, optionally with KiB, MiB or GiB", range.least, range.most);
-    key.set = [range, field](Settings& settings, string_view text) {
+Setting bytes(Names names, Range range, Field field, std::string help) {
+    auto setting = number(names, range, field, std::move(help));
+    setting.allowed = fmt::format("bytes from {} to {}, optionally with KiB, MiB or GiB", range.least, range.most);
+    setting.set = [range, field](Settings& settings, string_view text) {
         std::uint64_t unit = 1;
         for (const auto& [suffix, factor] : {std::pair{"KiB", kib}, std::pair{"MiB", mib}, std::pair{"GiB", gib}}) {
             if (!text.ends_with(suffix)) continue;
@@ -96,12 +96,12 @@ Key bytes(Names names, Range range, Field field, std::string help) {
         field(settings) = value * unit;
         return true;
     };
-    return key;
+    return setting;
 }
 
 /// One of a few words, each of which means a value.
 template <class Value, class Field>
-Key word(Names names, std::vector<std::pair<string_view, Value>> words, Field field, std::string help) {
+Setting word(Names names, std::vector<std::pair<string_view, Value>> words, Field field, std::string help) {
     std::string allowed;
     for (const auto& [text, value] : words) allowed += fmt::format("{}{}", allowed.empty() ? "" : " or ", text);
     const auto set = [words, field](Settings& settings, string_view text) {
@@ -112,18 +112,18 @@ Key word(Names names, std::vector<std::pair<string_view, Value>> words, Field fi
     const auto show = [words, field](const Settings& settings) {
         return std::string{std::ranges::find(words, field(settings), &std::pair<string_view, Value>::second)->first};
     };
-    return {names.key, names.environment, std::move(allowed), std::move(help), set, show};
+    return {names.name, names.environment, std::move(allowed), std::move(help), set, show};
 }
 
 /// Where to listen.
-Key address(Names names, std::string Settings::*field, std::string help) {
+Setting address(Names names, std::string Settings::*field, std::string help) {
     const auto set = [field](Settings& settings, string_view text) {
         settings.*field = text;
         return text == "*" || text == "localhost" || is_numeric_host(settings.*field);
     };
     const auto show = [field](const Settings& settings) { return settings.*field; };
     constexpr auto allowed = "a numeric address of this machine, localhost, or * for all";
-    return {names.key, names.environment, allowed, std::move(help), set, show};
+    return {names.name, names.environment, allowed, std::move(help), set, show};
 }
 
 bool set_data(Settings& settings, string_view text) {
@@ -166,11 +166,11 @@ std::string flag_of(string_view name) {
     return text;
 }
 
-const std::vector<Key>& setting_keys() {
+const std::vector<Setting>& setting_table() {
     using S = Settings;
     constexpr auto node = &S::node;
     constexpr auto rotation = &NodeConfig::rotation;
-    static const std::vector<Key> keys{
+    static const std::vector<Setting> table{
         counted(
             {"id", "ID"}, {0, limits::nodes_max - 1}, "an integer",
             "this node's number in the ring; by default the lowest one that no living node has",
@@ -228,7 +228,7 @@ const std::vector<Key>& setting_keys() {
                at(node, rotation, &OutputRotation::seconds_min),
                "minimum age of a full output.txt before a new one begins, so that readers see each file"),
     };
-    return keys;
+    return table;
 }
 
 }  // namespace anel
