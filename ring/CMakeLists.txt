@@ -1,4 +1,4 @@
-# The node. Arrows point one way: common <- core <- ledger, transport <- reading <- inspect, feed, daemon <- status.
+# The node. Arrows point one way: common <- core <- ledger <- keys, reading <- transport, inspect <- feed, daemon <- status.
 find_package(PkgConfig REQUIRED)
 find_package(Boost CONFIG REQUIRED)  # for Beast, which has headers only
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET GLOBAL libxxhash)
@@ -10,6 +10,7 @@ endblock()
 target_compile_definitions(PkgConfig::xxhash INTERFACE $<$<BOOL:${XXH3_HAS_DISPATCH}>:ANEL_XXH3_DISPATCH>)
 add_subdirectory(core)
 add_subdirectory(ledger)
+add_subdirectory(keys)
 add_subdirectory(reading)
 add_subdirectory(inspect)
 add_subdirectory(transport)
@@ -18,5 +19,5 @@ add_subdirectory(feed)
 add_subdirectory(daemon)
 add_subdirectory(status)
 
-add_executable(aneld aneld.cpp client_folder.cpp)
+add_executable(aneld aneld.cpp)
 target_link_libraries(aneld PRIVATE ring_daemon ring_feed ring_ledger ring_replicated ring_status fmt::fmt spdlog::spdlog)

@@ -12,10 +12,10 @@
 #include "client/command/print_json.hpp"
 #include "common/try.hpp"
 #include "ring/core/sessions.hpp"
-#include "ring/ledger/key_files.hpp"
+#include "ring/keys/key_files.hpp"
+#include "ring/keys/key_pair.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/transport/address.hpp"
-#include "ring/transport/key_pair.hpp"
 
 namespace anel::command {
 namespace {

@@ -13,8 +13,8 @@
 #include "common/instant.hpp"
 #include "common/result.hpp"
 #include "ring/feed/feed_figures.hpp"
+#include "ring/keys/client_keys.hpp"
 #include "ring/transport/address.hpp"
-#include "ring/transport/guard/client_keys.hpp"
 #include "ring/transport/guard/guard.hpp"
 
 namespace anel {

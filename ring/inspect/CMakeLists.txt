@@ -9,4 +9,4 @@ add_library(ring_inspect STATIC
   new_ledger.cpp
   repair.cpp
   repair_report.cpp)
-target_link_libraries(ring_inspect PUBLIC ring_core ring_reading)
+target_link_libraries(ring_inspect PUBLIC ring_core ring_keys ring_reading)

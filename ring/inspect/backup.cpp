@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "ring/keys/key_files.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
-#include "ring/ledger/key_files.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 #include "ring/reading/opened_ledger.hpp"
 

@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "ring/inspect/audit_index.hpp"
+#include "ring/keys/key_files.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/key_files.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 
 namespace anel {

@@ -25,7 +25,6 @@ add_library(ring_ledger STATIC
   file_ledger.cpp
   newest_segment.cpp
   grant.cpp
-  key_files.cpp
   register_files.cpp
   open.cpp
   read.cpp)

@@ -4,7 +4,7 @@
 
 #include "common/try.hpp"
 #include "ring/daemon/clock.hpp"
-#include "ring/ledger/key_files.hpp"
+#include "ring/keys/key_files.hpp"
 #include "ring/status/page.hpp"
 #include "ring/transport/figures_asker.hpp"
 

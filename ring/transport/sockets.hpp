@@ -12,8 +12,8 @@
 #include <vector>
 #include <zmq.hpp>
 
+#include "ring/keys/key_pair.hpp"
 #include "ring/transport/address.hpp"
-#include "ring/transport/key_pair.hpp"
 
 namespace anel {
 

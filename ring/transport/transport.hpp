@@ -11,10 +11,10 @@
 #include "ring/transport/address.hpp"
 #include "ring/transport/client_port.hpp"
 #include "ring/transport/control_port.hpp"
-#include "ring/transport/guard/zap_handler.hpp"
 #include "ring/transport/links.hpp"
 #include "ring/transport/own_host.hpp"
 #include "ring/transport/peers.hpp"
+#include "ring/transport/zap_handler.hpp"
 
 namespace anel {
 

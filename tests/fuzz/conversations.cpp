@@ -6,9 +6,9 @@
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/token/round_builder.hpp"
 #include "ring/feed/waiting_readers.hpp"
+#include "ring/keys/client_keys.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/transport/frames.hpp"
-#include "ring/transport/guard/client_keys.hpp"
 #include "tests/fuzz/target.hpp"
 
 namespace anel::fuzz {

@@ -13,7 +13,7 @@
 #include "client/command/listening.hpp"
 #include "client/command/status/ask_nodes.hpp"
 #include "common/descriptor.hpp"
-#include "ring/ledger/key_files.hpp"
+#include "ring/keys/key_files.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/replicated/engine.hpp"
 #include "ring/transport/address.hpp"

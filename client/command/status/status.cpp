@@ -15,7 +15,7 @@
 #include "client/command/status/ask_nodes.hpp"
 #include "client/options.hpp"
 #include "common/lines.hpp"
-#include "ring/ledger/key_files.hpp"
+#include "ring/keys/key_files.hpp"
 
 namespace anel::command {
 namespace {

@@ -6,8 +6,8 @@
 #include <csignal>
 #include <filesystem>
 
+#include "ring/keys/key_files.hpp"
 #include "ring/ledger/journal/segment.hpp"
-#include "ring/ledger/key_files.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 

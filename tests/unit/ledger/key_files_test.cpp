@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "ring/inspect/backup.hpp"
-#include "ring/ledger/key_files.hpp"
+#include "ring/keys/key_files.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"
 

@@ -12,9 +12,9 @@
 
 #include "common/descriptor.hpp"
 #include "ring/transport/address.hpp"
-#include "ring/transport/guard/zap_handler.hpp"
 #include "ring/transport/links.hpp"
 #include "ring/transport/wire/codec.hpp"
+#include "ring/transport/zap_handler.hpp"
 #include "tests/unit/transport/no_handshake_limit.hpp"
 #include "tests/unit/transport/random_messages.hpp"
 #include "tests/unit/wait_until.hpp"

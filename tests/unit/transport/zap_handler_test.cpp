@@ -5,7 +5,7 @@
 #include <chrono>
 #include <functional>
 
-#include "ring/transport/guard/zap_handler.hpp"
+#include "ring/transport/zap_handler.hpp"
 #include "tests/unit/wait_until.hpp"
 
 using namespace anel;

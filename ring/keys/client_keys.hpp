@@ -7,8 +7,7 @@
 
 #include "common/certificate.hpp"
 #include "common/client_protocol.hpp"
-#include "ring/transport/address.hpp"
-#include "ring/transport/key_pair.hpp"
+#include "ring/keys/key_pair.hpp"
 
 namespace anel {
 

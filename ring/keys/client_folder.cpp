@@ -1,11 +1,11 @@
-#include "ring/client_folder.hpp"
+#include "ring/keys/client_folder.hpp"
 
 #include <spdlog/spdlog.h>
 #include <sys/inotify.h>
 
 #include <algorithm>
 
-#include "ring/ledger/key_files.hpp"
+#include "ring/keys/key_files.hpp"
 
 namespace anel {
 namespace {

@@ -4,7 +4,7 @@
 #include <filesystem>
 
 #include "common/file_watch.hpp"
-#include "ring/transport/guard/client_keys.hpp"
+#include "ring/keys/client_keys.hpp"
 
 namespace anel {
 

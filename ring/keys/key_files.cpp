@@ -1,4 +1,4 @@
-#include "ring/ledger/key_files.hpp"
+#include "ring/keys/key_files.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "ring/transport/guard/client_keys.hpp"
+#include "ring/keys/client_keys.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,4 +1,4 @@
-#include "ring/transport/guard/zap_handler.hpp"
+#include "ring/transport/zap_handler.hpp"
 
 #include <zmq.h>
 
