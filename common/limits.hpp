@@ -12,9 +12,6 @@ inline constexpr std::size_t batch_messages_max = 65'535;
 /// The most messages in one bid, unless its first batch has more. Each message grows in the output, so a limit on bytes
 /// is not enough.
 inline constexpr std::size_t bid_messages_max = 16'384;
-/// If a ring requires keys, clients without one get at most 1/8 of the connections: enough to be told that they need a
-/// key.
-inline constexpr std::size_t strangers_part = 8;
 inline constexpr std::size_t address_bytes_max = 256;
 inline constexpr std::size_t control_bytes_max = 64 * 1024;
 inline constexpr std::size_t wake_bid_bytes_max = 16 * 1024;  ///< of the copies that come with a wake

@@ -74,7 +74,9 @@ TransportOptions transport_options(const Settings& settings, Incarnation incarna
         .link_ports = settings.link_ports,
         // A push above batch_bytes is received all the same, so that its client can be told why it is refused.
         .client_frame_bytes_max = settings.unread_bytes,
-        .client_bounds = {.connections = settings.connections, .memory_bytes = memory_bytes_max(settings)},
+        .client_bounds = {.connections = settings.connections,
+                          .connections_after_cut = settings.unread_bytes / node.client_limits.window_bytes,
+                          .memory_bytes = memory_bytes_max(settings)},
         .link_frame_bytes_max = link_frame_bytes_max,
         .key = key,
         .heartbeat = {.every = std::chrono::duration_cast<std::chrono::milliseconds>(node.timing.heartbeat),
@@ -85,8 +87,6 @@ TransportOptions transport_options(const Settings& settings, Incarnation incarna
 Result<void> fit_connections(Settings& settings) {
     auto most = connections_that_fit();
     if (!most) return tl::unexpected{most.error()};
-    // Where clients have keys, the plain ports keep some connections beside those of the encrypted ones.
-    *most = *most / (limits::strangers_part + 1) * limits::strangers_part;
     if (settings.feed_port != 0) *most = *most / (readers_part + 1) * readers_part;
     if (settings.connections > *most) {
         spdlog::warn(

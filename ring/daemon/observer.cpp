@@ -144,8 +144,7 @@ void Observer::saw(const TransportCounters& counters, Instant now) {
         if (refused > 0)
             spdlog::warn("too many connections at a port: {} were closed; {} clients are connected", refused,
                          connections);
-        if (cut > 0)
-            spdlog::warn("too much memory: cut off {} clients that send too fast or do not read their answers", cut);
+        if (cut > 0) spdlog::warn("too much memory: closed all {} connections of clients and readers", cut);
         logged_.guard = guard;
     }
     if (clients.malformed != logged_.clients.malformed && dropped_log_.may_log(now)) {

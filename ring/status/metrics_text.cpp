@@ -131,8 +131,7 @@ void put_transport_counters(Families& out, const TransportCounters& counters) {
     const auto& [links, control, clients, guard, connections] = counters;
     out.counter("connections_refused_total", "Connections that were closed because there were too many.",
                 guard.refused);
-    out.counter("connections_cut_total", "Connections that were closed because too much of their data was unread.",
-                guard.cut);
+    out.counter("connections_cut_total", "Connections that were closed because memory was at its limit.", guard.cut);
     out.counter("client_answers_dropped_total", "Answers to clients that were gone or did not read.", clients.dropped);
     out.counter("client_malformed_total", "Messages from clients that were dropped because they were not requests.",
                 clients.malformed);

@@ -16,9 +16,8 @@ ControlPort::ControlPort(zmq::context_t& context, const Endpoint& at, NodeId sel
     : self_{self},
       incarnation_{incarnation},
       socket_{open_socket(context, SocketKind::control_port, limits::control_bytes_max, {}, {key, {}})},
-      port_{listen_at(socket_, at)},
       guard_{guard},
-      guarded_{guard, context, socket_.raw(), connections_max, nullptr},
+      guarded_{guard, context, socket_, at, connections_max, nullptr},
       counters_{counters} {}
 
 void ControlPort::receive(std::vector<Input>& inputs) {
@@ -26,7 +25,7 @@ void ControlPort::receive(std::vector<Input>& inputs) {
     for (int count = 0; count < messages_per_cycle; ++count) {
         const auto received = receive_frames(socket_, 2, 2 * limits::control_bytes_max);
         if (!received) return;
-        guard_.count_read(received->descriptor, received->wire_bytes);
+        guard_.heard(received->descriptor);
         const bool one_frame = !received->overlong && received->frames.size() == 2;
         auto frame =
             one_frame ? decode_control(received->frames[1].bytes()) : failure(ErrorCode::malformed, "not one frame");

@@ -25,7 +25,7 @@ public:
     [[nodiscard]] bool figures_asked() const { return !figures_asked_.empty(); }
     void tell_figures(const std::string& json);
     /// The bound port, which the system may have chosen.
-    [[nodiscard]] std::uint16_t port() const { return port_; }
+    [[nodiscard]] std::uint16_t port() const { return guarded_.port(); }
 
 private:
     struct FiguresAsked {
@@ -36,7 +36,6 @@ private:
     NodeId self_;
     Incarnation incarnation_;
     Socket socket_;
-    std::uint16_t port_ = 0;
     Guard& guard_;
     GuardedPort guarded_;
     bool readable_ = false;

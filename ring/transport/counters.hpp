@@ -27,7 +27,7 @@ struct ClientCounters {
 /// Of all ports.
 struct GuardCounters {
     std::uint64_t refused = 0;  ///< cut because too many were connected
-    std::uint64_t cut = 0;      ///< cut because too much of their data was unread
+    std::uint64_t cut = 0;      ///< cut because memory was at its limit
 };
 
 /// Of all ports, by reason.

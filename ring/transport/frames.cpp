@@ -58,11 +58,8 @@ std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, s
     std::size_t bytes = 0;
     bool more = true;
     for (int count = 1; more; ++count) {
-        const bool first = !socket.in_message();
         zmq::message_t message;
         if (!socket.receive(message)) return std::nullopt;
-        const auto body = message.size() + (with_key ? curve_bytes : 0);
-        if (!first) received.wire_bytes += body + (body > 255 ? 9 : 2);
         more = message.more() && count < frames_per_call;
         // The last frame always comes from the peer. The first one of a ROUTER is its name, and if the socket was asked
         // for its events just before, libzmq 4.3.4 gives that frame neither a connection nor a key.

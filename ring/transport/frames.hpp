@@ -21,8 +21,6 @@ struct Received {
     bool overlong = false;  ///< it had more frames or bytes than are allowed, and was dropped
     int descriptor = -1;    ///< of the TCP connection that it came over; -1: not known
     std::string key;        ///< of the client that sent it; empty: it came over a port without keys
-    /// Size of all frames but the first (a ROUTER's routing id), with their ZMTP headers and what CURVE adds.
-    std::size_t wire_bytes = 0;
 };
 /// Receives without waiting. A message of very many frames comes in pieces, one for each call, and each is `overlong`;
 /// Socket::in_message() says whether more follow. @return none if no message waits.

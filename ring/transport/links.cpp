@@ -42,7 +42,7 @@ Links::Links(zmq::context_t& context, Guard& guard, LinkOptions options)
     : context_{context}, guard_{guard}, options_{std::move(options)}, next_port_{options_.ports.first} {}
 Links::~Links() = default;
 
-std::optional<std::uint16_t> Links::bind_to_any_port(Socket& socket, const std::string& own_host) {
+std::optional<std::uint16_t> Links::bind_to_any_port(Link& link, const std::string& own_host) {
     // The one peer connects to the address that it is told, so nothing else has to be bound.
     const auto& host = options_.bind_host == "localhost" ? own_host : options_.bind_host;
     const auto [first, last] = options_.ports;
@@ -50,7 +50,8 @@ std::optional<std::uint16_t> Links::bind_to_any_port(Socket& socket, const std::
         const auto port = next_port_;
         next_port_ = port == last ? first : static_cast<std::uint16_t>(port + 1);
         try {
-            return listen_at(socket, {host, port});
+            return link.port.emplace(guard_, context_, link.socket, Endpoint{host, port}, link_connections_max, nullptr)
+                .port();
         } catch (const zmq::error_t&) {
             // This port is in use, but the next one may be free.
         }
@@ -61,9 +62,8 @@ std::optional<std::uint16_t> Links::bind_to_any_port(Socket& socket, const std::
 std::string Links::bind(LinkId id, const std::string& own_host) {
     try {
         auto link = std::make_unique<Link>(context_, SocketKind::link_in, options_);
-        const auto port = bind_to_any_port(link->socket, own_host);
+        const auto port = bind_to_any_port(*link, own_host);
         if (!port) return {};
-        link->port.emplace(guard_, context_, link->socket.raw(), link_connections_max, nullptr);
         links_[id] = std::move(link);
         return tcp_address(own_host, *port) + " " + options_.key.shown;
     } catch (const zmq::error_t&) {

@@ -57,7 +57,7 @@ public:
 private:
     struct Link;
     /// @return the port; none: no port is free.
-    [[nodiscard]] std::optional<std::uint16_t> bind_to_any_port(Socket& socket, const std::string& own_host);
+    [[nodiscard]] std::optional<std::uint16_t> bind_to_any_port(Link& link, const std::string& own_host);
     void receive_from(Link& link, LinkId id, std::vector<Input>& inputs);
 
     zmq::context_t& context_;

@@ -104,6 +104,13 @@ void make_public_port(zmq::socket_t& socket, const KeyPair& own, const char* who
     if (has_key) admit(socket, own, whom);
 }
 
+bool belongs_to(int descriptor, std::uint16_t port) {
+    sockaddr_in6 at{};  // an IPv4 address has its port in the same place
+    socklen_t length = sizeof at;
+    if (getsockname(descriptor, reinterpret_cast<sockaddr*>(&at), &length) != 0) return false;
+    return (at.sin6_family == AF_INET || at.sin6_family == AF_INET6) && ntohs(at.sin6_port) == port;
+}
+
 }  // namespace
 
 Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message_bytes_max, Heartbeat heartbeat,
@@ -172,11 +179,14 @@ tl::unexpected<Error> cannot_listen(std::string_view where, const zmq::error_t& 
 }
 
 void cut_connection(int descriptor, std::uint16_t port) {
-    sockaddr_in6 at{};  // an IPv4 address has its port in the same place
-    socklen_t length = sizeof at;
-    if (getsockname(descriptor, reinterpret_cast<sockaddr*>(&at), &length) != 0) return;
-    const bool is_ip = at.sin6_family == AF_INET || at.sin6_family == AF_INET6;
-    if (is_ip && ntohs(at.sin6_port) == port) shutdown(descriptor, SHUT_RDWR);
+    if (belongs_to(descriptor, port)) shutdown(descriptor, SHUT_RDWR);
+}
+
+void reset_connection(int descriptor, std::uint16_t port) {
+    if (!belongs_to(descriptor, port)) return;
+    sockaddr nowhere{};
+    nowhere.sa_family = AF_UNSPEC;  // see connect(2)
+    if (connect(descriptor, &nowhere, sizeof nowhere) != 0) shutdown(descriptor, SHUT_RDWR);
 }
 
 std::string peer_address(int descriptor) {

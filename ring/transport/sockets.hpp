@@ -118,6 +118,8 @@ std::uint16_t listen_at(Socket& socket, const Endpoint& at);
 /// Ends a TCP connection to one of this node's ports. libzmq owns the descriptor, and may have closed it a moment ago.
 /// Then another connection may have its number, which is cut only if it belongs to the same port.
 void cut_connection(int descriptor, std::uint16_t port);
+/// The same, but libzmq does not get what the kernel has received already, which may be megabytes for each connection.
+void reset_connection(int descriptor, std::uint16_t port);
 /// The numeric host at the other end of a TCP connection; "-" if it has just ended.
 [[nodiscard]] std::string peer_address(int descriptor);
 

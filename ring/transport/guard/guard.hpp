@@ -2,12 +2,14 @@
 //
 // libzmq limits the number of whole messages that wait for one connection. It limits neither their bytes nor the
 // connections, and it does not count a message whose frames never end. So the thread checks the memory of this process.
-// When that is above its limit, it cuts the connections with the most data waiting, at whichever port. A client that is
-// cut connects and sends again, as after any lost connection.
+// When that is above its limit, it cuts the connections of all clients and readers. They connect and send again, as
+// after any lost connection.
 //
-// For example, with a limit of 1 GiB a client sends 100 MB a second while the node is busy. At each check, the guard
-// compares what the kernel has received on each connection with what the node has read from the socket. When the
-// process has 1 GiB, this client has the most waiting, and is cut.
+// If they all came back at once, they could fill the memory again before any of them had finished a message. So they
+// are let in by degrees: at first as many as have room for a whole window each, and twice as many with every second.
+//
+// For example, 1000 clients send 8 MiB each at the same moment, and the node has room for 60 such windows. It cuts all
+// 1000. In the next second it serves 60 of them, then 120, and after five seconds all again.
 #pragma once
 
 #include <atomic>
@@ -15,7 +17,6 @@
 #include <cstdint>
 #include <mutex>
 #include <optional>
-#include <string_view>
 #include <thread>
 #include <variant>
 #include <vector>
@@ -26,8 +27,9 @@
 namespace anel {
 
 struct ClientBounds {
-    std::size_t connections = 16'384;                      ///< of one port for clients, at one time
-    std::uint64_t memory_bytes = std::uint64_t{1} << 30U;  ///< limit for this whole process
+    std::size_t connections = 16'384;                      ///< of the port for clients, at one time
+    std::size_t connections_after_cut = 64;                ///< of each port, in the first second after all were cut
+    std::uint64_t memory_bytes = std::uint64_t{1} << 30U;  ///< all are cut when this whole process has more
 };
 
 class GuardedPort;
@@ -38,29 +40,27 @@ public:
     explicit Guard(ClientBounds bounds);
     ~Guard();
 
-    /// The node has read this many bytes of a connection.
-    /// @param key  of their sender; empty: none
-    void count_read(int descriptor, std::uint64_t bytes, std::string_view key = {});
+    /// The node has read a message from this connection.
+    void heard(int descriptor) { has_spoken(descriptor).store(true, std::memory_order_relaxed); }
     [[nodiscard]] GuardCounters counters() const { return {.refused = refused_, .cut = cut_}; }
     /// One for the whole node, so that an address is logged only once however many ports it tries.
     [[nodiscard]] RefusalLog& refusals() { return refusals_; }
 
 private:
     friend class GuardedPort;
-    struct Read {
-        std::atomic<std::uint64_t> bytes;  ///< since the start, of all connections that had this descriptor
-        std::atomic<std::size_t> key;      ///< a hash of the last sender's key; 0: none
-    };
-    [[nodiscard]] Read& read_of(int descriptor);
+    using Clock = std::chrono::steady_clock;
+
+    [[nodiscard]] std::atomic<bool>& has_spoken(int descriptor);
     /// The thread does nothing while the caller holds this lock.
     [[nodiscard]] std::unique_lock<std::mutex> pause();
     void run();
     /// @return the time until the next check
     [[nodiscard]] std::chrono::milliseconds check_memory();
-    bool cut_down(std::uint64_t bytes);
+    /// How many connections a port for clients or readers may have now, if it usually may have `most`.
+    [[nodiscard]] std::size_t connections_allowed(std::size_t most) const;
 
     ClientBounds bounds_;
-    std::vector<Read> read_;  ///< by descriptor
+    std::vector<std::atomic<bool>> spoken_;  ///< by descriptor
     std::atomic<std::uint64_t> refused_{0};
     std::atomic<std::uint64_t> cut_{0};
     RefusalLog refusals_;
@@ -69,7 +69,8 @@ private:
     std::mutex mutex_;  ///< guards what follows. The thread holds it even while it sleeps
     Mailbox<std::monostate> wake_;
     std::vector<GuardedPort*> ports_;
-    std::optional<std::uint64_t> spared_below_;  ///< see cut_down(); none: the last check found memory within its limit
+    std::optional<Clock::time_point> cut_at_;  ///< the last time that memory was above its limit
+    bool has_too_much_ = false;                ///< at the last check
     bool stop_ = false;
     std::thread thread_;  ///< last, because it uses all the others
 };

@@ -1,30 +1,14 @@
 #include "ring/transport/guard/guarded_port.hpp"
 
-#include <linux/sockios.h>
-#include <linux/tcp.h>
-#include <netinet/in.h>
-#include <sys/ioctl.h>
-#include <sys/socket.h>
-
-#include <algorithm>
-
 namespace anel {
-namespace {
 
-/// More than the size of a handshake. libzmq reads that itself, so it always looks like unread data.
-constexpr std::uint64_t handshake_bytes_max = 1024;
-
-}  // namespace
-
-GuardedPort::GuardedPort(Guard& guard, zmq::context_t& context, zmq::socket_t& of, std::size_t connections_max,
-                         std::atomic<std::uint64_t>* open)
+GuardedPort::GuardedPort(Guard& guard, zmq::context_t& context, Socket& of, const Endpoint& at,
+                         std::size_t connections_max, std::atomic<std::uint64_t>* open)
     : guard_{guard},
-      whole_limit_{connections_max},
       connections_max_{connections_max},
       open_{open},
-      port_{bound_port(of)},
-      encrypted_{of.get(zmq::sockopt::mechanism) == ZMQ_CURVE},
-      monitor_{context, of} {
+      monitor_{context, of.raw()},
+      port_{listen_at(of, at)} {
     const auto lock = guard_.pause();
     guard_.ports_.push_back(this);
 }
@@ -32,6 +16,8 @@ GuardedPort::GuardedPort(Guard& guard, zmq::context_t& context, zmq::socket_t& o
 GuardedPort::~GuardedPort() {
     const auto lock = guard_.pause();
     std::erase(guard_.ports_, this);
+    for (const auto& [descriptor, known] : connections_) guard_.has_spoken(descriptor) = false;
+    if (open_ != nullptr) *open_ -= connections_.size();
 }
 
 void GuardedPort::follow(int descriptor, std::function<void()> ended) {
@@ -59,15 +45,15 @@ void GuardedPort::note_events() {
 
 void GuardedPort::opened(int descriptor) {
     closed(descriptor);  // if the end of the last connection with this descriptor was not reported
-    Known known{++last_serial_, guard_.read_of(descriptor).bytes, peer_address(descriptor)};
-    known.host = std::hash<std::string>{}(known.address);
-    hosts_.add(known, connections_max_);
-    if (encrypted_) silent_.emplace(known.serial, descriptor);
-    connections_.emplace(descriptor, std::move(known));
+    connections_.emplace(descriptor, Known{++last_serial_, peer_address(descriptor)});
+    silent_.emplace(last_serial_, descriptor);
     if (open_ != nullptr) ++*open_;
-    if (++uncut_ <= connections_max_) return;
+    if (++uncut_ <= (is_public() ? guard_.connections_allowed(connections_max_) : connections_max_)) return;
+    while (silent_.size() > 1 && guard_.has_spoken(silent_.begin()->second)) silent_.erase(silent_.begin());
+    const int oldest = silent_.begin()->second;
+    give_up(connections_.at(oldest));
+    cut_connection(oldest, port_);
     ++guard_.refused_;
-    cut(choose_victim(descriptor));
 }
 
 void GuardedPort::closed(int descriptor) {
@@ -79,88 +65,25 @@ void GuardedPort::closed(int descriptor) {
         guard_.refusals().add(&RefusalCounters::bad_handshakes, gone.mapped().address,
                               "it has the wrong kind of security for the port, or the key of another ring");
     }
-    if (!gone.mapped().cut) forget(gone.mapped());
+    if (!gone.mapped().cut) give_up(gone.mapped());
+    guard_.has_spoken(descriptor) = false;
     if (open_ != nullptr) --*open_;
 }
 
-int GuardedPort::choose_victim(int newcomer) {
-    const auto has_spoken = [this](int descriptor) { return bytes_read(descriptor, connections_.at(descriptor)) > 0; };
-    while (!silent_.empty() && has_spoken(silent_.begin()->second)) silent_.erase(silent_.begin());
-    const int usual = silent_.empty() ? newcomer : silent_.begin()->second;
-    for (const auto* tally : {&keys_, &hosts_}) {
-        const auto crowd = tally->counts.find(tally->crowd);
-        if (crowd == tally->counts.end() || crowd->second <= connections_max_ / 2) continue;
-        const auto in_crowd = [&](const Known& known) { return !known.cut && known.*tally->owner_of == tally->crowd; };
-        if (in_crowd(connections_.at(usual))) return usual;
-        return std::find_if(connections_.rbegin(), connections_.rend(),
-                            [&](const auto& one) { return one.first != followed_ && in_crowd(one.second); })
-            ->first;
+std::size_t GuardedPort::cut_all() {
+    const auto count = uncut_;
+    for (auto& [descriptor, known] : connections_) {
+        if (known.cut) continue;
+        give_up(known);
+        reset_connection(descriptor, port_);
     }
-    return usual;
+    return count;
 }
 
-void GuardedPort::cut(int descriptor) {
-    auto& known = connections_.at(descriptor);
+void GuardedPort::give_up(Known& known) {
     known.cut = true;
-    forget(known);
-    cut_connection(descriptor, port_);
-}
-
-void GuardedPort::forget(const Known& known) {
     --uncut_;
     silent_.erase(known.serial);
-    keys_.remove(known);
-    hosts_.remove(known);
-}
-
-void GuardedPort::Tally::add(const Known& known, std::size_t limit) {
-    if (known.*owner_of != 0 && ++counts[known.*owner_of] > limit / 2) crowd = known.*owner_of;
-}
-
-void GuardedPort::Tally::remove(const Known& known) {
-    const auto found = counts.find(known.*owner_of);
-    if (found != counts.end() && --found->second == 0) counts.erase(found);
-}
-
-/// A key may seem to change: the node can still read requests of the connection that had this descriptor before.
-void GuardedPort::note_keys() {
-    if (!encrypted_ || open_ == nullptr) return;
-    for (auto& [descriptor, known] : connections_) {
-        if (known.cut || bytes_read(descriptor, known) == 0) continue;
-        const std::size_t key = guard_.read_of(descriptor).key;
-        if (key == known.key) continue;
-        keys_.remove(known);
-        known.key = key;
-        keys_.add(known, connections_max_);
-    }
-}
-
-void GuardedPort::note_heartbeats() {
-    for (auto& [descriptor, known] : connections_) known.heartbeats.note(waiting(descriptor, known));
-}
-
-void GuardedPort::add_loads(std::vector<Load>& loads) {
-    if (!may_take_memory()) return;
-    for (const auto& [descriptor, known] : connections_) {
-        const auto bytes = known.cut ? 0 : waiting(descriptor, known);
-        if (bytes > handshake_bytes_max) loads.push_back({this, descriptor, bytes, known.heartbeats.rest_of(bytes)});
-    }
-}
-
-std::uint64_t GuardedPort::bytes_read(int descriptor, const Known& known) const {
-    return guard_.read_of(descriptor).bytes - known.read_before;
-}
-
-/// What has come over this connection and was not read, and what the peer has not read of our answers.
-std::uint64_t GuardedPort::waiting(int descriptor, const Known& known) const {
-    tcp_info info{};
-    socklen_t length = sizeof info;
-    if (getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &length) != 0) return 0;
-    const auto read = bytes_read(descriptor, known);
-    const std::uint64_t received = info.tcpi_bytes_received;
-    int unsent = 0;
-    if (ioctl(descriptor, SIOCOUTQ, &unsent) != 0) unsent = 0;
-    return (received > read ? received - read : 0) + static_cast<std::uint64_t>(std::max(unsent, 0));
 }
 
 }  // namespace anel

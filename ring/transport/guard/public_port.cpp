@@ -15,8 +15,7 @@ PublicPort::PublicPort(zmq::context_t& context, const Endpoint& at, const Option
     : options_{options},
       has_keys_{own.has_value()},
       socket_{open_socket(context, options.kind, options.frame_bytes_max, {}, {own.value_or(KeyPair{}), {}})},
-      port_{listen_at(socket_, at)},
-      guarded_{options.guard, context, socket_.raw(), options.connections_max, &options.connections} {}
+      guarded_{options.guard, context, socket_, at, options.connections_max, &options.connections} {}
 
 const KnownClient* PublicPort::client_of(const std::string& key) const {
     const auto client = keys_.clients.find(key);
@@ -26,11 +25,9 @@ const KnownClient* PublicPort::client_of(const std::string& key) const {
 
 void PublicPort::clients_are(const ClientKeys& keys) {
     keys_ = keys;
-    // Those without a key must not use up the descriptors of those that have one.
-    if (!has_keys_) guarded_.limit_connections(keys.needed ? limits::strangers_part : 1);
     std::erase_if(speakers_, [this](const auto& one) {
         if (client_of(one.second) != nullptr) return false;
-        cut_connection(one.first, port_);
+        cut_connection(one.first, port());
         return true;
     });
 }
@@ -45,11 +42,11 @@ std::optional<PublicPort::Message> PublicPort::receive() {
         auto received = receive_from_peer(socket_, options_.frame_bytes_max, has_keys_);
         if (!received) break;
         const int descriptor = received->descriptor;
-        options_.guard.count_read(descriptor, received->wire_bytes, received->key);
+        options_.guard.heard(descriptor);
         const auto* client = client_of(received->key);
         if (has_keys_ && client == nullptr) {  // its key was removed since it connected
             refusals().add(&RefusalCounters::unknown_key, peer_address(descriptor), "the key was removed or changed");
-            cut_connection(descriptor, port_);
+            cut_connection(descriptor, port());
             continue;
         }
         if (has_keys_) speakers_[descriptor] = received->key;

@@ -36,7 +36,7 @@ public:
     void clients_are(const ClientKeys& keys);
     [[nodiscard]] bool keys_needed() const { return keys_.needed; }
     [[nodiscard]] bool has_keys() const { return has_keys_; }
-    [[nodiscard]] std::uint16_t port() const { return port_; }
+    [[nodiscard]] std::uint16_t port() const { return guarded_.port(); }
 
     /// Begins a turn.
     void watch(PollSet& set);
@@ -58,7 +58,6 @@ private:
     Options options_;
     bool has_keys_;
     Socket socket_;
-    std::uint16_t port_;
     GuardedPort guarded_;  ///< destroyed before the socket
     ClientKeys keys_;
     std::map<int, std::string> speakers_;  ///< the key of the last sender, by the descriptor of the connection
