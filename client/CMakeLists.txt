@@ -1,6 +1,6 @@
 # The client library; it depends only on common.
 add_library(anel_client STATIC
-  client.cpp dealer.cpp feed_source.cpp key.cpp link.cpp options.cpp reader.cpp resolver.cpp shell.cpp
+  client.cpp dealer.cpp feed_source.cpp greeting.cpp key.cpp link.cpp options.cpp reader.cpp resolver.cpp shell.cpp
   outbox/outbox_file.cpp outbox/outbox_records.cpp
   session/batch.cpp session/session.cpp session/session_link.cpp session/session_replies.cpp)
 add_library(anel::client ALIAS anel_client)

@@ -2,7 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <atomic>
+#include <cerrno>
 #include <cstring>
+
+#include "client/greeting.hpp"
 
 namespace anel::client {
 namespace {
@@ -15,6 +19,7 @@ constexpr int events = ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED | 
 
 void Dealer::open(const std::string& endpoint, const std::function<void(zmq::socket_t&)>& prepare) {
     close();
+    endpoint_ = endpoint;
     socket_ = zmq::socket_t{context_, zmq::socket_type::dealer};
     socket_.set(zmq::sockopt::linger, 0);
     socket_.set(zmq::sockopt::ipv6, endpoint.find('[') != std::string::npos);
@@ -24,7 +29,8 @@ void Dealer::open(const std::string& endpoint, const std::function<void(zmq::soc
         socket_.set(zmq::sockopt::curve_secretkey, key_->secret_key);
     }
     prepare(socket_);
-    const auto where = fmt::format("inproc://anel-monitor-{}-{}", static_cast<const void*>(this), ++opened_);
+    static std::atomic<std::uint64_t> opened{0};  // libzmq frees the name of a closed socket only a moment later
+    const auto where = fmt::format("inproc://anel-monitor-{}", ++opened);
     if (zmq_socket_monitor(socket_.handle(), where.c_str(), events) != 0) throw zmq::error_t{};
     monitor_ = zmq::socket_t{context_, zmq::socket_type::pair};
     monitor_.set(zmq::sockopt::linger, 0);
@@ -44,27 +50,33 @@ std::optional<Dealer::Event> Dealer::next_event() {
         zmq::message_t address;
         (void)monitor_.recv(address, zmq::recv_flags::dontwait);
         std::uint16_t event = 0;
-        if (head.size() < sizeof event) continue;
+        std::int32_t value = 0;
+        if (head.size() < sizeof event + sizeof value) continue;
         std::memcpy(&event, head.data(), sizeof event);
+        std::memcpy(&value, head.data<char>() + sizeof event, sizeof value);
         if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) return Connected{};
-        return Gone{why_gone(event)};
+        return why_gone(event, value);
     }
     return std::nullopt;
 }
 
-std::string Dealer::why_gone(int event) const {
-    switch (event) {
-        case ZMQ_EVENT_DISCONNECTED: return "the connection dropped";
-        case ZMQ_EVENT_CLOSED:
-        case ZMQ_EVENT_CONNECT_RETRIED:
-            return key_ ? "the connection was refused at the port for clients with keys, which is 1000 higher"
-                        : "the connection was refused";
-        case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH: return "the node does not let this key in";
-        case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL:
-            if (key_) return "the node ended the handshake: it does not know this key, or the key is for another ring";
-            [[fallthrough]];
-        default: return "the handshake failed; is this a client port of a node?";
+Dealer::Gone Dealer::why_gone(int event, int value) const {
+    if (event == ZMQ_EVENT_DISCONNECTED) return {"the connection dropped"};
+    if (event == ZMQ_EVENT_CLOSED || event == ZMQ_EVENT_CONNECT_RETRIED) return {"the connection was refused"};
+    if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) return {"the node does not let this key in", Gone::handshake};
+    const bool no_detail = event == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL;
+    const bool node_ended_it = no_detail && (value == EPIPE || value == ECONNRESET);
+    const bool mismatch = !no_detail && value == ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH;
+    if (mismatch || (node_ended_it && greets_with_curve(endpoint_) == !key_)) {
+        return {key_ ? "this ring has no keys: connect without one"
+                     : "this ring needs a key: pass the file that anel key new makes (--key, ANEL_KEY)",
+                Gone::wrong_way};
     }
+    if (no_detail && key_)
+        return {"the node ended the handshake: it has too many connections, or the key is for another ring",
+                Gone::handshake};
+    return {"the handshake failed: the node has too many connections, or this is not its port for clients",
+            Gone::handshake};
 }
 
 }  // namespace anel::client

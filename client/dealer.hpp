@@ -16,7 +16,7 @@ namespace anel::client {
 /// because libzmq looks names up on its I/O thread each time it reconnects.
 class Dealer {
 public:
-    /// @param key  with a key, all connections are encrypted and must go to encrypted() addresses
+    /// @param key  with a key, all connections are encrypted
     explicit Dealer(zmq::context_t& context, std::optional<Key> key = std::nullopt)
         : context_{context}, key_{std::move(key)} {}
     ~Dealer() { close(); }
@@ -37,19 +37,24 @@ public:
     /// The connection is gone, or cannot be made.
     struct Gone {
         std::string why;
+        enum Kind {
+            connection,  ///< it could not be made, or has dropped
+            handshake,   ///< it was made, and the node did not let this client in
+            wrong_way,   ///< the same, because the ring needs a key and there is none, or the other way round
+        } kind = connection;
     };
     using Event = std::variant<Connected, Gone>;
     /// The next event, if one is waiting.
     [[nodiscard]] std::optional<Event> next_event();
 
 private:
-    [[nodiscard]] std::string why_gone(int event) const;
+    [[nodiscard]] Gone why_gone(int event, int value) const;
 
     zmq::context_t& context_;
     std::optional<Key> key_;
+    std::string endpoint_;
     zmq::socket_t socket_;
     zmq::socket_t monitor_;
-    std::uint64_t opened_ = 0;
 };
 
 }  // namespace anel::client

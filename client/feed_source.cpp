@@ -61,10 +61,7 @@ Result<std::unique_ptr<FeedSource>> FeedSource::open(const std::vector<std::stri
 }
 
 FeedSource::FeedSource(std::vector<Endpoint> addresses, std::optional<Key> key)
-    : addresses_{std::move(addresses)},
-      has_key_{key.has_value()},
-      dealer_{context_, std::move(key)},
-      patience_{feed_patience_min} {}
+    : addresses_{std::move(addresses)}, dealer_{context_, std::move(key)}, patience_{feed_patience_min} {}
 
 ReadResult<std::optional<Extent>> FeedSource::find(const Search& search, std::chrono::milliseconds wait) {
     const auto answer = ANEL_TRY(ask(search, wait));
@@ -132,7 +129,7 @@ ReadResult<std::optional<FeedAnswer>> FeedSource::ask_node(const FeedRequest& re
 }
 
 ReadResult<bool> FeedSource::connect() {
-    const auto endpoint = resolver_.endpoint_of(has_key_ ? ANEL_TRY(encrypted(addresses_[at_])) : addresses_[at_]);
+    const auto endpoint = resolver_.endpoint_of(addresses_[at_]);
     if (!endpoint) return false;
     asked_.reset();
     dealer_.open(ANEL_TRY(*endpoint), set_reader_heartbeats);

@@ -35,7 +35,6 @@ private:
     void leave_node();
 
     std::vector<Endpoint> addresses_;
-    bool has_key_;
     zmq::context_t context_{1};
     Dealer dealer_;
     Resolver resolver_{nullptr};

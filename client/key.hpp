@@ -1,5 +1,4 @@
-// The key of a client. A client with a key connects to the encrypted ports of the nodes (docs/PROTOCOL.md, section
-// 1.3).
+// The key of a client, with which it encrypts its connections (docs/PROTOCOL.md, section 1.3).
 #pragma once
 
 #include <filesystem>

@@ -93,7 +93,8 @@ std::optional<Input> Link::wait_for_reply(std::chrono::milliseconds at_most) {
 std::optional<Input> Link::next_event() {
     const auto event = dealer_.next_event();
     if (!event) return std::nullopt;
-    if (const auto* gone = std::get_if<Dealer::Gone>(&*event)) return Disconnected{gone->why};
+    if (const auto* gone = std::get_if<Dealer::Gone>(&*event))
+        return Disconnected{gone->why, gone->kind == Dealer::Gone::wrong_way};
     return Connected{};
 }
 

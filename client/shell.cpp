@@ -344,8 +344,7 @@ void Client::Shell::perform(const Action& action) {
     std::visit(
         Overloaded{
             [&](const OpenLink& open) {
-                auto address = parse_address(open.node);
-                if (address && options_.key_file) address = encrypted(*address);
+                const auto address = parse_address(open.node);
                 if (address) {
                     target_node_ = *address;
                     heartbeat_timeout_ = open.heartbeat_timeout;

@@ -19,9 +19,6 @@
 
 namespace anel {
 
-/// A node's encrypted client port is this much higher than its plain one. The same holds for its feed port.
-inline constexpr std::uint16_t encrypted_port_distance = 1000;
-
 /// Keys are in Z85: 40 characters for 32 bytes.
 struct Certificate {
     std::string public_key{};

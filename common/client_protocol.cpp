@@ -31,7 +31,6 @@ constexpr std::array reject_names{
     RejectName{RejectCode::too_many_sessions, "too_many_sessions", false},
     RejectName{RejectCode::shutting_down, "shutting_down", false},
     RejectName{RejectCode::disk_full, "disk_full", false},
-    RejectName{RejectCode::key_needed, "key_needed", false},
     RejectName{RejectCode::ledger_away, "ledger_away", false},
     RejectName{RejectCode::busy, "busy", false},
 };

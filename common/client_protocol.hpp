@@ -138,7 +138,6 @@ enum class RejectCode {
     too_many_sessions,
     shutting_down,
     disk_full,
-    key_needed,   ///< this ring serves only clients with a key
     ledger_away,  ///< the servers that keep the ledger of a ring on several machines do not answer
     busy,         ///< for plain text only. A push is answered by a Busy, which says when to try again
 };

@@ -6,9 +6,6 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <limits>
-
-#include "common/certificate.hpp"
 
 namespace anel {
 namespace {
@@ -48,16 +45,6 @@ std::string to_text(const Endpoint& endpoint) {
 
 std::string tcp_address(const std::string& numeric_host, std::uint16_t port) {
     return "tcp://" + to_text(Endpoint{numeric_host, port});
-}
-
-Result<Endpoint> encrypted(const Endpoint& plain) {
-    constexpr unsigned highest = std::numeric_limits<std::uint16_t>::max() - encrypted_port_distance;
-    if (plain.port <= highest) {
-        return Endpoint{plain.host, static_cast<std::uint16_t>(plain.port + encrypted_port_distance)};
-    }
-    return failure(ErrorCode::bad_configuration,
-                   fmt::format("port {}: the port for clients with keys is {} higher, so it must be at most {}",
-                               plain.port, encrypted_port_distance, highest));
 }
 
 bool is_numeric_host(const std::string& host) { return numeric_address(host, AI_NUMERICHOST).has_value(); }

@@ -18,9 +18,6 @@ struct Endpoint {
 [[nodiscard]] std::string to_text(const Endpoint& endpoint);
 /// `tcp://1.2.3.4:5` or `tcp://[::1]:5`, the form that ZeroMQ takes.
 [[nodiscard]] std::string tcp_address(const std::string& numeric_host, std::uint16_t port);
-/// Where clients with keys are served, if those without one are served at `plain`. Fails with `bad_configuration` if
-/// that port would be above 65535.
-[[nodiscard]] Result<Endpoint> encrypted(const Endpoint& plain);
 
 [[nodiscard]] bool is_numeric_host(const std::string& host);
 [[nodiscard]] bool is_ipv6(const std::string& numeric_host);

@@ -197,7 +197,9 @@ Result<Ending> run(Settings settings) {
 
     const auto key = ANEL_TRY(new_key_pair());
     zmq::context_t context{socket_threads};
-    const auto options = transport_options(settings, process.incarnation, key, *own_host);
+    ClientFolder clients{settings.data};
+    auto options = transport_options(settings, process.incarnation, key, *own_host);
+    options.client_keys = clients.read();
     const auto transport = ANEL_TRY(Transport::open(context, options));
 
     Mailbox<ReportRequest> report_requests;
@@ -205,14 +207,13 @@ Result<Ending> run(Settings settings) {
     if (settings.http_port != 0) ANEL_TRY(page.start(transport->refusals()));
     const auto history = ANEL_TRY(ledger->read(Round{}));
     until_loop.reset();
-    ClientFolder clients{settings.data};
     std::unique_ptr<OutputFeed> output_feed;
     if (settings.feed_port != 0) {
         output_feed = ANEL_TRY(OutputFeed::start(context, {.folder = settings.data,
                                                            .at = {options.bind_host, settings.feed_port},
                                                            .now = steady_now,
                                                            .connections = settings.connections / readers_part,
-                                                           .keys_needed = clients.read().needed,
+                                                           .keys = clients.read(),
                                                            .figures = feed_figures,
                                                            .guard = transport->guard()}));
     }
@@ -226,7 +227,7 @@ Result<Ending> run(Settings settings) {
     std::optional<LedgerThread> ledger_thread;
     if (settings.node.remote_ledger) ledger_thread.emplace(*ledger, answers);
     const auto tell_feed = [&](const ClientKeys& keys) {
-        return output_feed ? output_feed->clients_are(keys) : Result<void>{};
+        if (output_feed) output_feed->clients_are(keys);
     };
     Daemon daemon{{.node = node,
                    .ledger = *ledger,

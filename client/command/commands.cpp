@@ -27,8 +27,7 @@ void add_nodes_option(Command& command, std::string& nodes) {
 }
 
 void add_key_option(Command& command, std::string& key_file) {
-    command.add("--key", &key_file, "This client's key file from anel key new; the addresses stay the same", "FILE")
-        .variable = "ANEL_KEY";
+    command.add("--key", &key_file, "This client's key file from anel key new", "FILE").variable = "ANEL_KEY";
 }
 
 std::string default_data_folder() {

@@ -8,14 +8,11 @@
 #include <cstring>
 
 #include "client/command/commands.hpp"
-#include "client/command/listening.hpp"
 #include "client/command/print_json.hpp"
 #include "common/try.hpp"
 #include "ring/core/sessions.hpp"
 #include "ring/keys/key_files.hpp"
 #include "ring/keys/key_pair.hpp"
-#include "ring/ledger/register_files.hpp"
-#include "ring/transport/address.hpp"
 
 namespace anel::command {
 namespace {
@@ -62,27 +59,10 @@ Result<void> write_for_client(FileSystem& files, const std::string& path, Certif
     return write_all(files, file.get(), {as_bytes(text_of(certificate))}, 0, "key.client", path);
 }
 
-/// The first key locks everybody out of a node that cannot open its port for keys. This can see only nodes of its own
-/// machine, or container.
-Result<void> check_ports_for_keys(const Folders& folders) {
-    // After an earlier key, the nodes themselves may have these ports.
-    if (ANEL_TRY(is_named(folders.anel.get(), server_secret))) return {};
-    for (const auto& [node, at] : RegisterFiles::living_in(folders.path)) {
-        const auto port = encrypted(parse_endpoint(at.clients).value_or(Endpoint{}));
-        if (!port || listening_problem(port->host, port->port) != std::strerror(EADDRINUSE)) continue;
-        return refusal(
-            fmt::format("node {} could serve nobody, because its port for clients with keys, {}, is in use: free "
-                        "it (ss -ltnp shows which program has it), or give the node another PORT",
-                        node.value, to_text(*port)));
-    }
-    return {};
-}
-
 Result<int> make_key(FileSystem& files, const KeyOptions& options) {
     const auto certificate = ANEL_TRY(make_certificate(options));
     auto folders = ANEL_TRY(open_data_folder(options.data, std::nullopt));
     folders.anel = ANEL_TRY(make_key_folder(files, folders, folders.data.get(), ledger_folder));
-    ANEL_TRY(check_ports_for_keys(folders));
     const auto fresh = ANEL_TRY(new_key_pair());
     const auto server = ANEL_TRY(server_certificate(files, folders, {fresh.shown, fresh.secret, {}}));
     const auto others = ANEL_TRY(client_files(folders));

@@ -31,7 +31,7 @@ int run(const RotateOptions& options) {
         return exit_success;
     }
     const auto why = (*started)->trouble();
-    if (why.starts_with(name_of(RejectCode::wrong_name)) || why.starts_with(name_of(RejectCode::key_needed))) {
+    if (why.starts_with(name_of(RejectCode::wrong_name)) || why.find("needs a key") != why.npos) {
         return fail("rotate",
                     fmt::format("{}. Rotating needs a key for the client ids {}*: make one with anel key new rotate, "
                                 "and pass it with --key",

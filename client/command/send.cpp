@@ -250,7 +250,6 @@ void print_advice(const SendOptions& options, const Client& client, const Tally:
     advise(any_begins_with("disk_full"), "make room on the disk of the data folder; the ring resumes by itself");
     advise(any_begins_with("ledger_away"), "check the servers in ANEL_LEDGER; the ring resumes by itself");
     advise(any_begins_with("wrong_name"), "leave --id out, or use one that the key allows; anel key list shows them");
-    advise(any_begins_with("key_needed"), "pass your key with --key; anel key new makes one");
     advise(any_begins_with("busy"),
            "the ring is overloaded, or your key has a rate limit; try again with a longer --retry-for");
     advise(!result.unknown.empty(),

@@ -42,6 +42,7 @@ struct LookedUp {};    ///< its address is known, and the link is being made
 struct Connected {};   ///< the link of the last OpenLink works
 struct Disconnected {  ///< the link dropped, was refused, or could not be made
     std::string why;
+    bool wrong_way = false;  ///< the ring needs a key and this client has none, or the other way round
 };
 struct Replied {
     ClientReply reply;

@@ -198,7 +198,9 @@ void Session::on(const Connected&, Instant now, Actions& actions) {
 }
 
 void Session::on(const Disconnected& input, Instant now, Actions& actions) {
-    if (state_ != LinkState::waiting) lose_link(input.why, now, actions);
+    if (state_ == LinkState::waiting) return;
+    if (input.wrong_way) leave_node({"handshake", input.why}, now, actions);
+    else lose_link(input.why, now, actions);
 }
 
 void Session::on(const LeaveRequested&, Instant now, Actions& actions) {

@@ -223,7 +223,6 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
         case RejectCode::too_many_sessions:
         case RejectCode::shutting_down:
         case RejectCode::disk_full:
-        case RejectCode::key_needed:
         case RejectCode::ledger_away: leave_node(refusal_of(reject), now, actions); return;
     }
 }

@@ -78,7 +78,6 @@ enum class ReadFault {
     unreachable,       ///< no node answers
     too_many_readers,  ///< too many readers wait at this node, or it has no room for the answer
     shutting_down,     ///< this node is shutting down
-    key_needed,        ///< readers of this ring need a key
 };
 [[nodiscard]] std::string_view name_of(ReadFault fault);
 [[nodiscard]] std::optional<ReadFault> read_fault_named(std::string_view name);

@@ -24,7 +24,6 @@ struct Connection {
     /// the answer. A REQ socket sends an empty frame, and before it a number of the request if it is told to. A proxy
     /// adds one frame for each client behind it.
     std::string envelope;
-    bool has_key = false;  ///< it came over the port for clients with keys
     friend auto operator<=>(const Connection&, const Connection&) = default;
 
     /// Whether the client can be sent a message that it did not ask for. A REQ socket would mistake it for its answer.
@@ -32,8 +31,7 @@ struct Connection {
 
     /// Whether both are the same socket of a client. A REQ socket may give each request another number.
     [[nodiscard]] bool same_socket(const Connection& other) const {
-        return routing_id == other.routing_id && has_key == other.has_key &&
-               (envelope == other.envelope || route() == other.route());
+        return routing_id == other.routing_id && (envelope == other.envelope || route() == other.route());
     }
 
 private:

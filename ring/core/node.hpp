@@ -29,7 +29,7 @@ enum class Readiness {
     no_room,    ///< the last round found no space, or the last try to form a ring did
     no_sync,    ///< nothing becomes durable, and clients wait for it
     no_ledger,  ///< the servers that keep the ledger of a ring on several machines do not answer
-    no_keys,    ///< clients need keys, and none with a key can be served; only the daemon knows that
+    no_keys,    ///< the port for clients is closed, or no key can be used; only the daemon knows that
     leaving,    ///< it was told to stop
 };
 

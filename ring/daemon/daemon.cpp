@@ -85,13 +85,10 @@ void Daemon::run_cycle() {
 void Daemon::reload_keys() {
     const auto keys = parts_.read_keys();
     const auto for_clients = parts_.transport.clients_are(keys);
-    serves_keys_ = !keys.needed || (for_clients && parts_.transport.has_key_port() && !keys.clients.empty());
-    std::string trouble;
-    for (const auto& told : {for_clients, parts_.tell_feed(keys)}) {
-        if (!told) trouble += (trouble.empty() ? "" : "; ") + told.error().text;
-    }
-    if (!trouble.empty() && trouble != keys_trouble_)
-        spdlog::error("clients with keys cannot be served here: {}", trouble);
+    parts_.tell_feed(keys);
+    serves_keys_ = for_clients && (!keys.needed || !keys.clients.empty());
+    const auto trouble = for_clients ? "" : for_clients.error().text;
+    if (!trouble.empty() && trouble != keys_trouble_) spdlog::error("clients cannot be served here: {}", trouble);
     keys_trouble_ = trouble;
     const bool is_open = parts_.transport.is_open();
     if (is_open && !was_open_) {
@@ -116,9 +113,7 @@ bool Daemon::tell_nodes(const Connection& client) {
 }
 
 void Daemon::tell_clients() {
-    const bool all = !parts_.transport.keys_needed();
-    std::erase_if(listeners_,
-                  [&](const Connection& client) { return !(all || client.has_key) || !tell_nodes(client); });
+    std::erase_if(listeners_, [&](const Connection& client) { return !tell_nodes(client); });
     listeners_max_ = 2 * listeners_.size() + 1024;
 }
 

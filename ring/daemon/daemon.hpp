@@ -46,7 +46,7 @@ public:
         Transport& transport;
         int keys_descriptor;                    ///< readable when the keys of clients may have changed
         std::function<ClientKeys()> read_keys;  ///< which clients have keys now
-        std::function<Result<void>(const ClientKeys&)> tell_feed;
+        std::function<void(const ClientKeys&)> tell_feed;
         BidStore& bids;
         Signals& signals;
         Mailbox<Result<Input>>& answers;  ///< of the ledger that come later, for example that rounds are durable
@@ -77,7 +77,7 @@ private:
     /// Whether a message comes from anything but a living node of this folder.
     [[nodiscard]] bool is_from_stranger(const Input& input);
     void read_register();
-    /// Reads which clients have keys, and listens for them if there are any.
+    /// Reads which clients have keys, and tells the ports.
     void reload_keys();
     [[nodiscard]] LivingNodes sign_on_and_read();
     /// @return false: the client is gone, or does not read
@@ -119,8 +119,8 @@ private:
     Texts texts_;
     Observer observer_;
     std::optional<Instant> reload_keys_at_;  ///< when to read the keys again, after an error or without a watch
-    std::string keys_trouble_;               ///< why a port for keys could not be opened the last time
-    bool serves_keys_ = true;                ///< a client with a key can push here, or none needs one
+    std::string keys_trouble_;               ///< why the port for clients is closed; empty: it is open
+    bool serves_keys_ = true;                ///< that port is open, and some client may use it
     bool was_open_ = false;                  ///< when the keys were last read
     std::vector<Connection> status_asked_;
     std::set<Connection> listeners_;  ///< clients that are told when the list of living nodes changes

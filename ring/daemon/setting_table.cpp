@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "common/certificate.hpp"
 #include "common/lines.hpp"
 #include "ring/daemon/settings.hpp"
 #include "ring/replicated/engine.hpp"
@@ -17,7 +16,6 @@ constexpr std::uint64_t kib = 1024;
 constexpr std::uint64_t mib = 1024 * kib;
 constexpr std::uint64_t gib = 1024 * mib;
 constexpr std::uint64_t port_max = 65'535;
-constexpr std::uint64_t plain_port_max = port_max - encrypted_port_distance;  ///< leaves room for the port for keys
 
 template <class Number>
 bool set_number(string_view text, Number& number) {
@@ -176,7 +174,7 @@ const std::vector<Setting>& setting_table() {
             "this node's number in the ring; by default the lowest one that no living node has",
             [](Settings& settings, std::uint64_t id) { settings.id = NodeId{id}; },
             [](const Settings& settings) { return settings.id ? std::to_string(settings.id->value) : std::string{}; }),
-        number({"port", "PORT"}, {1, plain_port_max}, at(&S::port),
+        number({"port", "PORT"}, {1, port_max}, at(&S::port),
                "port that clients connect to; by default the first free one from 5000 on"),
         number({"cluster_port", "CLUSTER_PORT"}, {1, port_max}, at(&S::cluster_port),
                "port that other nodes connect to; by default any free one"),
@@ -197,7 +195,7 @@ const std::vector<Setting>& setting_table() {
                "port for status page, metrics and health over HTTP; 0: off"),
         address({"http_bind", "ANEL_HTTP_BIND"}, &S::http_bind,
                 "address to listen on for HTTP; for access from other machines set another one, or *"),
-        number({"feed_port", "ANEL_FEED_PORT"}, {0, plain_port_max}, at(&S::feed_port),
+        number({"feed_port", "ANEL_FEED_PORT"}, {0, port_max}, at(&S::feed_port),
                "port for readers of the durable output; 0: off"),
         {"link_ports", "ANEL_LINK_PORTS", "first-last, ports from 1 to 65535, or 0: any free one",
          "ports for the connections between neighbours in the ring", set_link_ports, show_link_ports},

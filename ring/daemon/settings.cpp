@@ -10,7 +10,6 @@
 #include <fstream>
 #include <sstream>
 
-#include "common/certificate.hpp"
 #include "common/lines.hpp"
 #include "common/try.hpp"
 #include "ring/replicated/engine_address.hpp"
@@ -63,39 +62,14 @@ Result<void> check_sizes(const Settings& settings) {
                              settings.memory_bytes, 48 * client.message_bytes));
 }
 
-/// Ports that a node needs for one purpose. If the first one is 0, there are none.
-struct PortUse {
-    const char* name;
-    unsigned first;
-    unsigned last = first;
-};
-
-Result<void> check_free(const PortUse& use, const std::vector<PortUse>& taken) {
-    const auto text = [](const PortUse& one) {
-        return one.first == one.last ? std::to_string(one.first) : fmt::format("{}-{}", one.first, one.last);
-    };
-    for (const auto& other : taken) {
-        if (use.first == 0 || use.last < other.first || other.last < use.first) continue;
-        return wrong(fmt::format("{} = {}: the node needs {} for {}; allowed: any other port", use.name, text(use),
-                                 text(other), other.name));
-    }
-    return {};
-}
-
-/// Refuses a port that the node would need twice. The ports for keys count even while nobody has a key: otherwise the
-/// first key would lock everybody out.
 Result<void> check_ports(const Settings& settings) {
-    constexpr unsigned above = encrypted_port_distance;
-    const auto clients = settings.port == 0 ? usual_client_ports : PortRange{settings.port, settings.port};
-    std::vector<PortUse> taken{{"clients with keys (1000 above port)", clients.first + above, clients.last + above}};
-    if (settings.feed_port != 0)
-        taken.push_back({"readers with keys (1000 above feed_port)", settings.feed_port + above});
-    // Links skip the ports that the node has open, so they need to keep away only from these two.
-    ANEL_TRY(check_free({"link_ports", settings.link_ports.first, settings.link_ports.last}, taken));
-    for (const auto& use : {PortUse{"port", settings.port}, PortUse{"cluster_port", settings.cluster_port},
-                            PortUse{"http_port", settings.http_port}, PortUse{"feed_port", settings.feed_port}}) {
-        ANEL_TRY(check_free(use, taken));
-        taken.push_back(use);
+    std::map<std::uint16_t, const char*> taken;
+    for (const auto& [name, port] :
+         {std::pair{"port", settings.port}, std::pair{"cluster_port", settings.cluster_port},
+          std::pair{"http_port", settings.http_port}, std::pair{"feed_port", settings.feed_port}}) {
+        if (port == 0 || taken.emplace(port, name).second) continue;
+        return wrong(
+            fmt::format("{0} = {1}: the node needs {1} for {2}; allowed: any other port", name, port, taken[port]));
     }
     return {};
 }

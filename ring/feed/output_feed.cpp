@@ -1,6 +1,7 @@
 #include "ring/feed/output_feed.hpp"
 
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 #include <sys/inotify.h>
 
 #include <algorithm>
@@ -23,8 +24,7 @@ using std::chrono::milliseconds;
 /// While a round waits for its sync, that time doubles with each look, up to this.
 constexpr milliseconds look_slowly{80};
 constexpr milliseconds close_linger{200};
-
-ReadError key_needed() { return {ReadFault::key_needed, "readers of this ring need a key: anel key new makes one"}; }
+constexpr std::chrono::seconds open_again_after{1};
 
 /// Ends a portion with the message that reaches `bytes` of text.
 void shorten(Portion& portion, std::size_t bytes) {
@@ -52,62 +52,36 @@ Blob counted(Bytes bytes, BytesInFlight& in_flight) {
     return Blob{owner, BytesView{*owner}};
 }
 
-Result<std::unique_ptr<PublicPort>> open_port(zmq::context_t& context, const Endpoint& at,
-                                              const std::optional<KeyPair>& own, const FeedOptions& options) {
-    try {
-        return std::make_unique<PublicPort>(
-            context, at,
-            PublicPort::Options{SocketKind::feed_port, limits::feed_frame_bytes_max, options.guard, options.connections,
-                                options.figures.connections},
-            own);
-    } catch (const zmq::error_t& error) {
-        return cannot_listen("feed port " + to_text(at), error);
-    }
-}
-
 class Feeder final : public OutputFeed {
 public:
-    Feeder(zmq::context_t& context, std::unique_ptr<PublicPort> port, const FeedOptions& options)
-        : context_{context}, options_{options}, reader_{options.folder}, keys_needed_{options.keys_needed} {
-        ports_.push_back(std::move(port));
-        thread_ = std::thread{[this] { run(); }};
-    }
+    /// Throws zmq::error_t.
+    Feeder(zmq::context_t& context, const FeedOptions& options)
+        : options_{options},
+          reader_{options.folder},
+          port_{context,
+                options.at,
+                {SocketKind::feed_port, limits::feed_frame_bytes_max, options.guard, options.connections,
+                 options.figures.connections},
+                options.keys},
+          thread_{[this] { run(); }} {}
     ~Feeder() override {
         stop_.put({});
         thread_.join();
     }
 
-    Result<void> clients_are(const ClientKeys& keys) override {
-        News news{keys, {}};
-        Result<void> opened;
-        if (keys.own && !listens_for_keys_) {
-            const auto at = encrypted(options_.at);
-            auto port = at ? open_port(context_, *at, keys.own, options_) : tl::unexpected{at.error()};
-            listens_for_keys_ = port.has_value();
-            if (port) news.port = std::move(*port);
-            else opened = tl::unexpected{port.error()};
-        }
-        news_.put(std::move(news));  // even after an error, so that readers without a key are no longer served
-        return opened;
-    }
+    void clients_are(const ClientKeys& keys) override { news_.put(keys); }
 
 private:
-    /// What the feed's thread is told: which clients have keys, and the port for them if it was just opened.
-    struct News {
-        ClientKeys keys;
-        std::unique_ptr<PublicPort> port;
-    };
-
     void run() {
         writes_.add(options_.folder, IN_MODIFY);
         while (wait()) {
-            for (auto& port : ports_) receive_from(*port);
+            receive();
             if (readers_.waiting() > 0 && options_.now() >= look_at_) look();
             answer_due();
             options_.figures.waiting = readers_.waiting();
         }
         refuse(readers_.refuse_all({ReadFault::shutting_down, "this node is leaving: read from another one"}));
-        for (auto& port : ports_) port->finish(close_linger);
+        port_.finish(close_linger);
     }
 
     /// Waits until there is something to do. If no reader waits for output, only a request wakes this thread.
@@ -117,7 +91,7 @@ private:
         bool written = false;
         bool news = false;
         polled_.clear();
-        for (auto& port : ports_) port->watch(polled_);
+        port_.watch(polled_);
         polled_.add(news_.descriptor(), news);
         polled_.add(stop_.descriptor(), stop);
         auto wakeup = readers_.next_wakeup();
@@ -130,24 +104,23 @@ private:
         }
         std::optional<milliseconds> at_most;
         if (wakeup) at_most = std::max(milliseconds{0}, std::chrono::ceil<milliseconds>(*wakeup - options_.now()));
+        if (!trouble_.empty() && !at_most) at_most = open_again_after;
         polled_.wait(at_most);
         if (written) writes_.clear();
-        if (news) take_news();
+        if (news || !trouble_.empty()) take_news();
         return !stop;
     }
 
     void take_news() {
-        for (auto& news : news_.take()) {
-            if (news.port) ports_.push_back(std::move(news.port));
-            for (auto& port : ports_) port->clients_are(news.keys);
-            // Until now nobody had a key, so the waiting readers have none.
-            if (news.keys.needed && !keys_needed_) refuse(readers_.refuse_all(key_needed()));
-            keys_needed_ = news.keys.needed;
-        }
+        for (auto& keys : news_.take()) options_.keys = std::move(keys);
+        const auto open = port_.clients_are(options_.keys);
+        if (!open && open.error().text != trouble_)
+            spdlog::error("readers cannot be served here: {}", open.error().text);
+        trouble_ = open ? "" : open.error().text;
     }
 
-    void receive_from(PublicPort& port) {
-        while (const auto message = port.receive()) {
+    void receive() {
+        while (const auto message = port_.receive()) {
             const auto& [request, client, descriptor] = *message;
             if (!request) {
                 ++options_.figures.malformed;
@@ -155,11 +128,8 @@ private:
             }
             const auto reader =
                 client != nullptr ? Sender::with_key(client->name) : Sender::at(peer_address(descriptor));
-            if (keys_needed_ && client == nullptr) {
-                options_.guard.refusals().add(&RefusalCounters::feed_without_key, reader.name, "readers need a key");
-                refuse({{request->connection, key_needed()}});
-            } else if (auto refused =
-                           readers_.add_request(request->connection, reader, request->frame.bytes(), options_.now())) {
+            if (auto refused =
+                    readers_.add_request(request->connection, reader, request->frame.bytes(), options_.now())) {
                 refuse({*refused});
             }
         }
@@ -213,19 +183,16 @@ private:
     /// @return the size of the answer
     std::size_t send(const Connection& to, Bytes answer, const Sender& sender = {}) {
         const std::size_t bytes = answer.size();
-        auto& port = to.has_key ? ports_.back() : ports_.front();
-        if (!port->send(to, counted(std::move(answer), in_flight_[sender]))) ++options_.figures.dropped;
+        if (!port_.send(to, counted(std::move(answer), in_flight_[sender]))) ++options_.figures.dropped;
         return bytes;
     }
 
-    zmq::context_t& context_;
     FeedOptions options_;
-    bool listens_for_keys_ = false;  ///< used only by the thread that calls clients_are()
-    Mailbox<News> news_;
+    Mailbox<ClientKeys> news_;
     FolderReader reader_;
     WaitingReaders readers_;
-    std::vector<std::unique_ptr<PublicPort>> ports_;  ///< the plain one, and later the encrypted one
-    bool keys_needed_;
+    PublicPort port_;
+    std::string trouble_;  ///< why the port is closed; empty: it is open
     Mailbox<std::monostate> stop_;
     FileWatch writes_;  ///< to the newest file of the output. If none are reported, each heartbeat checks
     PollSet polled_;
@@ -240,8 +207,11 @@ private:
 }  // namespace
 
 Result<std::unique_ptr<OutputFeed>> OutputFeed::start(zmq::context_t& context, const FeedOptions& options) {
-    auto port = ANEL_TRY(open_port(context, options.at, std::nullopt, options));
-    return std::make_unique<Feeder>(context, std::move(port), options);
+    try {
+        return std::make_unique<Feeder>(context, options);
+    } catch (const zmq::error_t& error) {
+        return cannot_listen("feed port " + to_text(options.at), error);
+    }
 }
 
 }  // namespace anel

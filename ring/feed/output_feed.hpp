@@ -23,8 +23,8 @@ struct FeedOptions {
     std::filesystem::path folder;  ///< the folder of output.txt
     Endpoint at;                   ///< where to listen, as listening_hosts takes it
     std::function<Instant()> now;  ///< called on the feed's thread
-    std::size_t connections;       ///< limit of each port
-    bool keys_needed;              ///< until the first call of clients_are()
+    std::size_t connections;       ///< limit of the port
+    ClientKeys keys;               ///< until the first call of clients_are()
     FeedFigures& figures;          ///< must outlive the feed
     Guard& guard;                  ///< the same
 };
@@ -33,9 +33,8 @@ class OutputFeed {
 public:
     /// `address_in_use`.
     [[nodiscard]] static Result<std::unique_ptr<OutputFeed>> start(zmq::context_t& context, const FeedOptions& options);
-    /// Sets the clients that have keys. If there are any, opens the port for them, and refuses readers without keys.
-    /// `address_in_use`, `bad_configuration`.
-    [[nodiscard]] virtual Result<void> clients_are(const ClientKeys& keys) = 0;
+    /// Sets the clients that have keys. Called on any thread.
+    virtual void clients_are(const ClientKeys& keys) = 0;
     /// Refuses the waiting readers, so that they continue at another node at once.
     virtual ~OutputFeed() = default;
     OutputFeed(const OutputFeed&) = delete;

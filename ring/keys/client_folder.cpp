@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "common/try.hpp"
 #include "ring/keys/key_files.hpp"
 
 namespace anel {
@@ -19,6 +20,11 @@ Result<KeyPair> own_pair(FileSystem& files, const Folders& folders) {
     return server_certificate(files, folders, {fresh->shown, fresh->secret, {}}).map([](const Certificate& pair) {
         return KeyPair{pair.public_key, pair.secret_key};
     });
+}
+
+Result<std::string> status_key(FileSystem& files, const Folders& folders) {
+    const auto fresh = ANEL_TRY(new_key_pair());
+    return ANEL_TRY(status_certificate(files, folders, {fresh.shown, fresh.secret, {}})).public_key;
 }
 
 }  // namespace
@@ -46,6 +52,7 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
     };
     watch(anel, IN_CREATE | IN_MOVE | IN_DELETE | IN_ATTRIB);
     watch(anel / server_secret, IN_CLOSE_WRITE);
+    watch(anel / status_key_file, IN_CLOSE_WRITE);
     watch(anel / clients_folder, comes_or_goes);
     watch(secret_clients_folder, comes_or_goes);
     // A folder hears nothing of a file that is mounted in it.
@@ -71,6 +78,8 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
     };
     if (auto own = own_pair(files, *folders)) keys.own = std::move(*own);
     else missed("clients with keys cannot be served", own.error());
+    if (auto key = status_key(files, *folders)) keys.status_key = std::move(*key);
+    else missed("anel status needs the key of a client here", key.error());
     // With the clients' folder, nodes that were not given the secrets need keys, too.
     const bool has_secrets = std::ranges::any_of(*key_files, &ClientFile::is_secret);
     if (has_secrets && !is_named(folders->anel.get(), clients_folder).value_or(true)) {

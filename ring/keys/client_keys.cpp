@@ -25,20 +25,33 @@ Reject addressed_to_sender(const std::optional<ClientRequest>& request) {
                       *request);
 }
 
-}  // namespace
-
-std::optional<ClientReply> refusal_without_key(BytesView request) {
-    constexpr auto why = "clients of this ring need a key: anel key new makes one";
-    if (is_plain_text(request)) return TextError{RejectCode::key_needed, why};
+std::optional<ClientReply> refusal_unless_status(BytesView request) {
+    constexpr auto why = "this key may only ask for the status";
+    if (is_plain_text(request)) return TextError{RejectCode::wrong_name, why};
     const auto read = decode_taken(request);
     if (read && std::holds_alternative<StatusRequest>(*read)) return std::nullopt;
     auto reject = addressed_to_sender(read);
-    reject.code = RejectCode::key_needed;
+    reject.code = RejectCode::wrong_name;
     reject.text = why;
     return reject;
 }
 
+}  // namespace
+
+const KnownClient* ClientKeys::at_client_port(const std::string& key) const {
+    static const KnownClient asks_for_status{".anel/status.key", {.ids = {}, .push = false, .read = false}};
+    if (!key.empty() && key == status_key) return &asks_for_status;
+    const auto client = clients.find(key);
+    return client != clients.end() && client->second.rights.push ? &client->second : nullptr;
+}
+
+const KnownClient* ClientKeys::at_feed(const std::string& key) const {
+    const auto client = clients.find(key);
+    return client != clients.end() && client->second.rights.read ? &client->second : nullptr;
+}
+
 std::optional<ClientReply> refusal_of_name(const KnownClient& client, BytesView request) {
+    if (!client.rights.push) return refusal_unless_status(request);
     if (is_plain_text(request)) return std::nullopt;
     auto reject = addressed_to_sender(decode_taken(request));
     if (reject.client_id.empty() || client.rights.may_use(reject.client_id)) return std::nullopt;

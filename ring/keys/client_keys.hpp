@@ -22,12 +22,15 @@ struct ClientKeys {
     std::optional<KeyPair> own;
     bool certain = true;   ///< false: a change may go unnoticed, so the keys must be read again soon
     bool complete = true;  ///< false: the system could not read all files, so an unknown key may be a good one
+    std::string
+        status_key{};  ///< the public half of the key with which anybody who reads the folder asks for the status
+
+    /// Whose key this is; null: it is not let in at that port.
+    [[nodiscard]] const KnownClient* at_client_port(const std::string& key) const;
+    [[nodiscard]] const KnownClient* at_feed(const std::string& key) const;
 };
 
-/// The answer to a client without a key, if keys are needed. None: anybody may send this request, for example to ask
-/// whether this node is healthy.
-[[nodiscard]] std::optional<ClientReply> refusal_without_key(BytesView request);
-/// The answer to a request under a client id that this key is not for. None: the request is allowed.
+/// The answer to a request that this key is not for. None: the request is allowed.
 [[nodiscard]] std::optional<ClientReply> refusal_of_name(const KnownClient& client, BytesView request);
 
 }  // namespace anel

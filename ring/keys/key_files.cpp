@@ -138,6 +138,21 @@ Result<Certificate> server_certificate(FileSystem& files, const Folders& folders
     return pair;
 }
 
+Result<Certificate> status_certificate(FileSystem& files, const Folders& folders, const Certificate& fresh) {
+    ANEL_TRY(write_missing_key(files, folders.anel.get(), status_key_file, text_of(fresh)));
+    return read_client(folders.path / ledger_folder / status_key_file, false);
+}
+
+std::optional<Certificate> read_status_certificate(const std::filesystem::path& data) {
+    const auto anel = data / ledger_folder;
+    if (std::error_code ignored; !exists(anel / clients_folder, ignored)) return std::nullopt;
+    auto own = read_client(anel / status_key_file, false);
+    const auto server = read_client(anel / server_public, false);
+    if (!own || own->secret_key.empty() || !server) return std::nullopt;
+    own->metadata["server"] = server->public_key;
+    return std::move(*own);
+}
+
 Result<std::string> page_token(FileSystem& files, const std::filesystem::path& data) {
     const auto folders = ANEL_TRY(open_key_folders(data));
     ANEL_TRY(write_missing_key(files, folders.anel.get(), page_secret, new_token() + "\n"));

@@ -1,5 +1,5 @@
-// The keys that are kept with the ledger: the nodes' key pair, the public key of each client that they let in, and the
-// token of the status page. docs/DISK.md lists the files.
+// The keys that are kept with the ledger: the nodes' key pair, the public key of each client that they let in, the key
+// for the status, and the token of the status page. docs/DISK.md lists the files.
 #pragma once
 
 #include <filesystem>
@@ -11,6 +11,8 @@ namespace anel {
 
 /// In `.anel`. The key pair of the nodes.
 inline constexpr const char* server_secret = "server.key_secret";
+/// In `.anel`. A key pair that may ask for the status and nothing else. Whoever reads the folder may use it.
+inline constexpr const char* status_key_file = "status.key";
 /// In `.anel`. Each client that may connect has a file NAME.key there.
 inline constexpr const char* clients_folder = "clients";
 /// More such files may be here, as secrets of Compose or Kubernetes.
@@ -31,6 +33,13 @@ inline constexpr const char* nobody_has_a_key =
 /// processes make one at once, all get the same pair.
 [[nodiscard]] Result<Certificate> server_certificate(FileSystem& files, const Folders& folders,
                                                      const Certificate& fresh);
+
+/// The key pair for the status. If there is none yet, `fresh` is stored.
+[[nodiscard]] Result<Certificate> status_certificate(FileSystem& files, const Folders& folders,
+                                                     const Certificate& fresh);
+/// The same for a program that asks, with the public key of the nodes as `server`. None: the folder has no ledger, its
+/// ring has no keys, or no node has run since the first one.
+[[nodiscard]] std::optional<Certificate> read_status_certificate(const std::filesystem::path& data);
 
 /// The token that the status pages require from browsers on other machines. It is made if the folder has none yet.
 [[nodiscard]] Result<std::string> page_token(FileSystem& files, const std::filesystem::path& data);

@@ -14,6 +14,7 @@ namespace anel {
 struct KeyPair {
     std::string shown;   ///< the public half
     std::string secret;  ///< never leaves this process
+    friend bool operator==(const KeyPair&, const KeyPair&) = default;
 };
 
 [[nodiscard]] inline Result<KeyPair> new_key_pair() {

@@ -146,18 +146,14 @@ void put_transport_counters(Families& out, const TransportCounters& counters) {
 
 void put_refusals(Families& out, const RefusalCounters& refusals) {
     out.counter("bad_handshakes_total",
-                "Connections with the wrong kind of security for their port, or with the key of another ring.",
+                "Connections without a key that is needed, with one that is not, or with that of another ring.",
                 refusals.bad_handshakes);
     out.counter("control_refused_total", "Connections that were refused because no living node has their key.",
                 refusals.no_node);
     out.counter("client_unknown_key_total",
                 "Connections that were refused because their key is unknown or lacks the right.", refusals.unknown_key);
-    out.counter("client_without_key_total", "Requests that were refused because clients need a key.",
-                refusals.without_key);
     out.counter("client_wrong_name_total", "Requests that were refused because the key is for other client ids.",
                 refusals.wrong_name);
-    out.counter("feed_without_key_total", "Requests that were refused because readers need a key.",
-                refusals.feed_without_key);
     out.counter("http_without_token_total", "HTTP requests that were refused because they need the page's token.",
                 refusals.http_without_token);
     out.counter("http_other_site_total", "HTTP requests that were refused because a page of another site made them.",

@@ -39,7 +39,7 @@ std::optional<std::string_view> refuses_because(Readiness readiness) {
         case Readiness::no_room: return "the data folder has no room; the log says what is used up";
         case Readiness::no_sync: return "nothing becomes durable; check the disk";
         case Readiness::no_ledger: return "the servers that keep the ledger do not answer";
-        case Readiness::no_keys: return "clients with keys cannot be served; the log says why";
+        case Readiness::no_keys: return "no client can be served; the log says why";
         case Readiness::leaving: return "it was told to stop";
     }
     return std::nullopt;

@@ -3,17 +3,11 @@
 namespace anel {
 
 bool ClientPort::admits(const Message& message) {
-    if (!has_keys() && !keys_needed()) return true;
-    const auto frame = message.request->frame.bytes();
-    const auto refusal = has_keys() ? refusal_of_name(*message.client, frame) : refusal_without_key(frame);
+    if (message.client == nullptr) return true;
+    const auto refusal = refusal_of_name(*message.client, message.request->frame.bytes());
     if (!refusal) return true;
-    const auto address = peer_address(message.descriptor);
-    if (has_keys()) {
-        refusals().add(&RefusalCounters::wrong_name, address,
-                       "the key of " + message.client->name + " is for other client ids");
-    } else {
-        refusals().add(&RefusalCounters::without_key, address, "clients need a key");
-    }
+    refusals().add(&RefusalCounters::wrong_name, peer_address(message.descriptor),
+                   "the key of " + message.client->name + " is for other client ids");
     reply(message.request->connection, *refusal);
     return false;
 }

@@ -1,4 +1,4 @@
-// A port for clients. It refuses the requests that a client may not make with its key, or without one. It never waits
+// The port for clients. It refuses the requests that a client may not make with its key. It never waits
 // for a client: if an answer finds no room it is dropped, and the client asks again.
 #pragma once
 
@@ -10,8 +10,8 @@ class ClientPort : public PublicPort {
 public:
     /// @param counters  must outlive the port
     ClientPort(zmq::context_t& context, const Endpoint& at, const Options& options, ClientCounters& counters,
-               const std::optional<KeyPair>& own = std::nullopt)
-        : PublicPort{context, at, options, own}, counters_{counters} {}
+               ClientKeys keys = {})
+        : PublicPort{context, at, options, std::move(keys)}, counters_{counters} {}
 
     /// @return the next request that may go to the core; none: there is none in this turn.
     [[nodiscard]] std::optional<ClientArrived> next();

@@ -18,7 +18,6 @@ struct ControlCounters {
     std::uint64_t malformed = 0;
 };
 
-/// Both ports for clients count here.
 struct ClientCounters {
     std::uint64_t dropped = 0;    ///< answers to clients that do not read or are gone
     std::uint64_t malformed = 0;  ///< messages with several frames after the envelope, or an envelope without an end
@@ -32,12 +31,11 @@ struct GuardCounters {
 
 /// Of all ports, by reason.
 struct RefusalCounters {
-    std::uint64_t bad_handshakes = 0;      ///< with the wrong kind of security, or with the key of another ring
-    std::uint64_t no_node = 0;             ///< connections to a port for nodes whose key no living node has
+    std::uint64_t bad_handshakes =
+        0;                      ///< without a key that is needed, with one that is not, or with that of another ring
+    std::uint64_t no_node = 0;  ///< connections to a port for nodes whose key no living node has
     std::uint64_t unknown_key = 0;         ///< clients and readers whose key is unknown or lacks the right
-    std::uint64_t without_key = 0;         ///< requests of clients that need a key
     std::uint64_t wrong_name = 0;          ///< requests under a client id that the key is not for
-    std::uint64_t feed_without_key = 0;    ///< requests of readers that need a key
     std::uint64_t http_without_token = 0;  ///< requests that need the status page's token
     std::uint64_t http_other_site = 0;     ///< requests that a page of another site made a browser send
     std::uint64_t http_malformed = 0;      ///< requests that are too long, cannot be read, or are neither GET nor HEAD

@@ -208,7 +208,8 @@ Monitor::Monitor(zmq::context_t& context, zmq::socket_t& of)
     static std::atomic<std::uint64_t> made{0};
     const auto address = "inproc://monitor-" + std::to_string(++made);
     constexpr int wanted = ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_CONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED |
-                           ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED;
+                           ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
+                           ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED;
     if (zmq_socket_monitor(of.handle(), address.c_str(), wanted) != 0) throw zmq::error_t{};
     events_.raw().set(zmq::sockopt::linger, 0);
     events_.raw().set(zmq::sockopt::rcvhwm, 0);
@@ -233,6 +234,9 @@ std::optional<MonitorEvent> Monitor::next() {
             case ZMQ_EVENT_CONNECTED: return MonitorEvent{ConnectionEvent::opened, value};
             case ZMQ_EVENT_HANDSHAKE_SUCCEEDED: return MonitorEvent{ConnectionEvent::greeted, -1};
             case ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL: return MonitorEvent{ConnectionEvent::bad_handshake, -1};
+            case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL:
+                if (value == EPIPE || value == ECONNRESET) return MonitorEvent{ConnectionEvent::left_handshake, -1};
+                break;
             case ZMQ_EVENT_CLOSED: return MonitorEvent{ConnectionEvent::failed, value};
             case ZMQ_EVENT_DISCONNECTED: return MonitorEvent{ConnectionEvent::closed, value};
             default: break;

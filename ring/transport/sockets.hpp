@@ -125,11 +125,12 @@ void reset_connection(int descriptor, std::uint16_t port);
 
 /// What has happened to a connection of a socket.
 enum class ConnectionEvent {
-    opened,         ///< there is a TCP connection
-    greeted,        ///< the ZeroMQ handshake is done
-    bad_handshake,  ///< the handshake broke the protocol; `closed` of the same connection comes next
-    failed,         ///< no connection could be made; libzmq may try again
-    closed,         ///< a connection is gone
+    opened,          ///< there is a TCP connection
+    greeted,         ///< the ZeroMQ handshake is done
+    bad_handshake,   ///< the handshake broke the protocol; `closed` of the same connection comes next
+    left_handshake,  ///< the peer closed the connection during the handshake; `closed` comes next, too
+    failed,          ///< no connection could be made; libzmq may try again
+    closed,          ///< a connection is gone
 };
 struct MonitorEvent {
     ConnectionEvent event = ConnectionEvent::opened;

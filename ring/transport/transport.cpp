@@ -1,22 +1,22 @@
 #include "ring/transport/transport.hpp"
 
-#include <algorithm>
-#include <array>
 #include <cerrno>
-
-#include "common/try.hpp"
 
 namespace anel {
 
 Transport::Transport(zmq::context_t& context, const TransportOptions& options, Endpoint& binding)
-    : context_{context},
-      options_{options},
+    : options_{options},
       guard_{options.client_bounds},
       control_{context,          binding = {options.bind_host, options.control_port},
                options.self,     options.incarnation,
                options.key,      guard_,
                counters_.control},
-      clients_{context, binding = {options.bind_host, options.client_port}, client_port_options(), counters_.clients},
+      clients_{context,
+               binding = {options.bind_host, options.client_port},
+               {SocketKind::client_port, options.client_frame_bytes_max, guard_, options.client_bounds.connections,
+                client_connections_},
+               counters_.clients,
+               options.client_keys},
       peers_{context, options.self, options.incarnation, options.key, options.heartbeat},
       links_{context, guard_,
              LinkOptions{.bind_host = options.bind_host,
@@ -51,36 +51,7 @@ Registration Transport::registration() const {
 
 Result<void> Transport::clients_are(const ClientKeys& keys) {
     admission_.clients_are(keys);
-    clients_.clients_are(keys);
-    if (clients_with_keys_) clients_with_keys_->clients_are(keys);
-    if (!keys.own) return {};
-    if (clients_with_keys_) {
-        if (keys.own->shown == shown_to_clients_) return {};
-        return failure(ErrorCode::bad_configuration,
-                       ".anel/server.key_secret has changed, and this node still has the old key: restart it");
-    }
-    shown_to_clients_ = keys.own->shown;
-    const auto at = ANEL_TRY(encrypted({options_.bind_host, clients_.port()}));
-    try {
-        clients_with_keys_ =
-            std::make_unique<ClientPort>(context_, at, client_port_options(), counters_.clients, keys.own);
-    } catch (const zmq::error_t& error) {
-        return cannot_listen("tcp://" + to_text(at), error);
-    }
-    clients_with_keys_->clients_are(keys);
-    return {};
-}
-
-std::optional<ClientArrived> Transport::next_from_client() {
-    // The ports take turns, so that a busy one does not starve the other.
-    std::array ports{&clients_, clients_with_keys_.get()};
-    keys_first_ = !keys_first_;
-    if (keys_first_) std::swap(ports[0], ports[1]);
-    for (auto* port : ports) {
-        if (port == nullptr) continue;
-        if (auto arrived = port->next()) return arrived;
-    }
-    return std::nullopt;
+    return clients_.clients_are(keys);
 }
 
 const TransportCounters& Transport::counters() {
@@ -97,7 +68,6 @@ void Transport::wait(std::optional<std::chrono::milliseconds> at_most,
     admission_.watch(set_);
     control_.watch(set_);
     clients_.watch(set_);
-    if (clients_with_keys_) clients_with_keys_->watch(set_);
     links_.watch(set_);
     own_host_.watch(set_);
     set_.wait(at_most);

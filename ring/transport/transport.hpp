@@ -32,6 +32,7 @@ struct TransportOptions {
     std::size_t link_frame_bytes_max = 0;
     KeyPair key;  ///< by which the other nodes know this life of this node
     Heartbeat heartbeat{};
+    ClientKeys client_keys{};  ///< until the first clients_are()
 };
 
 class Transport {
@@ -51,13 +52,11 @@ public:
     /// so it gets its answer after the next nodes_are().
     [[nodiscard]] bool newcomer_waits() const { return admission_.waits_for_register(); }
 
-    /// Sets the clients that have keys. If there are any, opens their port. `address_in_use`. `bad_configuration`: it
-    /// cannot be opened, or is open with another key.
+    /// Sets the clients that have keys. @return why their port is closed. The next call tries again.
     [[nodiscard]] Result<void> clients_are(const ClientKeys& keys);
 
     /// Whether clients without a key are refused.
     [[nodiscard]] bool keys_needed() const { return clients_.keys_needed(); }
-    [[nodiscard]] bool has_key_port() const { return clients_with_keys_ != nullptr; }
     /// Whether other machines can reach this node, and may push without a key.
     [[nodiscard]] bool is_open() const { return !keys_needed() && listens_on_network(options_.bind_host); }
 
@@ -68,10 +67,8 @@ public:
     /// Reads what other nodes have sent, and what has happened to the links.
     void receive_from_ring(std::vector<Input>& inputs);
     /// The next request of a client. Clients have their turn after the ring, and only a few requests at a time.
-    [[nodiscard]] std::optional<ClientArrived> next_from_client();
-    [[nodiscard]] bool clients_waiting() const {
-        return clients_.readable() || (clients_with_keys_ && clients_with_keys_->readable());
-    }
+    [[nodiscard]] std::optional<ClientArrived> next_from_client() { return clients_.next(); }
+    [[nodiscard]] bool clients_waiting() const { return clients_.readable(); }
 
     void perform(const SendControl& action) { peers_.send(action.to, action.message); }
     [[nodiscard]] LinkBound perform(const BindLink& action, Instant now);
@@ -79,10 +76,7 @@ public:
     void perform(const CloseLink& action) { links_.close(action.link); }
     void perform(const SendLink& action) { links_.send(action.link, action.message); }
     /// @return false: the client is gone, or does not read
-    bool perform(const ReplyClient& action) {
-        auto& port = action.connection.has_key ? *clients_with_keys_ : clients_;
-        return port.reply(action.connection, action.reply);
-    }
+    bool perform(const ReplyClient& action) { return clients_.reply(action.connection, action.reply); }
 
     /// Whether another node needs this node's figures for its status page, and waits for tell_figures().
     [[nodiscard]] bool figures_asked() const { return control_.figures_asked(); }
@@ -91,13 +85,12 @@ public:
     /// After the sockets are closed, messages that are on their way are still sent for this long.
     void finish(std::chrono::milliseconds linger) {
         clients_.finish(linger);
-        if (clients_with_keys_) clients_with_keys_->finish(linger);
         peers_.finish(linger);
     }
 
     [[nodiscard]] const TransportCounters& counters();
     [[nodiscard]] RefusalLog& refusals() { return guard_.refusals(); }
-    /// For the ports of the feed.
+    /// For the port of the feed.
     [[nodiscard]] Guard& guard() { return guard_; }
 
     /// Throws zmq::error_t; callers use open(). @param binding  set to the address that is being bound, so that open()
@@ -105,21 +98,12 @@ public:
     Transport(zmq::context_t& context, const TransportOptions& options, Endpoint& binding);
 
 private:
-    [[nodiscard]] ClientPort::Options client_port_options() {
-        return {SocketKind::client_port, options_.client_frame_bytes_max, guard_, options_.client_bounds.connections,
-                client_connections_};
-    }
-
-    zmq::context_t& context_;
     TransportOptions options_;
     TransportCounters counters_;
     std::atomic<std::uint64_t> client_connections_{0};
     Guard guard_;  ///< before the ports
     ControlPort control_;
     ClientPort clients_;
-    std::unique_ptr<ClientPort> clients_with_keys_;  ///< none: no client has a key
-    std::string shown_to_clients_;  ///< the public key of that port, which cannot change while it is open
-    bool keys_first_ = false;       ///< which of the two ports was asked first last time
     Peers peers_;
     Links links_;
     ZapHandler admission_;  ///< after the ports: a context has one, and open() may have to try several ports

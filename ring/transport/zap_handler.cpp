@@ -38,10 +38,9 @@ void ZapHandler::send(const Question& question, std::string_view status, std::st
 
 /// Each message of the client will carry its key, as the property "User-Id".
 void ZapHandler::answer_about_client(const Question& question) {
-    const auto client = clients_.clients.find(question.key);
-    const bool known = client != clients_.clients.end();
-    const bool may =
-        known && (question.domain == zap_clients ? client->second.rights.push : client->second.rights.read);
+    const bool known = clients_.clients.contains(question.key);
+    const bool may = (question.domain == zap_clients ? clients_.at_client_port(question.key)
+                                                     : clients_.at_feed(question.key)) != nullptr;
     if (may) return send(question, "200", "OK", question.key);
     const bool may_be_good = !known && !clients_.complete;  // then it is told to try again
     const auto* why = may_be_good ? "the keys cannot be read now"

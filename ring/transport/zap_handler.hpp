@@ -1,4 +1,4 @@
-// Decides who may connect to this node: as another node, or at the encrypted ports for clients and readers. libzmq asks
+// Decides who may connect to this node: as another node, or as a client or reader that needs a key. libzmq asks
 // here in every such handshake (ZAP, ZeroMQ's RFC 27), and lets nobody in without an answer.
 //
 // For example, node 3 has just started and connects. Its key is not among those that this node knows, so the question

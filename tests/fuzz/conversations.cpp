@@ -195,11 +195,12 @@ std::vector<Bytes> readers() { return {Bytes(64, std::byte{2})}; }
 void read_guarded_request(BytesView input) {
     const KnownClient alice{"alice", {{"alice", "alice/*"}}};
     const bool with_key = !refusal_of_name(alice, input);
-    const bool without_key = !refusal_without_key(input);
-    if (is_plain_text(input)) return require(!without_key, "plain text needs a key");
+    const bool with_status_key = !refusal_of_name({"status", {.ids = {}, .push = false}}, input);
+    if (is_plain_text(input)) return require(!with_status_key, "the key for the status cannot push text");
     const auto request = decode_request(input, {});
     if (!request) return;
-    require(!without_key || std::holds_alternative<StatusRequest>(*request), "only the status needs no key");
+    require(!with_status_key || std::holds_alternative<StatusRequest>(*request),
+            "the key for the status is for nothing else");
     const auto check = [&](const auto& kind) {
         if constexpr (requires { kind.client_id; }) {
             require(with_key == alice.rights.may_use(kind.client_id), "a key speaks for its own ids, and no others");

@@ -129,7 +129,7 @@ class FailingOver(unittest.TestCase):
         self.assertEqual(world.opened, [0, 1, 2, 0])
 
     def test_codes_that_are_not_final_send_the_client_to_the_next_node(self):
-        for code in ("no_ring", "shutting_down", "disk_full", "too_many_sessions", "key_needed", "one that is not known"):
+        for code in ("no_ring", "shutting_down", "disk_full", "too_many_sessions", "one that is not known"):
             with self.subTest(code):
                 world = World().begin()
                 world.push("a")

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "client/command/status/ask_nodes.hpp"
 #include "common/instant.hpp"
 #include "ring/daemon/settings.hpp"
 
@@ -28,8 +29,9 @@ using Findings = std::vector<Finding>;
 [[nodiscard]] Findings check_volume(const Settings& settings);
 
 /// Binds each of this node's ports for a moment, unless a node of this folder has it. Asks all nodes that live on the
-/// folder, connects to their cluster ports, and asks the nodes at `clients` (host:port).
-[[nodiscard]] Findings check_network(const Settings& settings, const std::vector<std::string>& clients, int timeout_ms);
+/// folder, connects to their cluster ports, and asks the nodes at `clients` (host:port) with `access`.
+[[nodiscard]] Findings check_network(const Settings& settings, const std::vector<std::string>& clients,
+                                     const StatusAccess& access, int timeout_ms);
 
 /// Checks that the servers which keep the ledger of a ring on several machines can keep Anel's promises.
 /// @param address  the value of ANEL_LEDGER

@@ -19,6 +19,7 @@ struct DoctorOptions {
     std::string folder;
     std::map<std::string, std::string> passed_on;  ///< flags that are passed on to aneld's settings, with their values
     std::string nodes;
+    std::string key_file;
     int timeout_ms = 2000;
     bool json = false;
 };
@@ -56,9 +57,11 @@ int run(const DoctorOptions& options) {
     if (!settings) return fail("doctor", settings.error().text, exit_usage);
     const auto clients = options.nodes.empty() ? std::vector<std::string>{} : client::parse_nodes(options.nodes);
     if (!clients) return fail("doctor", "--nodes: " + clients.error().text, exit_usage);
+    const auto access = status_access(settings->data, options.key_file);
+    if (!access) return fail("doctor", access.error().text, exit_usage);
     const auto before = moment_now();
     auto findings = doctor::check_volume(*settings);
-    for (auto& one : doctor::check_network(*settings, *clients, options.timeout_ms)) {
+    for (auto& one : doctor::check_network(*settings, *clients, *access, options.timeout_ms)) {
         findings.push_back(std::move(one));
     }
     if (!settings->ledger.empty()) findings.push_back(doctor::check_ledger(settings->ledger));
@@ -88,6 +91,7 @@ Command doctor_command() {
         .add("--nodes", &options->nodes,
              "Client ports that must answer, as a comma-separated list of host:port (default: none)", "LIST")
         .variable = "ANEL_NODES";
+    add_key_option(command, options->key_file);
     command.add("--timeout-ms", &options->timeout_ms, "How long to wait for answers", "MS").show_default = true;
     command.add("--json", &options->json, "Print the findings as JSON");
     command.footer =

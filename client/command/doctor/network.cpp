@@ -47,6 +47,7 @@ Finding judge_living(NodeId node, const Registration& at, const NodeAnswer& answ
         return {Level::fail, what, at.nodes,
                 problem + ": it is running, but this machine cannot reach its cluster port (firewall, ANEL_BIND)"};
     }
+    if (!answer.status && answer.problem != no_answer) return {Level::fail, what, at.clients, answer.problem};
     if (!answer.status) {
         return {Level::fail, what, at.clients, "it is running, but does not answer there: it is paused, or very busy"};
     }
@@ -70,7 +71,9 @@ Finding judge_number(const Settings& settings, std::size_t running) {
 Finding judge_client_port(const NodeAnswer& answer) {
     if (!answer.status) {
         return {Level::warn, "clients", answer.address,
-                answer.problem + ": start the node, or correct --nodes (ANEL_NODES)"};
+                answer.problem + (answer.problem.find("key") == std::string::npos
+                                      ? ": start the node, or correct --nodes (ANEL_NODES)"
+                                      : "")};
     }
     const bool serves = is_serving(answer);
     return {
@@ -175,12 +178,13 @@ Findings check_ports(const Settings& settings, const Registrations& living) {
 
 }  // namespace
 
-Findings check_network(const Settings& settings, const std::vector<std::string>& clients, int timeout_ms) {
+Findings check_network(const Settings& settings, const std::vector<std::string>& clients, const StatusAccess& access,
+                       int timeout_ms) {
     const auto living = RegisterFiles::living_in(settings.data);
     auto findings = check_ports(settings, living);
     std::vector<std::string> addresses;
     for (const auto& [node, at] : living) addresses.push_back(at.clients);
-    const auto answers = ask_all(addresses, timeout_ms);
+    const auto answers = ask_all(addresses, timeout_ms, {settings.data});
     Versions versions{{ANEL_VERSION, {}}};
     for (std::size_t index = 0; const auto& [node, at] : living) {
         const auto& answer = answers[index++];
@@ -190,7 +194,7 @@ Findings check_network(const Settings& settings, const std::vector<std::string>&
     // On several machines the folder knows nothing of the other nodes.
     if (settings.ledger.empty()) findings.push_back(judge_number(settings, living.size()));
     if (!living.empty()) findings.push_back(judge_versions(versions));
-    for (const auto& answer : ask_all(clients, timeout_ms)) {
+    for (const auto& answer : ask_all(clients, timeout_ms, access)) {
         findings.push_back(judge_client_port(answer));
     }
     return findings;

@@ -290,8 +290,7 @@ private:
             case ReadFault::unreachable: return fail(options_.command, error.text, exit_no_answer);
             case ReadFault::unreadable:
             case ReadFault::too_many_readers:
-            case ReadFault::shutting_down:
-            case ReadFault::key_needed: break;
+            case ReadFault::shutting_down: break;
         }
         return fail(options_.command, error.text, exit_incomplete);
     }

@@ -29,6 +29,7 @@ struct StatusOptions {
     bool watch = false;
     bool page = false;
     std::string data = default_data_folder();
+    std::string key_file;
     int timeout_ms = 1000;
     int interval_ms = 1000;
 };
@@ -111,13 +112,13 @@ private:
     steady_clock::time_point drawn_at_;
 };
 
-int watch(const StatusOptions& options, const std::vector<std::string>& nodes) {
+int watch(const StatusOptions& options, const std::vector<std::string>& nodes, const StatusAccess& access) {
     catch_signals();
     Screen screen;
     while (!signalled()) {
         const auto due = steady_clock::now() + std::chrono::milliseconds{options.interval_ms};
         const auto wall = std::chrono::system_clock::now();
-        const auto answers = ask_all(nodes, options.timeout_ms);
+        const auto answers = ask_all(nodes, options.timeout_ms, access);
         if (signalled()) break;
         if (options.json) {
             auto json = answers_as_json(answers, health_of(answers));
@@ -155,8 +156,10 @@ int run(const StatusOptions& options) {
     if (!nodes) return fail("status", "--nodes: " + nodes.error().text, exit_usage);
     if (options.timeout_ms <= 0) return fail("status", "--timeout-ms: the smallest allowed value is 1", exit_usage);
     if (options.interval_ms <= 0) return fail("status", "--interval-ms: the smallest allowed value is 1", exit_usage);
-    if (options.watch) return watch(options, *nodes);
-    const auto answers = ask_all(*nodes, options.timeout_ms);
+    const auto access = status_access(options.data, options.key_file);
+    if (!access) return fail("status", access.error().text, exit_usage);
+    if (options.watch) return watch(options, *nodes, *access);
+    const auto answers = ask_all(*nodes, options.timeout_ms, *access);
     if (options.page) return print_pages(options, answers);
     const auto health = health_of(answers);
     if (options.json) print_json(answers_as_json(answers, health));
@@ -176,14 +179,14 @@ Command status_command() {
     command.add("--watch", &options->watch, "Refresh until Ctrl-C").excludes = {"--healthy"};
     command.add("--page", &options->page, "Print links to the status pages, with the token they need").excludes = {
         "--healthy", "--watch"};
-    command
-        .add("--data", &options->data, "With --page: the data folder (default: ANEL_DATA, shared_data or .)", "FOLDER")
-        .needs = "--page";
+    command.add("--data", &options->data, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
+    add_key_option(command, options->key_file);
     auto& interval = command.add("--interval-ms", &options->interval_ms, "With --watch: time between refreshes", "MS");
     interval.show_default = true;
     interval.needs = "--watch";
     command.add("--timeout-ms", &options->timeout_ms, "How long to wait for an answer", "MS").show_default = true;
     command.footer =
+        "A ring with keys answers whoever can read its data folder, or has a key that may push.\n"
         "Exit code: 0 healthy, 1 degraded, 2 usage, 3 no ring, 4 no node answered; with --watch 0.\n"
         "Colours are for terminals; NO_COLOR=1 turns them off.\n\n"
         "Examples:\n  anel status --nodes 127.0.0.1:5000,127.0.0.1:5001\n  anel status --watch";

@@ -43,12 +43,13 @@ std::optional<client::Outcome> wait_for(std::future<client::Outcome>& outcome) {
 
 /// Waits until the nodes know so many clients and have decided all their hellos.
 /// @return the last round then; none: they did not come within 15 seconds.
-std::optional<Round> wait_for_others(const std::vector<std::string>& nodes, std::uint64_t wanted) {
+std::optional<Round> wait_for_others(const std::vector<std::string>& nodes, const StatusAccess& access,
+                                     std::uint64_t wanted) {
     for (const auto until = steady_now() + 15s; !signalled() && steady_now() < until; sleep_for(50ms)) {
         std::uint64_t clients = 0;
         std::uint64_t pending = 0;
         Round last;
-        for (const auto& answer : ask_all(nodes, 200)) {
+        for (const auto& answer : ask_all(nodes, 200, access)) {
             if (!answer.status) continue;
             const auto number = [&](const char* name) {
                 const auto found = answer.status->find(name);
@@ -82,7 +83,9 @@ int run(const DemoOptions& options) {
     std::uniform_int_distribution<std::int64_t> within{0, std::max<std::int64_t>(interval.count() - 1, 0)};
     std::optional<DemoStep> step;
     if (options.together > 0) {
-        step.emplace(wait_for_others(*nodes, options.together));
+        const auto access = status_access({}, options.key_file);
+        if (!access) return fail("demo", access.error());
+        step.emplace(wait_for_others(*nodes, *access, options.together));
         sleep_for(interval / 2);  // so that the others see an idle ring, too
     }
     const auto end = options.count == 0 ? UINT64_MAX : options.count;

@@ -25,6 +25,7 @@ class Disconnected(NamedTuple):
     """The link dropped, was refused, or could not be made."""
 
     why: str
+    wrong_way: bool = False  # the ring needs a key and this client has none, or the other way round
 
 
 class Tick(NamedTuple):

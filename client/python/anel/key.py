@@ -1,4 +1,4 @@
-"""The key of a client. With a key it connects to the nodes' encrypted ports (docs/PROTOCOL.md, section 1.3)."""
+"""The key of a client, with which it encrypts its connections (docs/PROTOCOL.md, section 1.3)."""
 
 from __future__ import annotations
 
@@ -11,12 +11,10 @@ from typing import Any, NamedTuple, Union
 import zmq
 import zmq.auth
 
-from .options import Address
 from .wire import CLIENT_ID_BYTES_MAX
 
 KeyFile = Union[str, "os.PathLike[str]"]
 
-_PORT_DISTANCE = 1000
 _IS_KEY = re.compile(rb"[0-9a-zA-Z.:+=^!/*?&<>()\[\]{}@%$#-]{40}").fullmatch
 _METADATA = re.compile(r"""^\s+(\w+)\s*=\s*["']?(.*?)["']?\s*$""", re.MULTILINE)
 
@@ -55,10 +53,3 @@ def read_key(file: KeyFile) -> Key:
         raise ValueError(f"{path} is incomplete: use the file that anel key new made for this client")
     ids = [one.strip() for one in metadata.get("ids", f"{path.stem}, {path.stem}/*").split(",")]
     return Key(public, secret, server, next((one for one in ids if one.endswith("*")), ids[0]))
-
-
-def encrypted(address: Address) -> Address:
-    """Where a node listens for clients with keys, if it listens at `address` for those without.   @raise LookupError"""
-    if address.port + _PORT_DISTANCE > 65535:
-        raise LookupError(f"{address} has no port for clients with keys, which would be {_PORT_DISTANCE} higher")
-    return address._replace(port=address.port + _PORT_DISTANCE)

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import errno
 import struct
+from socket import create_connection
+from time import monotonic
 from typing import Any, Iterator, Union
 
 import zmq
@@ -23,6 +26,9 @@ GONE = (
     | zmq.EVENT_HANDSHAKE_FAILED_AUTH
 )
 _EVENT_HEAD = struct.Struct("=Hi")
+_MECHANISM_MISMATCH = 0x11000002  # the value of an event, in zmq.h
+_GREETING_HEAD = bytes.fromhex("ff00000000000000017f03")  # signature and major version
+_GREETING_PATIENCE = 0.3  # s
 
 
 class Link:
@@ -93,33 +99,58 @@ class Link:
                 yield Disconnected(str(error))
         while self._monitor is not None:
             try:
-                head = self._monitor.recv_multipart(zmq.NOBLOCK)[0]
+                event = self._monitor.recv_multipart(zmq.NOBLOCK)
             except zmq.Again:
                 break
-            yield Disconnected(why) if (why := why_gone(head, self._key)) else Connected()
+            is_up = _EVENT_HEAD.unpack(event[0])[0] == zmq.EVENT_HANDSHAKE_SUCCEEDED
+            yield Connected() if is_up else why_gone(event, self._key)
 
     def is_ready(self) -> bool:
         """Whether there may be more to receive. The descriptors show a change only once, and sending may hide it."""
         return any(int(one.getsockopt(zmq.EVENTS)) & zmq.POLLIN for one in self._sockets())
 
 
-def why_gone(head: bytes, key: Key | None) -> str:
-    """Why a connection is gone, according to an event of its monitor; empty if the connection is up."""
-    number, _value = _EVENT_HEAD.unpack(head)
-    match number:
-        case zmq.EVENT_HANDSHAKE_SUCCEEDED:
-            return ""
-        case zmq.EVENT_DISCONNECTED:
-            return "the connection dropped"
-        case zmq.EVENT_CLOSED | zmq.EVENT_CONNECT_RETRIED:
-            if key is not None:
-                return "the connection was refused at the port for clients with keys, which is 1000 higher"
-            return "the connection was refused"
-        case zmq.EVENT_HANDSHAKE_FAILED_AUTH:
-            return "the node does not let this key in"
-        case zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL if key is not None:
-            return "the node ended the handshake: it does not know this key, or the key is for another ring"
-    return "the handshake failed; is this a client port of a node?"
+def why_gone(event: list[bytes], key: Key | None) -> Disconnected:
+    """Why a connection is gone, according to the frames of an event of its monitor."""
+    number, value = _EVENT_HEAD.unpack(event[0])
+    if number == zmq.EVENT_DISCONNECTED:
+        return Disconnected("the connection dropped")
+    if number in (zmq.EVENT_CLOSED, zmq.EVENT_CONNECT_RETRIED):
+        return Disconnected("the connection was refused")
+    if number == zmq.EVENT_HANDSHAKE_FAILED_AUTH:
+        return Disconnected("the node does not let this key in")
+    no_detail = number == zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
+    node_ended_it = no_detail and value in (errno.EPIPE, errno.ECONNRESET)
+    mismatch = not no_detail and value == _MECHANISM_MISMATCH
+    if mismatch or (node_ended_it and _greets_with_curve(event[1].decode()) == (key is None)):
+        if key is None:
+            return Disconnected("this ring needs a key: pass the file that anel key new makes, as key=...", True)
+        return Disconnected("this ring has no keys: connect without one", True)
+    if no_detail and key is not None:
+        return Disconnected("the node ended the handshake: it has too many connections, or the key is for another ring")
+    return Disconnected("the handshake failed: the node has too many connections, or this is not its port for clients")
+
+
+def _greets_with_curve(endpoint: str) -> bool | None:
+    """Connects once more, and reads ZeroMQ's greeting (RFC 23). None: there is none.
+
+    libzmq cannot say which mechanism a node has. The end that first sees the other's closes at once, and mostly that is
+    the node, before it has sent its own. But a node tells its mechanism to anybody who waits for it.
+    """
+    host, _, port = endpoint.removeprefix("tcp://").rpartition(":")
+    until = monotonic() + _GREETING_PATIENCE
+    greeting = b""
+    try:
+        with create_connection((host.strip("[]"), int(port)), _GREETING_PATIENCE) as node:
+            node.sendall(_GREETING_HEAD)
+            while len(greeting) < 64:
+                node.settimeout(max(0.0, until - monotonic()))
+                if not (more := node.recv(64)):
+                    return None
+                greeting += more
+    except OSError:
+        return None
+    return greeting[12:17] == b"CURVE" if greeting[0] == _GREETING_HEAD[0] else None
 
 
 def _milliseconds(seconds: float) -> int:

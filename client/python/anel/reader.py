@@ -10,7 +10,7 @@ from typing import Any, Iterable, Iterator
 
 import zmq
 
-from .key import KeyFile, encrypted, read_key
+from .key import KeyFile, read_key
 from .link import GONE, why_gone
 from .messages import Message
 from .options import check_process, parse_nodes
@@ -29,7 +29,7 @@ class ReaderShell:
         feeds: "host:port" with each node's ANEL_FEED_PORT, written as the nodes of a client are.
         start: "oldest", the oldest message that was not removed; "end", after the last one that is durable when the
             first node answers; a sequence; a datetime, by the ring's clock; or the cursor of a message, to go on after.
-        key: the file that `anel key new` made for this client, if any. `feeds` still names the plain ports.
+        key: the file that `anel key new` made for this client, if any.
         """
         self._tailer = Tailer(parse_nodes(feeds), start)
         self._key = None if key is None else read_key(key)
@@ -84,7 +84,7 @@ class ReaderShell:
             if frames := _receive(dealer):  # an answer that came before the connection dropped still counts
                 tailer.answered(frames[-1], monotonic())
             elif frames := _receive(monitor):
-                tailer.failed(why_gone(frames[0], self._key), monotonic())
+                tailer.failed(why_gone(frames, self._key).why, monotonic())
             else:
                 return tailer.silent(monotonic())
         except (LookupError, zmq.ZMQError) as error:
@@ -93,8 +93,7 @@ class ReaderShell:
 
     def _connect(self) -> bool:
         """@return false while the name is being looked up. libzmq would do that on its own thread, again and again."""
-        address = self._tailer.address
-        endpoint = self._resolver.endpoint(address if self._key is None else encrypted(address))
+        endpoint = self._resolver.endpoint(self._tailer.address)
         if endpoint is None:
             return False
         self._context = self._context or zmq.Context()

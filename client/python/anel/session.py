@@ -22,7 +22,6 @@ SLOW_LINK_BYTES = 16 * 1024  # even a slow link carries this much in the usual t
 BUSY = "the node takes no more messages for now"
 ADVICE = {  # what people can do about refusals that are not final
     "disk_full": "make room on the disk of the data folder",
-    "key_needed": "give your key, as in Client(..., key='alice.key_secret'); anel key new makes one",
     "ledger_away": "check the servers that ANEL_LEDGER names on the nodes",
     "no_ring": "anel status and anel doctor say why the node cannot reach the others",
     "too_many_sessions": "wait, or raise ANEL_SESSIONS on all nodes",
@@ -157,8 +156,12 @@ class Session:
                 if self.state is State.CONNECTING:
                     self._actions.append(Send(wire.ask_nodes()))  # it is answered before the hello
                     self._greet(now)
-            case Disconnected(why):
-                if self.state is not State.WAITING:
+            case Disconnected() if self.state is State.WAITING:
+                pass
+            case Disconnected(why, wrong_way):
+                if wrong_way:
+                    self._fail_over(why, now, "handshake")
+                else:
                     self._lose_link(why, now)
             case Leave():
                 self._leave_requested = True

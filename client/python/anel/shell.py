@@ -14,7 +14,7 @@ import zmq
 
 from . import wire
 from .events import Abandon, Action, CloseLink, Disconnected, Ended, Event, Opening, OpenLink, Send, State, Tick
-from .key import KeyFile, encrypted, read_key
+from .key import KeyFile, read_key
 from .link import Link
 from .options import Address, Options, check_client_id, parse_nodes
 from .outbox import Settled
@@ -199,7 +199,7 @@ class Shell:
         if self._wanted is None:
             return
         try:
-            endpoint = self._resolver.endpoint(self._wanted if self._key is None else encrypted(self._wanted))
+            endpoint = self._resolver.endpoint(self._wanted)
             if endpoint is None:
                 return
             self._wanted = None

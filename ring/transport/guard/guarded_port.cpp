@@ -7,6 +7,7 @@ GuardedPort::GuardedPort(Guard& guard, zmq::context_t& context, Socket& of, cons
     : guard_{guard},
       connections_max_{connections_max},
       open_{open},
+      encrypted_{of.raw().get(zmq::sockopt::mechanism) == ZMQ_CURVE},
       monitor_{context, of.raw()},
       port_{listen_at(of, at)} {
     const auto lock = guard_.pause();
@@ -36,11 +37,20 @@ void GuardedPort::note_events() {
         switch (event->event) {
             case ConnectionEvent::opened: opened(event->descriptor); break;
             case ConnectionEvent::closed: closed(event->descriptor); break;
-            case ConnectionEvent::bad_handshake: handshake_failed_ = true; break;
+            case ConnectionEvent::bad_handshake: refusal_ = why_refused(); break;
+            case ConnectionEvent::left_handshake:  // as a client without a key does if it sees the mismatch first
+                if (is_public() && encrypted_) refusal_ = "this ring needs a key, and it left before it showed one";
+                break;
             case ConnectionEvent::greeted:
             case ConnectionEvent::failed: break;
         }
     }
+}
+
+const char* GuardedPort::why_refused() const {
+    if (!is_public()) return "it has the wrong kind of security for a port of nodes, or the key of another ring";
+    return encrypted_ ? "this ring needs a key, and it has none or that of another ring"
+                      : "this ring has no keys, and it came with one or broke the handshake";
 }
 
 void GuardedPort::opened(int descriptor) {
@@ -57,14 +67,12 @@ void GuardedPort::opened(int descriptor) {
 }
 
 void GuardedPort::closed(int descriptor) {
-    const bool failed = std::exchange(handshake_failed_, false);
+    const char* refusal = std::exchange(refusal_, nullptr);
     const auto gone = connections_.extract(descriptor);
     if (gone.empty()) return;
     if (descriptor == followed_) followed_ended_();
-    if (failed) {
-        guard_.refusals().add(&RefusalCounters::bad_handshakes, gone.mapped().address,
-                              "it has the wrong kind of security for the port, or the key of another ring");
-    }
+    if (refusal != nullptr && !gone.mapped().cut)
+        guard_.refusals().add(&RefusalCounters::bad_handshakes, gone.mapped().address, refusal);
     if (!gone.mapped().cut) give_up(gone.mapped());
     guard_.has_spoken(descriptor) = false;
     if (open_ != nullptr) --*open_;

@@ -47,6 +47,7 @@ private:
     /// Also drops what these connections have sent and libzmq has not read yet. @return how many there were
     std::size_t cut_all();
 
+    [[nodiscard]] const char* why_refused() const;
     void opened(int descriptor);
     void closed(int descriptor);
     /// The connection does not count against the limit any more.
@@ -55,13 +56,14 @@ private:
     Guard& guard_;
     std::size_t connections_max_;
     std::atomic<std::uint64_t>* open_;
+    bool encrypted_;
     Monitor monitor_;  ///< before the port is bound, so that it misses no connection
     std::uint16_t port_;
     std::map<int, Known> connections_;
     std::size_t uncut_ = 0;
     std::uint64_t last_serial_ = 0;
     std::map<std::uint64_t, int> silent_;  ///< uncut connections that may not have sent anything yet, by their serial
-    bool handshake_failed_ = false;        ///< of the connection that closes next
+    const char* refusal_ = nullptr;        ///< why the handshake failed of the connection that closes next
     int followed_ = -1;
     std::function<void()> followed_ended_;
     bool has_events_ = false;

@@ -1,5 +1,8 @@
 #include "ring/transport/guard/public_port.hpp"
 
+#include <cerrno>
+#include <thread>
+
 #include "ring/transport/frames.hpp"
 
 namespace anel {
@@ -7,62 +10,94 @@ namespace {
 
 /// Messages that are refused or dropped count, too. So nobody can keep the thread from its other work.
 constexpr int reads_per_turn = 256;
+/// libzmq closes a socket on its own threads, mostly within a millisecond. Only then its address is free.
+constexpr std::chrono::seconds closing_max{1};
+constexpr std::chrono::milliseconds closing_step{2};
 
 }  // namespace
 
-PublicPort::PublicPort(zmq::context_t& context, const Endpoint& at, const Options& options,
-                       const std::optional<KeyPair>& own)
-    : options_{options},
-      has_keys_{own.has_value()},
-      socket_{open_socket(context, options.kind, options.frame_bytes_max, {}, {own.value_or(KeyPair{}), {}})},
-      guarded_{options.guard, context, socket_, at, options.connections_max, &options.connections} {}
+PublicPort::Bound::Bound(const PublicPort& port)
+    : own{port.keys_.own},
+      socket{open_socket(port.context_, port.options_.kind, port.options_.frame_bytes_max, {},
+                         {own.value_or(KeyPair{}), {}})},
+      guarded{port.options_.guard,       port.context_, socket, port.at_, port.options_.connections_max,
+              &port.options_.connections} {}
 
-const KnownClient* PublicPort::client_of(const std::string& key) const {
-    const auto client = keys_.clients.find(key);
-    const auto right = options_.kind == SocketKind::feed_port ? &ClientRights::read : &ClientRights::push;
-    return client != keys_.clients.end() && client->second.rights.*right ? &client->second : nullptr;
+PublicPort::PublicPort(zmq::context_t& context, Endpoint at, const Options& options, ClientKeys keys)
+    : context_{context}, at_{std::move(at)}, options_{options}, keys_{std::move(keys)} {
+    at_.port = bound_.emplace(*this).guarded.port();
 }
 
-void PublicPort::clients_are(const ClientKeys& keys) {
+const KnownClient* PublicPort::client_of(const std::string& key) const {
+    return options_.kind == SocketKind::feed_port ? keys_.at_feed(key) : keys_.at_client_port(key);
+}
+
+/// A port whose key pair cannot be read any more goes on with the one that it has.
+bool PublicPort::speaks_as_it_should() const {
+    return bound_ && bound_->own.has_value() == keys_.needed && (!keys_.own || keys_.own == bound_->own);
+}
+
+Result<void> PublicPort::bind_again() {
+    if (bound_) closed_at_ = std::chrono::steady_clock::now();
+    bound_.reset();
+    speakers_.clear();
+    readable_ = false;
+    if (keys_.needed && !keys_.own) {
+        return failure(ErrorCode::bad_configuration, to_text(at_) + " stays closed until the keys can be read");
+    }
+    for (;; std::this_thread::sleep_for(closing_step)) {
+        try {
+            bound_.emplace(*this);
+            return {};
+        } catch (const zmq::error_t& error) {
+            if (error.num() != EADDRINUSE || std::chrono::steady_clock::now() > closed_at_ + closing_max)
+                return cannot_listen(to_text(at_), error);
+        }
+    }
+}
+
+Result<void> PublicPort::clients_are(const ClientKeys& keys) {
     keys_ = keys;
+    if (!speaks_as_it_should()) return bind_again();
     std::erase_if(speakers_, [this](const auto& one) {
         if (client_of(one.second) != nullptr) return false;
         cut_connection(one.first, port());
         return true;
     });
+    return {};
 }
 
 void PublicPort::watch(PollSet& set) {
-    set.add(socket_, readable_);
+    if (bound_) set.add(bound_->socket, readable_);
     reads_left_ = reads_per_turn;
 }
 
 std::optional<PublicPort::Message> PublicPort::receive() {
     while (readable_ && reads_left_-- > 0) {
-        auto received = receive_from_peer(socket_, options_.frame_bytes_max, has_keys_);
+        auto received = receive_from_peer(bound_->socket, options_.frame_bytes_max, keys_.needed);
         if (!received) break;
         const int descriptor = received->descriptor;
         options_.guard.heard(descriptor);
         const auto* client = client_of(received->key);
-        if (has_keys_ && client == nullptr) {  // its key was removed since it connected
+        if (keys_.needed && client == nullptr) {  // its key was removed since it connected
             refusals().add(&RefusalCounters::unknown_key, peer_address(descriptor), "the key was removed or changed");
             cut_connection(descriptor, port());
             continue;
         }
-        if (has_keys_) speakers_[descriptor] = received->key;
-        if (is_probe(*received) || socket_.in_message()) continue;
-        auto request = request_of(std::move(*received));
-        if (request) request->connection.has_key = has_keys_;
-        return Message{std::move(request), client, descriptor};
+        if (keys_.needed) speakers_[descriptor] = received->key;
+        if (is_probe(*received) || bound_->socket.in_message()) continue;
+        return Message{request_of(std::move(*received)), client, descriptor};
     }
     readable_ = false;
     return std::nullopt;
 }
 
-bool PublicPort::send(const Connection& to, Blob frame) { return send_to_peer(socket_, to, std::move(frame)); }
+bool PublicPort::send(const Connection& to, Blob frame) {
+    return bound_ && send_to_peer(bound_->socket, to, std::move(frame));
+}
 
 void PublicPort::finish(std::chrono::milliseconds linger) {
-    socket_.raw().set(zmq::sockopt::linger, static_cast<int>(linger.count()));
+    if (bound_) bound_->socket.raw().set(zmq::sockopt::linger, static_cast<int>(linger.count()));
 }
 
 }  // namespace anel

@@ -1,5 +1,5 @@
-// A ROUTER socket for clients or for readers of the feed: a plain one for those without keys, or an encrypted one for
-// those with keys. It tells the guard what was read, and knows whose key each connection has.
+// The ROUTER socket for clients, or the one for readers of the feed. While no client has a key it speaks plain ZeroMQ.
+// With keys it speaks CURVE and nothing else, and knows whose key each connection has.
 #pragma once
 
 #include <map>
@@ -23,20 +23,19 @@ public:
     };
     struct Message {
         std::optional<ClientArrived> request;  ///< none: the message has the wrong shape
-        const KnownClient* client;             ///< null on a plain port; valid until the next clients_are()
+        const KnownClient* client;             ///< null without keys; valid until the next clients_are()
         int descriptor;
     };
 
     /// Throws zmq::error_t if the address cannot be bound.
-    /// @param own  the pair by which clients with keys know the nodes; none: the port is a plain one
-    PublicPort(zmq::context_t& context, const Endpoint& at, const Options& options, const std::optional<KeyPair>& own);
+    PublicPort(zmq::context_t& context, Endpoint at, const Options& options, ClientKeys keys);
 
-    /// Sets the clients that have keys, and ends the connections of those that have no key or right any more. libzmq
-    /// lets none of them in again.
-    void clients_are(const ClientKeys& keys);
+    /// Sets the clients that have keys, and ends the connections of those that have no key or right any more. If the
+    /// port has to speak otherwise now, it is bound again, which ends all connections.
+    /// @return why the port is closed. The next call tries again.
+    [[nodiscard]] Result<void> clients_are(const ClientKeys& keys);
     [[nodiscard]] bool keys_needed() const { return keys_.needed; }
-    [[nodiscard]] bool has_keys() const { return has_keys_; }
-    [[nodiscard]] std::uint16_t port() const { return guarded_.port(); }
+    [[nodiscard]] std::uint16_t port() const { return at_.port; }
 
     /// Begins a turn.
     void watch(PollSet& set);
@@ -52,14 +51,24 @@ protected:
     [[nodiscard]] RefusalLog& refusals() { return options_.guard.refusals(); }
 
 private:
+    struct Bound {
+        explicit Bound(const PublicPort& port);
+
+        std::optional<KeyPair> own;  ///< none: it is not encrypted
+        Socket socket;
+        GuardedPort guarded;  ///< destroyed before the socket
+    };
+    [[nodiscard]] bool speaks_as_it_should() const;
+    [[nodiscard]] Result<void> bind_again();
     /// Null: this key may not use the port.
     [[nodiscard]] const KnownClient* client_of(const std::string& key) const;
 
+    zmq::context_t& context_;
+    Endpoint at_;
     Options options_;
-    bool has_keys_;
-    Socket socket_;
-    GuardedPort guarded_;  ///< destroyed before the socket
     ClientKeys keys_;
+    std::optional<Bound> bound_;  ///< none: the port is closed
+    std::chrono::steady_clock::time_point closed_at_{};
     std::map<int, std::string> speakers_;  ///< the key of the last sender, by the descriptor of the connection
     bool readable_ = false;
     int reads_left_ = 0;  ///< in this turn

@@ -100,8 +100,8 @@ BOOST_AUTO_TEST_CASE(when_all_nodes_fail_it_pauses_before_it_tries_again) {
 }
 
 BOOST_AUTO_TEST_CASE(no_ring_and_similar_refusals_send_the_client_to_the_next_node) {
-    for (const auto code : {RejectCode::no_ring, RejectCode::shutting_down, RejectCode::disk_full,
-                            RejectCode::too_many_sessions, RejectCode::key_needed}) {
+    for (const auto code :
+         {RejectCode::no_ring, RejectCode::shutting_down, RejectCode::disk_full, RejectCode::too_many_sessions}) {
         World world;
         world.begin();
         world.push("a");

@@ -18,7 +18,7 @@ constexpr RejectCode all_codes[]{
     RejectCode::too_large,     RejectCode::malformed,   RejectCode::conflict,    RejectCode::session_retired,
     RejectCode::gap,           RejectCode::hello_first, RejectCode::no_ring,     RejectCode::too_many_sessions,
     RejectCode::shutting_down, RejectCode::disk_full,   RejectCode::ledger_away, RejectCode::busy,
-    RejectCode::wrong_name,    RejectCode::key_needed};
+    RejectCode::wrong_name};
 
 template <class Request>
 void check_request(const Request& request) {

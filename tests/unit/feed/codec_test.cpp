@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(an_answer_reads_back) {
 }
 
 BOOST_AUTO_TEST_CASE(each_fault_has_a_name_of_its_own) {
-    for (int number = 0; number <= static_cast<int>(ReadFault::key_needed); ++number) {
+    for (int number = 0; number <= static_cast<int>(ReadFault::shutting_down); ++number) {
         const auto fault = static_cast<ReadFault>(number);
         BOOST_TEST((read_fault_named(name_of(fault)) == fault));
     }

@@ -21,28 +21,21 @@ Reject reject_of(const std::optional<ClientReply>& reply) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(clients_with_keys_have_a_port_of_their_own_if_there_is_one) {
-    BOOST_TEST(to_text(encrypted({"127.0.0.1", 5000}).value()) == "127.0.0.1:6000");
-    BOOST_TEST(encrypted({"127.0.0.1", 64'535}).value().port == 65'535);
-    const auto none = encrypted({"127.0.0.1", 64'536});
-    BOOST_REQUIRE(!none);
-    BOOST_TEST(none.error().text.starts_with("port 64536: "));
+BOOST_AUTO_TEST_CASE(the_key_for_the_status_can_neither_push_nor_read_nor_find_the_other_nodes) {
+    BOOST_TEST(ClientKeys{}.at_client_port("") == nullptr);
+    ClientKeys keys;
+    keys.status_key = "its key";
+    BOOST_TEST(keys.at_feed("its key") == nullptr);
+    const auto* asker = keys.at_client_port("its key");
+    BOOST_REQUIRE(asker != nullptr);
+    BOOST_TEST(!refusal_of_name(*asker, encode(StatusRequest{})).has_value());
+    for (const auto& request : {push_of("alice"), encode(HelloRequest{"bob", Instance{7}, {}}), encode(NodesRequest{}),
+                                Bytes{std::byte{0x93}}}) {
+        BOOST_TEST((reject_of(refusal_of_name(*asker, request)).code == RejectCode::wrong_name));
+    }
+    BOOST_TEST(std::holds_alternative<TextError>(refusal_of_name(*asker, text).value()));
 }
 
-BOOST_AUTO_TEST_CASE(without_a_key_only_the_health_of_a_node_can_be_asked) {
-    BOOST_TEST(!refusal_without_key(encode(StatusRequest{})).has_value());
-    const auto refused = reject_of(refusal_without_key(push_of("alice")));
-    BOOST_TEST(refused.client_id == "alice");
-    BOOST_TEST(refused.sequence.value == 3);
-    BOOST_TEST((refused.code == RejectCode::key_needed));
-    BOOST_TEST(reject_of(refusal_without_key(encode(HelloRequest{"bob", Instance{7}, {}}))).client_id == "bob");
-    BOOST_TEST((reject_of(refusal_without_key(encode(NodesRequest{}))).code == RejectCode::key_needed));
-    const auto rubbish = reject_of(refusal_without_key(Bytes{std::byte{0x93}}));
-    BOOST_TEST((rubbish.code == RejectCode::key_needed));
-    BOOST_TEST(std::holds_alternative<TextError>(*refusal_without_key(text)));
-}
-
-// The trap: a client without a key pushes where keys are needed, or one with a key under another client's id.
 BOOST_AUTO_TEST_CASE(a_key_is_for_its_own_client_ids_whatever_is_asked) {
     for (const auto* good : {"alice", "alice/1"}) {
         BOOST_TEST(!refusal_of_name(alice, push_of(good)).has_value());

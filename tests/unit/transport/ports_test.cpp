@@ -346,36 +346,23 @@ BOOST_AUTO_TEST_CASE(a_client_that_does_not_read_or_is_gone_costs_dropped_answer
     BOOST_TEST(zero.transport->counters().clients.dropped == dropped + 2);
 }
 
-BOOST_AUTO_TEST_CASE(both_client_ports_are_heard_in_turn) {
-    const auto own = *new_key_pair();
+BOOST_AUTO_TEST_CASE(a_port_that_needs_keys_and_has_no_key_pair_is_closed_until_it_has_one) {
+    auto zero = make(0, 10);
+    const auto plain = client(context, zmq::socket_type::dealer, zero.client_port);
+    BOOST_REQUIRE(until({&zero}, [&] { return zero.transport->counters().connections == 1; }));
     const auto key = *new_key_pair();
-    const ClientKeys keys{.needed = false, .clients = {{key.shown, {"alice", {.ids = {"*"}}}}}, .own = own};
-    std::optional<Shell> zero{make(0, 10)};
-    testing::wait_until([&] {
-        if (zero->transport->clients_are(keys)) return true;
-        zero.emplace(make(0, 10));  // its second port was in use
-        return false;
-    });
-    auto plain = client(context, zmq::socket_type::dealer, zero->client_port);
-    auto keyed = open_socket(context, SocketKind::control_peer, 1000, {0ms, 0ms}, {key, own.shown});
-    keyed.raw().connect("tcp://" + to_text(*encrypted({"127.0.0.1", zero->client_port})));
-    const auto ask = [](zmq::socket_t& socket) {
-        socket.send(zmq::str_buffer("\x92\x01\xa6status"), zmq::send_flags::none);
-    };
-    // A port that always comes first is never heard after the other one in the same turn. One turn that shows each
-    // order is enough, so this tries until requests have waited at both ports at once.
-    std::set<bool> came_first;
-    const auto both_came_first = [&] {
-        for (std::size_t index = 1; index < zero->clients.size(); ++index) {
-            const bool before = zero->clients[index - 1].connection.has_key;
-            if (before != zero->clients[index].connection.has_key) came_first.insert(before);
-        }
-        zero->clients.clear();
-        for (auto* socket : {&plain, &plain, &keyed.raw(), &keyed.raw()}) ask(*socket);
-        std::this_thread::sleep_for(200ms);
-        return came_first.size() == 2;
-    };
-    BOOST_TEST(until({&*zero}, both_came_first));
+    ClientKeys keys{.needed = true, .clients = {{key.shown, {"alice", {.ids = {"*"}}}}}, .own = {}};
+    BOOST_TEST(!zero.transport->clients_are(keys));
+    BOOST_TEST(zero.transport->counters().connections == 0U);
+    zero.turn();
+    BOOST_TEST(!zero.transport->perform(ReplyClient{Connection{"nobody", {}}, TextOk{Sequence{1}}}));
+
+    keys.own = *new_key_pair();
+    testing::wait_until([&] { return zero.transport->clients_are(keys).has_value(); });
+    auto alice = open_socket(context, SocketKind::control_peer, 1000, {0ms, 0ms}, {key, keys.own->shown});
+    alice.raw().connect(tcp_address("127.0.0.1", zero.client_port));
+    alice.raw().send(zmq::str_buffer("hello"), zmq::send_flags::none);
+    BOOST_TEST(until({&zero}, [&] { return !zero.clients.empty(); }));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

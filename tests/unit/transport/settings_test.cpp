@@ -75,24 +75,6 @@ BOOST_AUTO_TEST_CASE(values_that_do_not_go_together_are_refused) {
     BOOST_TEST(refused({{"message_bytes", "9MiB"}}, "48 times message_bytes"));
 }
 
-BOOST_AUTO_TEST_CASE(no_setting_may_take_a_port_that_the_first_key_will_need) {
-    const auto text = [](Values values) { return error_of({{"flag", std::move(values)}}); };
-    BOOST_TEST(
-        text({{"port", "5000"}, {"cluster_port", "6000"}}) ==
-        "cluster_port = 6000: the node needs 6000 for clients with keys (1000 above port); allowed: any other port");
-    for (const auto& values : std::vector<Values>{{{"port", "5000"}, {"http_port", "6000"}},
-                                                  {{"port", "5000"}, {"feed_port", "6000"}},
-                                                  {{"port", "5000"}, {"feed_port", "4000"}},
-                                                  {{"feed_port", "7080"}, {"http_port", "8080"}},
-                                                  {{"port", "5000"}, {"link_ports", "5990-6010"}},
-                                                  {{"cluster_port", "6063"}}}) {
-        BOOST_TEST(text(values).find("with keys") != std::string::npos);
-    }
-    for (const auto* name : {"port", "feed_port"}) BOOST_TEST(text({{name, "64536"}}).ends_with("to 64535"));
-    BOOST_TEST(text({{"port", "5000"}, {"cluster_port", "6001"}, {"link_ports", "4990-5010"}}).empty());
-    BOOST_TEST(text({{"cluster_port", "6064"}}).empty());
-}
-
 BOOST_AUTO_TEST_CASE(what_nobody_set_has_the_usual_values) {
     const auto settings = resolve_settings({});
     BOOST_REQUIRE(settings);

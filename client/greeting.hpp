@@ -1,0 +1,18 @@
+// Finds out whether a node wants keys, after a handshake with it has failed.
+//
+// libzmq cannot say that. The end of a connection that first sees the other's mechanism closes at once, and mostly that
+// is the node, before it has sent its own. But a node tells its mechanism to anybody who waits for it.
+#pragma once
+
+#include <optional>
+#include <string>
+
+namespace anel::client {
+
+/// Connects once more, and reads the beginning of ZeroMQ's greeting (RFC 23). It takes two round trips, and gives up
+/// after 0.3 s.
+/// @param endpoint  as tcp_address() makes it
+/// @return whether the port speaks CURVE; none: it does not greet as ZeroMQ does.
+[[nodiscard]] std::optional<bool> greets_with_curve(const std::string& endpoint);
+
+}  // namespace anel::client
