@@ -20,7 +20,7 @@ inline constexpr std::size_t feed_request_bytes_max = 256;  ///< a request
 inline constexpr std::size_t feed_frame_bytes_max = 64 * 1024;
 inline constexpr std::uint64_t feed_answer_bytes_max = 256 * 1024;  ///< text in one answer, before its last message
 inline constexpr std::size_t feed_readers_max = 1024;               ///< readers that wait at one node
-/// The total output in flight to the readers of one node. A reader that does not read holds one answer, until its
+/// The total output in flight to the readers of one node that has enough memory. A reader that does not read holds one answer, until its
 /// connection is closed.
 inline constexpr std::size_t feed_bytes_under_way_max = 64 * 1024 * 1024;
 static_assert(16 * feed_answer_bytes_max <= feed_bytes_under_way_max);

@@ -8,11 +8,13 @@
 #include <thread>
 
 #include "common/ending.hpp"
+#include "common/feed_protocol.hpp"
 #include "common/random_number.hpp"
 #include "common/try.hpp"
 #include "ring/daemon/clock.hpp"
 #include "ring/daemon/command_line.hpp"
 #include "ring/daemon/daemon.hpp"
+#include "ring/daemon/memory.hpp"
 #include "ring/feed/output_feed.hpp"
 #include "ring/keys/client_folder.hpp"
 #include "ring/keys/key_files.hpp"
@@ -21,15 +23,12 @@
 #include "ring/ledger/register_files.hpp"
 #include "ring/replicated/engine.hpp"
 #include "ring/replicated/log_ledger.hpp"
-#include "ring/status/memory.hpp"
 #include "ring/status/status_page.hpp"
 
 namespace anel {
 namespace {
 
 constexpr std::chrono::seconds own_name_timeout{10};
-/// The feed allows one connection for this many connections of clients.
-constexpr std::size_t readers_part = 4;
 
 void start_log(const Settings& settings) {
     auto log = spdlog::stderr_logger_mt("aneld");
@@ -76,7 +75,7 @@ TransportOptions transport_options(const Settings& settings, Incarnation incarna
         .client_frame_bytes_max = settings.unread_bytes,
         .client_bounds = {.connections = settings.connections,
                           .connections_after_cut = settings.unread_bytes / node.client_limits.window_bytes,
-                          .memory_bytes = memory_bytes_max(settings)},
+                          .memory_bytes = settings.cut_above_bytes},
         .link_frame_bytes_max = link_frame_bytes_max,
         .key = key,
         .heartbeat = {.every = std::chrono::duration_cast<std::chrono::milliseconds>(node.timing.heartbeat),
@@ -209,13 +208,16 @@ Result<Ending> run(Settings settings) {
     until_loop.reset();
     std::unique_ptr<OutputFeed> output_feed;
     if (settings.feed_port != 0) {
-        output_feed = ANEL_TRY(OutputFeed::start(context, {.folder = settings.data,
-                                                           .at = {options.bind_host, settings.feed_port},
-                                                           .now = steady_now,
-                                                           .connections = settings.connections / readers_part,
-                                                           .keys = clients.read(),
-                                                           .figures = feed_figures,
-                                                           .guard = transport->guard()}));
+        output_feed = ANEL_TRY(OutputFeed::start(
+            context,
+            {.folder = settings.data,
+             .at = {options.bind_host, settings.feed_port},
+             .now = steady_now,
+             .connections = settings.connections / readers_part,
+             .bytes_under_way = std::min<std::size_t>(limits::feed_bytes_under_way_max, settings.unread_bytes / 2),
+             .keys = clients.read(),
+             .figures = feed_figures,
+             .guard = transport->guard()}));
     }
 
     FileSystem files;

@@ -212,8 +212,9 @@ const std::vector<Setting>& setting_table() {
         bytes({"message_bytes", "ANEL_MESSAGE_BYTES"}, {kib, 32 * mib},
               at(node, &NodeConfig::client_limits, &limits::ClientLimits::message_bytes),
               "largest message that a client may send"),
-        bytes({"memory_bytes", "ANEL_MEMORY_BYTES"}, {2 * mib, 64 * gib}, at(&S::memory_bytes),
-              "memory for what clients have sent and is not yet written; the number of clients follows from it"),
+        bytes({"memory_bytes", "ANEL_MEMORY_BYTES"}, {128 * mib, 64 * gib}, at(&S::memory_bytes),
+              "most memory that this process uses, such as the limit of its container; the number of clients follows "
+              "from it"),
         number({"sessions", "ANEL_SESSIONS"}, {1, 10'000'000}, at(node, &NodeConfig::sessions),
                "most sessions in the ledger; above it the idlest one is retired"),
         bytes({"segment_bytes", "ANEL_SEGMENT_BYTES"}, {64 * kib, 16 * gib}, at(node, &NodeConfig::segment_bytes),

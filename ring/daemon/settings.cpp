@@ -12,6 +12,7 @@
 
 #include "common/lines.hpp"
 #include "common/try.hpp"
+#include "ring/daemon/memory.hpp"
 #include "ring/replicated/engine_address.hpp"
 
 namespace anel {
@@ -19,7 +20,8 @@ namespace {
 
 tl::unexpected<Error> wrong(std::string text) { return failure(ErrorCode::bad_configuration, std::move(text)); }
 
-/// Computes the values that cannot be set. With default settings they equal the defaults of NodeConfig.
+/// Computes the values that cannot be set; share_memory() has more. With default settings they equal the defaults of
+/// NodeConfig.
 void compute(Settings& settings) {
     auto& node = settings.node;
     auto& client = node.client_limits;
@@ -30,15 +32,6 @@ void compute(Settings& settings) {
     // The token must have room for any push. For example, message_bytes = 2 MiB allows pushes of 8 MiB, and so do
     // tokens.
     node.token_bytes = std::max(node.token_bytes, client.batch_bytes);
-
-    // Two thirds are for what was received and not yet read. The other third is for accepted messages, each of which
-    // takes twice its size until it is written.
-    settings.unread_bytes = settings.memory_bytes / 3 * 2;
-    node.pending_bytes = settings.memory_bytes / 3 / 2;
-    // Each connection can have 24 KiB of that on average; a client may come back on another one, so a node remembers
-    // more.
-    settings.connections = settings.memory_bytes / (24 * 1024);
-    node.clients = 4 * settings.connections;
 
     // Two checkpoints in each segment, so that a start reads about half a segment again. Many small rounds take long to
     // read, too: there is also a checkpoint after 10,000 rounds where segments have 64 MiB, and in proportion
@@ -53,13 +46,6 @@ void compute(Settings& settings) {
     node.remote_ledger = true;
     node.place_bids_from = 0;  // the nodes share no folder
     if (settings.bind.empty()) settings.bind = "*";
-}
-
-Result<void> check_sizes(const Settings& settings) {
-    const auto& client = settings.node.client_limits;
-    if (client.window_bytes <= settings.node.pending_bytes) return {};
-    return wrong(fmt::format("memory_bytes = {}: too small; allowed: at least {}, which is 48 times message_bytes",
-                             settings.memory_bytes, 48 * client.message_bytes));
 }
 
 Result<void> check_ports(const Settings& settings) {
@@ -120,7 +106,7 @@ Result<Settings> resolve_settings(const std::vector<Source>& sources) {
         }
     }
     compute(settings);
-    ANEL_TRY(check_sizes(settings));
+    ANEL_TRY(share_memory(settings));
     ANEL_TRY(check_ports(settings));
     return settings;
 }

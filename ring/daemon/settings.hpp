@@ -31,11 +31,13 @@ struct Settings {
     std::string bind;    ///< empty: localhost, or every address if `advertise` leads elsewhere
     PortRange link_ports;
     std::string log_level = "info";
-    std::uint64_t memory_bytes = std::uint64_t{384} * 1024 * 1024;  ///< for what clients sent and is not yet written
+    std::uint64_t memory_bytes = std::uint64_t{2} << 30U;  ///< of this whole process, at most
 
-    // These cannot be set: resolve_settings() computes them from `memory_bytes`.
-    std::size_t connections = 0;     ///< of clients, at the same time
-    std::uint64_t unread_bytes = 0;  ///< received from clients and not yet read by the node
+    // These cannot be set: share_memory() computes them from `memory_bytes`.
+    std::uint64_t cut_above_bytes = 0;  ///< when the process has more, it cuts its clients and readers
+    std::size_t connections = 0;        ///< of clients, at the same time
+    std::uint64_t unread_bytes =
+        0;  ///< room for what clients sent and the node has not read, and for answers to readers
 };
 
 /// Where a node listens. @param own_host  the address by which others reach it, as a number

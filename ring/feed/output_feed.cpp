@@ -152,7 +152,7 @@ private:
         WaitingReaders::BytesOf in_flight;
         std::size_t used = 0;
         for (const auto& [sender, bytes] : in_flight_) used += in_flight[sender] = *bytes;
-        const auto room = limits::feed_bytes_under_way_max - std::min(used, limits::feed_bytes_under_way_max);
+        const auto room = options_.bytes_under_way - std::min(used, options_.bytes_under_way);
         refuse(
             readers_.serve_due(end_, room, in_flight, options_.now(), [this](const auto& one) { return serve(one); }));
     }

@@ -24,6 +24,7 @@ struct FeedOptions {
     Endpoint at;                   ///< where to listen, as listening_hosts takes it
     std::function<Instant()> now;  ///< called on the feed's thread
     std::size_t connections;       ///< limit of the port
+    std::size_t bytes_under_way;   ///< limit of the output in flight to all readers
     ClientKeys keys;               ///< until the first call of clients_are()
     FeedFigures& figures;          ///< must outlive the feed
     Guard& guard;                  ///< the same

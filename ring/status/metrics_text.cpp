@@ -3,7 +3,6 @@
 #include <limits>
 #include <vector>
 
-#include "ring/status/memory.hpp"
 #include "ring/status/report_text.hpp"
 
 namespace anel {
@@ -92,8 +91,8 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
     out.gauge("clients", "Client ids that this node remembers.", node.clients);
     out.gauge("connections", "Open connections of clients.", report.transport.connections);
     out.gauge("memory_bytes", "Resident memory of this process.", resident_bytes());
-    out.gauge("memory_bytes_max", "Most memory that this process uses with its settings.",
-              memory_bytes_max(process.settings));
+    out.gauge("memory_bytes_max", "Most memory that this process uses: the setting memory_bytes.",
+              process.settings.memory_bytes);
 }
 
 void put_histograms(Families& out, const Report& report, const ProcessInfo& process) {

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "ring/daemon/clock.hpp"
-#include "ring/status/memory.hpp"
 
 namespace anel {
 namespace {
@@ -81,7 +80,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"open_to_network", report.open},
         {"connections_max", process.settings.connections},
         {"memory_bytes", resident_bytes()},
-        {"memory_bytes_max", memory_bytes_max(process.settings)},
+        {"memory_bytes_max", process.settings.memory_bytes},
         {"uptime_ms", ms(steady_now() - process.started.steady)},
         {"token_timeout_ms", ms(config.timing.token_timeout)},
         {"overdue_after_ms", ms(node.overdue_after)},

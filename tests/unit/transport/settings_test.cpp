@@ -71,8 +71,10 @@ BOOST_AUTO_TEST_CASE(values_that_do_not_go_together_are_refused) {
     for (const auto* taken : {"5000", "5100", "8080"}) {
         BOOST_TEST(refused(with("feed_port", taken), "feed_port"));
     }
-    BOOST_TEST(refused({{"memory_bytes", "47MiB"}}, "at least 50331648, which is 48 times message_bytes"));
-    BOOST_TEST(refused({{"message_bytes", "9MiB"}}, "48 times message_bytes"));
+    BOOST_TEST(refused({{"memory_bytes", "229MiB"}}, "at least 230MiB"));
+    BOOST_TEST(error_of({{"flag", {{"memory_bytes", "230MiB"}}}}).empty());
+    BOOST_TEST(refused({{"sessions", "10000000"}}, "too small for message_bytes = 1048576 and sessions = 10000000"));
+    BOOST_TEST(refused({{"message_bytes", "32MiB"}}, "memory_bytes"));
 }
 
 BOOST_AUTO_TEST_CASE(what_nobody_set_has_the_usual_values) {
@@ -82,18 +84,17 @@ BOOST_AUTO_TEST_CASE(what_nobody_set_has_the_usual_values) {
     const auto& node = settings->node;
     BOOST_TEST((node.client_limits == usual.client_limits));
     BOOST_TEST(node.token_bytes == usual.token_bytes);
-    BOOST_TEST(node.pending_bytes == usual.pending_bytes);
-    BOOST_TEST(node.clients == usual.clients);
+    BOOST_TEST(node.pending_bytes >= usual.pending_bytes);
     BOOST_TEST(node.checkpoint_bytes == usual.checkpoint_bytes);
     BOOST_TEST(node.checkpoint_rounds == usual.checkpoint_rounds);
-    BOOST_TEST(settings->connections == 16'384U);
-    BOOST_TEST(settings->unread_bytes == 256U * 1024 * 1024);
+    BOOST_TEST(settings->connections > 10'000U);
 }
 
 /// The least and the most that is allowed, with what it takes of the other.
-const std::vector<Values> extreme_sizes{{{"message_bytes", "1KiB"}, {"memory_bytes", "2MiB"}},
+const std::vector<Values> extreme_sizes{{{"message_bytes", "1KiB"}, {"memory_bytes", "193MiB"}},
+                                        {{"memory_bytes", "256MiB"}},
                                         {{"message_bytes", "1KiB"}, {"memory_bytes", "64GiB"}},
-                                        {{"message_bytes", "32MiB"}, {"memory_bytes", "1536MiB"}},
+                                        {{"message_bytes", "32MiB"}, {"memory_bytes", "5GiB"}},
                                         {{"message_bytes", "32MiB"}, {"memory_bytes", "64GiB"}},
                                         {{"segment_bytes", "64KiB"}},
                                         {{"segment_bytes", "16GiB"}}};
@@ -109,6 +110,8 @@ BOOST_AUTO_TEST_CASE(sizes_fit_each_other_whatever_is_set) {
         BOOST_TEST(client.batch_bytes <= node.token_bytes);
         BOOST_TEST(client.window_bytes <= node.pending_bytes);
         BOOST_TEST(2 * client.batch_bytes <= settings->unread_bytes);
+        BOOST_TEST(settings->unread_bytes + 2 * node.pending_bytes < settings->cut_above_bytes);
+        BOOST_TEST(settings->cut_above_bytes < settings->memory_bytes);
         BOOST_TEST(settings->connections >= 64U);
         BOOST_TEST(node.checkpoint_bytes > 0U);
         BOOST_TEST(node.checkpoint_rounds > 0U);
