@@ -25,7 +25,7 @@ struct Options {
     std::vector<std::string> nodes;  ///< "host:port" each; tried in this order, beginning with `first_node`
     std::string client_id{};         ///< 1 to 64 bytes; empty: a random one, or that of the outbox file
     /// The file that `anel key new` made for this client. With it, the client is accepted by rings that require keys,
-    /// and its traffic is encrypted. `nodes` still names the plain ports.
+    /// and its traffic is encrypted.
     std::optional<std::filesystem::path> key_file{};
     std::size_t first_node = 0;  ///< index in `nodes` of the node to try first
     /// Keeps every message from the moment when push() returns until its outcome is known, even while no node can be

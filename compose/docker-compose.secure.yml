@@ -7,8 +7,7 @@
 # Without the first step the clients find no keys, and the ring is open to all.
 #
 # ANEL_KEYS: the folder for the keys (../keys). Each client gets its own as a secret, and nobody else sees it.
-# ANEL_HOST_KEY_PORT: where clients on the host that have a key reach the first node, on 127.0.0.1 (6000; 0: any free port).
-# share/readers.secure.yml publishes its feed too, and gives `feed_reader` its key.
+# share/readers.secure.yml gives `feed_reader` its key.
 #
 # docs/SECURITY.md tells what this defends, and what it does not.
 
@@ -41,9 +40,6 @@ services:
             chown ${ANEL_UID:-1000}:${ANEL_GID:-1000} $$client.key_secret
           fi
         done
-
-  cluster_sync_1:
-    ports: ["127.0.0.1:${ANEL_HOST_KEY_PORT:-6000}:6000"]
 
   client_1: {environment: {ANEL_KEY: /run/secrets/client_1}, secrets: [client_1]}
   client_2: {environment: {ANEL_KEY: /run/secrets/client_2}, secrets: [client_2]}

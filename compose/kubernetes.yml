@@ -103,7 +103,6 @@ spec:
   selector: {app: anel}
   ports:
     - {name: clients, port: 5000}
-    - {name: keyed-clients, port: 6000}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -137,7 +136,6 @@ spec:
             - {name: ANEL_NODES_EXPECTED, value: "3"}  # as many as replicas
           ports:
             - {name: clients, containerPort: 5000}
-            - {name: keyed-clients, containerPort: 6000}
           # A node keeps itself below 1.9 GiB. If you raise ANEL_MEMORY_BYTES, raise the limit, too.
           resources: {requests: {cpu: 250m, memory: 512Mi}, limits: {memory: 2Gi}}
           securityContext:

@@ -43,8 +43,6 @@ class Compose(unittest.TestCase):
     def test_the_feed_can_be_read_with_a_key(self):
         services = documents("docker-compose.secure.yml")[0]["services"]
         readers = documents("share/readers.secure.yml")[0]["services"]
-        for file, published in ((services, ["6000"]), (readers, ["8000"])):
-            self.assertEqual([port.split(":")[-1] for port in file["cluster_sync_1"]["ports"]], published)
         [key] = readers["feed_reader"]["secrets"]
         self.assertIn(key, services["keys"]["command"][-1])
 
@@ -67,8 +65,8 @@ class Kubernetes(unittest.TestCase):
     def test_the_memory_of_a_node_is_bounded(self):
         self.assertIn("memory", self.pod["containers"][0]["resources"]["limits"])
 
-    def test_clients_reach_the_service_with_and_without_a_key(self):
-        self.assertEqual([one["port"] for one in self.specs["Service", "anel"]["ports"]], [5000, 6000])
+    def test_clients_reach_the_service_at_one_port(self):
+        self.assertEqual([one["port"] for one in self.specs["Service", "anel"]["ports"]], [5000])
 
     def test_only_nodes_and_servers_reach_the_servers(self):
         allowed = {(source["podSelector"]["matchLabels"]["app"], port["port"])

@@ -14,7 +14,7 @@ anel=$1/anel
 
 build_image "$1"
 files+=(-f "$stage/compose/docker-compose.secure.yml")
-export ANEL_KEYS=$stage/keys ANEL_HOST_KEY_PORT=0
+export ANEL_KEYS=$stage/keys
 mkdir "$ANEL_KEYS"
 ring run --rm keys >"$stage/keys.log" 2>&1 || { cat "$stage/keys.log"; fail "keys"; }
 # The public half of carol's key is a secret of the first node, and not in the data folder.
@@ -51,8 +51,7 @@ refused() {
     say "refused: $who"
 }
 key=$ANEL_KEYS/client_1.key_secret
-refused "a client without a key" key_needed --nodes "${node[2]}:5001"
-refused "a client without a key, at the port for those with one" "handshake failed" --nodes "${node[3]}:6002"
+refused "a client without a key" "this ring needs a key" --nodes "${node[2]}:5001"
 refused "a client with the id of another" wrong_name --nodes "${node[4]}:5003" --key "$key" --id client_2
 
 (cd "$stage" && mkdir other && "$anel" key new client_1 --data other >/dev/null)
@@ -74,7 +73,7 @@ client, public, spy = sys.argv[1:]
 with open(client, encoding="ascii") as file, open(spy, "w", encoding="ascii") as changed:
     changed.write(re.sub(r'server = ".*"', lambda _: f'server = "{public.strip()}"', file.read()))
 END
-refused "a client at a port for nodes" "" --nodes "${node[5]}:4104" --key "$stage/spy.key_secret"
+refused "a client at a port for nodes" "" --nodes "${node[5]}:5104" --key "$stage/spy.key_secret"
 
 # ---- what the ring says of them ---------------------------------------------------------------------------------
 
@@ -90,8 +89,8 @@ END
     grep -qF "$3" <(ring logs --no-color "cluster_sync_$1" 2>&1) || fail "the log does not say '$3'"
 }
 noticed 1 client_unknown_key "the key is unknown"
-noticed 2 client_without_key "clients need a key"
-noticed 3 bad_handshakes "the wrong kind of security"
+noticed 2 bad_handshakes "this ring needs a key"
+noticed 3 bad_handshakes "that of another ring"
 noticed 4 client_wrong_name "the key of client_1 is for other client ids"
 noticed 5 control_refused "only nodes of this ring"
 ! grep -q stranger "$output" || fail "a stranger wrote to the output"

@@ -34,7 +34,7 @@ LEDGER, HASH = "1" * 16, "2" * 16
 
 
 class Node(threading.Thread):
-    """Listens 1000 above its port for clients and readers of the feed, and takes whatever they ask."""
+    """Listens for clients and readers of the feed, and takes whatever they ask."""
 
     def __init__(self, data):
         super().__init__(daemon=True)
@@ -49,7 +49,7 @@ class Node(threading.Thread):
         self.socket.curve_server = True
         self.socket.curve_publickey, self.socket.curve_secretkey = \
             zmq.auth.load_certificate(os.path.join(data, ".anel", "server.key_secret"))
-        self.socket.bind(f"tcp://127.0.0.1:{self.port + 1000}")
+        self.socket.bind(f"tcp://127.0.0.1:{self.port}")
         self.ids = []  # the client ids that said hello
         self.ending = False
 

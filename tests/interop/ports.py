@@ -5,16 +5,14 @@ import random
 import socket
 
 _BLOCK = 125  # ports; a process takes one block after the other and never the same port twice
-_ENCRYPTED = 1000  # above a node's port it listens for those who have a key; a process takes those ports, too
-assert _ENCRYPTED % _BLOCK == 0
 _FIRST = 10_000
 _rest = range(0)
 _claims = []  # sockets whose names say which blocks are ours; the kernel frees a name when this process ends
 
 
 def free_ports(count):
-    """`count` ports in a row that nobody listens on, nor 1000 above them, below the ephemeral range so that no outgoing
-    connection takes them."""
+    """`count` ports in a row that nobody listens on, below the ephemeral range so that no outgoing connection
+    takes them."""
     global _rest
     if count > _BLOCK:
         raise ValueError(f"{count} ports in a row: a block has {_BLOCK}")
@@ -22,7 +20,7 @@ def free_ports(count):
         if len(_rest) < count:
             _rest = _new_block()
         ports, _rest = _rest[:count], _rest[count:]
-        if all(_is_free(port) and _is_free(port + _ENCRYPTED) for port in ports):
+        if all(_is_free(port) for port in ports):
             return list(ports)
 
 
@@ -34,13 +32,13 @@ def free_rows(rows, length):
 def _new_block():
     try:
         with open("/proc/sys/net/ipv4/ip_local_port_range", encoding="ascii") as file:
-            end = max(int(file.read().split()[0]), _FIRST + 32 * _BLOCK) - _ENCRYPTED
+            end = max(int(file.read().split()[0]), _FIRST + 32 * _BLOCK)
     except OSError:
-        end = 32768 - _ENCRYPTED
+        end = 32768
     blocks = list(range(_FIRST, end - _BLOCK + 1, _BLOCK))
     random.shuffle(blocks)
     for first in blocks:
-        if _claim(first) and _claim(first + _ENCRYPTED):
+        if _claim(first):
             return range(first, first + _BLOCK)
     raise RuntimeError("no free ports")
 

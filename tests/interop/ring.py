@@ -21,6 +21,7 @@ import urllib.request
 
 import msgpack
 import zmq
+import zmq.auth
 
 from harness import PATIENCE, TimedOut, wait_until
 from ports import free_ports
@@ -241,15 +242,30 @@ class Ring:
     def status(self, node, seconds=PATIENCE):
         """The node's status as a dict. None: the node has ended or is stopped, or has not answered in time."""
         deadline = time.monotonic() + seconds
-        with self.context.socket(zmq.DEALER) as asking:
-            asking.linger, asking.reconnect_ivl = 0, 10
-            asking.connect(self.address(node))
-            while True:  # asks again and again, because a node may close a connection
-                asking.send(msgpack.packb([1, "status"]))
-                if asking.poll(200):
-                    return json.loads(msgpack.unpackb(asking.recv())[2])
-                if not self.nodes[node].can_answer or time.monotonic() > deadline:
-                    return None
+        while True:
+            keys = self.status_keys()
+            with self.context.socket(zmq.DEALER) as asking:
+                asking.linger, asking.reconnect_ivl = 0, 10
+                if keys:
+                    asking.curve_serverkey, asking.curve_publickey, asking.curve_secretkey = keys
+                asking.connect(self.address(node))
+                # It asks again and again, because a node may close a connection. A socket that was refused takes no more.
+                while keys == self.status_keys():
+                    try:
+                        asking.send(msgpack.packb([1, "status"]), zmq.NOBLOCK)
+                    except zmq.Again:
+                        keys = None
+                    if asking.poll(200):
+                        return json.loads(msgpack.unpackb(asking.recv())[2])
+                    if not self.nodes[node].can_answer or time.monotonic() > deadline:
+                        return None
+
+    def status_keys(self):
+        """The nodes' public key, and the pair that may ask for the status. Empty: the ring has no keys."""
+        server, own, clients = (os.path.join(self.data, ".anel", name) for name in ("server.key", "status.key", "clients"))
+        if not all(map(os.path.exists, (server, own, clients))):
+            return ()
+        return zmq.auth.load_certificate(server)[0], *zmq.auth.load_certificate(own)
 
     def is_healthy(self, nodes=None):
         """These nodes (default: all) are in one view, which has just them as members, and take pushes."""

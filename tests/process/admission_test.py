@@ -2,7 +2,6 @@
 
 import os
 import shutil
-import socket
 import time
 import unittest
 
@@ -12,8 +11,7 @@ import zmq.auth
 
 from common import PATIENCE, PATIENCE_MS, main, report_figure, wait_until
 from parts.readers import RingWithFeeds
-
-ENCRYPTED = 1000  # above the port for those without keys
+from parts.zmtp import speaks_curve
 
 
 class Admission(unittest.TestCase):
@@ -34,8 +32,8 @@ class Admission(unittest.TestCase):
         shutil.move(shown, self.clients)
         return secret
 
-    def connect(self, node, secret=None, port="PORT", kind=zmq.DEALER):
-        client = self.enterContext(self.ring.context.socket(kind))
+    def connect(self, node, secret=None, port="PORT"):
+        client = self.enterContext(self.ring.context.socket(zmq.DEALER))
         client.linger = 0
         address = int(self.ring.nodes[node].environment[port])
         if secret:
@@ -43,7 +41,7 @@ class Admission(unittest.TestCase):
             wait_until(lambda: os.path.exists(server), "a node shows its key to clients")
             client.curve_serverkey = zmq.auth.load_certificate(server)[0]
             client.curve_publickey, client.curve_secretkey = zmq.auth.load_certificate(secret)
-            address += ENCRYPTED
+            wait_until(lambda: speaks_curve(address), "the port needs keys")
         client.connect(f"tcp://127.0.0.1:{address}")
         return client
 
@@ -71,23 +69,19 @@ class Admission(unittest.TestCase):
         self.assertTrue(monitor.poll(PATIENCE_MS), "the connection ends")
         report_figure("seconds until the connection of a key ends", time.monotonic() - begun, 1)
 
-    def ask_text(self, node):
-        client = self.connect(node, kind=zmq.REQ)
-        client.send(b"plain")
-        return client.recv() if client.poll(PATIENCE_MS) else b""
-
     def test_the_first_certificate_shuts_out_clients_that_have_none(self):
         plain = self.connect(0)
         self.assertEqual(self.ask(plain, "hello", "old", 7, 0)[0], "welcome")
         reader = self.connect(0, port="ANEL_FEED_PORT")
-        reader.send(msgpack.packb([1, "read", ":0:", 1000]))
+        self.assertEqual(self.ask(reader, "read", ":0:", 0)[0], "portion")
+        events = {client: client.get_monitor_socket(zmq.EVENT_DISCONNECTED) for client in (plain, reader)}
         secret = self.let_in("alice")
-        for node in 0, 1:
-            wait_until(lambda: self.ask_text(node).startswith(b"ERR key_needed"), f"node {node} needs keys")
-        self.assertEqual(self.ask(plain, "push", "old", 7, 1, [[1, "late"]])[:4], ["reject", "old", 1, "key_needed"])
-        self.assertEqual(self.ask(plain, "status")[0], "status", "health checks have no key")
-        self.assertTrue(reader.poll(PATIENCE_MS))
-        self.assertEqual(msgpack.unpackb(reader.recv())[1:3], ["reject", "key_needed"])
+        for client, ended in events.items():
+            self.assert_ends(ended)
+            client.disable_monitor()
+            ended.close(0)
+        self.assertIsNone(self.ask(plain, "push", "old", 7, 1, [[1, "late"]], seconds=0.5))
+        self.assertIsNone(self.ask(reader, "read", ":0:", 0, seconds=0.5))
 
         alice = self.connect(1, secret)
         self.assertEqual(self.ask(alice, "hello", "bob", 7, 0)[:4], ["reject", "bob", 0, "wrong_name"])
@@ -128,13 +122,6 @@ class Admission(unittest.TestCase):
         self.assert_ends(ended)
         tried[-1].disable_monitor()
         ended.close(0)
-
-    def test_readers_without_a_key_are_refused_though_the_port_for_the_others_is_taken(self):
-        port = int(self.ring.nodes[0].environment["ANEL_FEED_PORT"])
-        with socket.create_server(("127.0.0.1", port + ENCRYPTED)):
-            self.let_in("alice")
-            wait_until(lambda: self.ask(self.connect(0, port="ANEL_FEED_PORT"), "read", ":0:", 1000)[1] == "key_needed",
-                       "readers need a key")
 
 
 if __name__ == "__main__":

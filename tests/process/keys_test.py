@@ -5,7 +5,6 @@ import os
 import pathlib
 import re
 import shutil
-import socket
 import sys
 import time
 import unittest
@@ -14,7 +13,7 @@ import urllib.request
 import zmq
 from zmq.utils.monitor import recv_monitor_message
 
-from common import PATIENCE, PATIENCE_MS, Dealer, free_ports, main, wait_until
+from common import PATIENCE, PATIENCE_MS, free_ports, main, wait_until
 from parts.keys import RingWithKeys
 from parts.zmtp import Raw
 
@@ -23,22 +22,25 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import anel  # noqa: E402
 from anel.key import read_key  # noqa: E402
 
+PATIENT = "--timeout-ms", str(PATIENCE_MS)
+
 
 class Keys(unittest.TestCase):
     def test_the_first_key_shuts_out_clients_that_have_none(self):
         with RingWithKeys(nodes=2) as ring:
             ring.wait_healthy()
-            self.assertTrue(ring.text(0).startswith("OK"))
-            with Dealer(ring, 0, "old", 7) as old:
-                self.assertEqual(old.hello()[0], "welcome")
+            with anel.Client(ring.addresses()) as old:
+                old.send("in time", timeout=PATIENCE)
                 ring.anel_key("new", "alice")
                 for node in 0, 1:
-                    wait_until(lambda: ring.text(node).startswith("ERR key_needed"), f"node {node} needs keys")
-                old.push(1, [[1, "late"]])
-                self.assertEqual(old.receive()[3], "key_needed")
-            ring.wait_healthy()  # health checks have no key
+                    ring.wait_needs_keys(node)
+                old.push("late")
+                wait_until(lambda: "this ring needs a key" in old.trouble, "the client that was connected is told why")
+                with self.assertRaises(anel.Error):
+                    old.close(0)
             with anel.Reader(ring.feed(0)) as feed:
-                wait_until(lambda: feed.read(0.1) is None and "need a key" in feed.trouble, "the feed needs a key")
+                wait_until(lambda: feed.read(0.1) is None and "this ring needs a key" in feed.trouble,
+                           "the feed needs a key")
 
             self.assertIn('"durable":1', ring.send("--key", ring.key("alice"), "by the command", seconds=PATIENCE))
             with anel.Client(ring.addresses(), key=ring.key("alice")) as client:
@@ -46,7 +48,7 @@ class Keys(unittest.TestCase):
             self.assertIn("wrong_name", ring.send("--key", ring.key("alice"), "--id", "bob", "never", seconds=PATIENCE))
             with anel.Reader(ring.feed(0), key=ring.key("alice")) as feed:
                 wait_until(lambda: feed.read(PATIENCE).payload == b"by the library", "Python reads with a key")
-            self.assertIn("need a key", ring.anel("read", ring.feed(0)).stderr)
+            self.assertIn("this ring needs a key", ring.anel("read", ring.feed(0)).stderr)
             self.assertEqual(ring.anel("read", ring.feed(0), "--key", ring.key("alice"), "--raw", "-n", "1").stdout,
                              "by the library\n")
             payloads = ring.output().messages
@@ -60,41 +62,69 @@ class Keys(unittest.TestCase):
                 self.assertEqual(ring.anel("status", "--timeout-ms", str(PATIENCE_MS)).stdout.count(
                     "anyone on the network may push"), warnings)
                 ring.anel_key("new", "alice")
-                wait_until(lambda: "anyone" not in ring.anel("status", "--timeout-ms", str(PATIENCE_MS)).stdout,
-                           "the warning is gone")
+                ring.wait_needs_keys(0)
+                self.assertNotIn("anyone", ring.anel("status", *PATIENT, "--data", ring.data).stdout)
                 self.assertEqual(ring.log_tail(0).count("anyone who can reach"), warnings)
                 ring.anel_key("remove", "alice", "--open")
-                wait_until(lambda: ring.text(0).startswith("OK"), "everybody is served")
+                ring.wait_serves_everybody(0)
                 wait_until(lambda: ring.log_tail(0).count("anyone who can reach") == 2 * warnings, "it warns again")
 
-    def test_a_first_key_that_would_lock_everybody_out_of_a_node_is_not_made(self):
-        with RingWithKeys(nodes=2) as ring:
-            ring.wait_healthy()
-            port = ring.nodes[1].port + 1000
-            with socket.create_server(("127.0.0.1", port)):
-                refused = ring.anel("key", "new", "alice", "--data", ring.data, cwd=ring.folder)
-            self.assertEqual(refused.returncode, 2, refused)
-            self.assertRegex(refused.stderr, f"node 1 could serve nobody.*127.0.0.1:{port}, is in use")
-            self.assertFalse(os.path.exists(ring.key("alice")))
-            self.assertFalse(ring.status(1)["keys_needed"])
+    def everybody_is_told(self, ring, words, key=None):
+        """Each of our programs and libraries comes with this key or without one, and says these words."""
+        given = ("--key", key) if key else ()
+        gone = f"127.0.0.1:{free_ports(1)[0]}"  # what the client says of this node must not hide the reason
+        elsewhere = os.path.join(ring.folder, "elsewhere")
+        os.makedirs(elsewhere, exist_ok=True)
+        for command in (("send", "--nodes", f"{ring.addresses()},{gone}", "--retry-for", "1", "never"),
+                        ("rotate", "--retry-for", "1"), ("read", ring.feed(0)), ("status", *PATIENT),
+                        ("doctor", elsewhere, *PATIENT)):
+            def says_it():
+                done = ring.anel(*command, *given, cwd=elsewhere)
+                return done.returncode != 0 and words in done.stdout + done.stderr
+            wait_until(says_it, f"anel {command[0]} says that {words}")
+        with contextlib.suppress(anel.Error), anel.Client(ring.addresses(), key=key) as client:
+            client.push("never")
+            wait_until(lambda: words in client.trouble, "the client in Python says so")
+            client.close(0)
+        with anel.Reader(ring.feed(0), key=key) as feed:
+            wait_until(lambda: feed.read(0.1) is None and words in feed.trouble, "the reader in Python says so")
+
+    def test_programs_without_a_key_are_told_that_the_ring_needs_one(self):
+        with RingWithKeys(nodes=1) as ring:
             ring.anel_key("new", "alice")
             ring.wait_served("alice")
+            self.everybody_is_told(ring, "this ring needs a key")
+            wait_until(lambda: "refused 127.0.0.1: this ring needs a key" in ring.log_tail(0, 100), "the log names them")
 
-    def test_a_port_for_keys_that_was_taken_is_opened_when_it_is_free(self):
+    def test_programs_with_a_key_are_told_that_the_ring_has_none(self):
         with RingWithKeys(nodes=1) as ring:
             ring.wait_healthy()
-            ring.stop()
-            with socket.create_server(("127.0.0.1", ring.nodes[0].port + 1000)):
-                ring.anel_key("new", "alice")
-                ring.start()
-                wait_until(lambda: "cannot be served here" in ring.log_tail(0), "the node finds the port taken")
-                wait_until(lambda: ring.text(0).startswith("ERR key_needed"), "the node needs keys")
-                self.assertIn("clients with keys cannot be served", ring.status(0)["refuses_because"])
-            with anel.Client(ring.addresses(), key=ring.key("alice")) as client:
-                client.push("at last").result(30)
-            self.assertTrue(ring.status(0)["taking_pushes"])
+            other = os.path.join(ring.folder, "other")
+            os.mkdir(other)
+            ring.anel("key", "new", "alice", "--data", other, cwd=ring.folder).check_returncode()
+            self.everybody_is_told(ring, "this ring has no keys", ring.key("alice"))
+            wait_until(lambda: "refused 127.0.0.1: this ring has no keys" in ring.log_tail(0, 100), "the log names them")
 
-    def test_a_node_whose_key_pair_is_overwritten_asks_for_a_restart(self):
+    def test_the_folder_or_a_key_gives_the_status_and_the_folder_gives_nothing_else(self):
+        with RingWithKeys(nodes=2) as ring, RingWithKeys(nodes=1) as without_keys:
+            ring.anel_key("new", "alice")
+            for node in 0, 1:
+                ring.wait_needs_keys(node)
+            ring.wait_healthy()
+            without_keys.wait_healthy()
+            for access in ("--data", ring.data), ("--key", ring.key("alice")):
+                self.assertEqual(ring.anel("status", "--healthy", *PATIENT, *access).returncode, 0, access)
+            self.assertRegex(ring.anel("doctor", ring.data, *PATIENT).stdout, r"ok +node 1 .*operational")
+            self.assertEqual(without_keys.anel("status", "--healthy", *PATIENT, "--data", ring.data).returncode, 0)
+            with ring.context.socket(zmq.DEALER) as client:
+                client.linger = 0
+                client.curve_serverkey, client.curve_publickey, client.curve_secretkey = ring.status_keys()
+                client.connect(ring.address(0))
+                client.send(b"never")
+                self.assertTrue(client.poll(PATIENCE_MS))
+                self.assertIn(b"may only ask for the status", client.recv())
+
+    def test_a_node_whose_key_pair_is_replaced_serves_the_clients_of_the_new_one(self):
         with RingWithKeys(nodes=1) as ring:
             ring.anel_key("new", "alice")
             ring.wait_served("alice")
@@ -103,10 +133,6 @@ class Keys(unittest.TestCase):
             ring.anel("key", "new", "bob", "--data", str(other), cwd=ring.folder).check_returncode()
             for name in "clients/bob.key", "server.key", "server.key_secret":
                 shutil.copy(other / ".anel" / name, os.path.join(ring.data, ".anel", name))
-            wait_until(lambda: "still has the old key: restart it" in ring.log_tail(0), "the node says so")
-            self.assertFalse(ring.status(0)["taking_pushes"])
-            ring.stop()
-            ring.start()
             with anel.Client(ring.addresses(), key=ring.key("bob")) as client:
                 client.send("with the new key", timeout=30)
 
@@ -121,24 +147,17 @@ class Keys(unittest.TestCase):
             self.assertIn(f"cannot read {secret}", ring.anel("key", "new", "bob", "--data", ring.data, cwd=ring.folder).stderr)
             self.assertFalse(os.path.exists(secret))
 
-    def test_one_key_cannot_take_all_connections_from_many_addresses(self):
-        self.bob_is_served_beside(lambda number: ("alice", f"127.0.1.{number + 1}"))
-
-    def test_one_address_cannot_take_all_connections_with_several_keys(self):
-        self.bob_is_served_beside(lambda number: (("alice", "carol", "dave")[number % 3], "127.0.1.1"))
-
-    def test_strangers_with_many_addresses_cannot_hold_the_port_for_keys(self):
-        most = 128
-        with RingWithKeys(nodes=1, settings={"ANEL_MESSAGE_BYTES": "64KiB", "ANEL_MEMORY_BYTES": f"{most * 24}KiB"}) as ring, \
-                contextlib.ExitStack() as sockets:
+    def test_strangers_with_many_addresses_cannot_hold_a_port_that_needs_keys(self):
+        with RingWithKeys(nodes=1, settings={"ANEL_MEMORY_BYTES": "256MiB"}) as ring, contextlib.ExitStack() as sockets:
             ring.anel_key("new", "alice")
             ring.wait_served("alice")
-            for number in range(most):
-                sockets.enter_context(Raw(ring.nodes[0].port + 1000, greet=False, address=f"127.0.1.{number + 1}"))
+            for number in range(ring.status(0)["connections_max"]):
+                address = f"127.0.{1 + number // 200}.{1 + number % 200}"
+                sockets.enter_context(Raw(ring.nodes[0].port, greet=False, address=address))
             client = sockets.enter_context(ring.context.socket(zmq.DEALER))
             client.linger, client.reconnect_ivl = 0, -1  # it gets one try
             read_key(ring.key("alice")).encrypt(client)
-            client.connect(f"tcp://127.0.0.1:{ring.nodes[0].port + 1000}")
+            client.connect(f"tcp://127.0.0.1:{ring.nodes[0].port}")
             client.send(b"hello")
             self.assertTrue(client.poll(30_000))
 
@@ -158,17 +177,15 @@ class Keys(unittest.TestCase):
                 client.linger, client.reconnect_ivl = 0, -1
                 client.curve_publickey, client.curve_secretkey = zmq.curve_keypair()
                 client.curve_serverkey = zmq.curve_keypair()[0]
-                client.connect(f"tcp://127.0.0.1:{node.port + 1000}")
+                client.connect(f"tcp://127.0.0.1:{node.port}")
                 return client
-            strangers = (lambda: Raw(node.port + 1000), lambda: Raw(int(node.environment["CLUSTER_PORT"])),
-                         with_another_rings_key)
+            strangers = (lambda: Raw(node.port), lambda: Raw(int(node.environment["CLUSTER_PORT"])),
+                         with_another_rings_key, lambda: Raw(int(node.environment["ANEL_FEED_PORT"])))
+            before = counted("bad_handshakes")
             for number, stranger in enumerate(strangers, 1):
                 sockets.enter_context(stranger())
-                wait_until(lambda: counted("bad_handshakes") == number, f"stranger {number} is counted")
-            wait_until(lambda: "the wrong kind of security" in ring.log_tail(0), "they are logged")
-            self.assertEqual(counted("feed_without_key"), 0)
-            with anel.Reader(ring.feed(0)) as feed:
-                wait_until(lambda: feed.read(0.1) is None and counted("feed_without_key"), "the reader is counted")
+                wait_until(lambda: counted("bad_handshakes") >= before + number, f"stranger {number} is counted")
+            wait_until(lambda: "refused 127.0.0.1" in ring.log_tail(0), "they are logged")
 
     def test_the_log_names_each_address_once_whatever_it_tries(self):
         http, = free_ports(1)
@@ -177,44 +194,28 @@ class Keys(unittest.TestCase):
             ring.wait_served("alice")
             node = ring.nodes[0]
 
-            def without_key(address, port=node.port):
-                with Raw(port, address=address) as stranger:
-                    stranger.read_greeting()
-                    stranger.send(b"hello")
-                    self.assertIn(b"key_needed", stranger.read_frame())
+            def without_key(address):
+                with Raw(node.port, address=address):
+                    wait_until(lambda: f"refused {address}" in ring.log_tail(0, 100), "it is logged")
+
+            def leaves_at_the_greeting(address):
+                with Raw(int(node.environment["ANEL_FEED_PORT"]), greet=False, address=address) as stranger:
+                    stranger.read_exactly(10)
+                wait_until(lambda: f"refused {address}" in ring.log_tail(0, 100), "it is logged")
 
             def without_token(address):
                 with Raw(http, greet=False, address=address) as stranger:
                     stranger.socket.sendall(b"GET /?token=wrong HTTP/1.1\r\nHost: anel.example.org\r\n\r\n")
                     self.assertEqual(stranger.read_exactly(12), b"HTTP/1.1 401")
-            tries = without_key, without_token, lambda address: without_key(address, int(node.environment["ANEL_FEED_PORT"]))
+            tries = without_key, without_token, leaves_at_the_greeting
             for first in range(3):
                 for attempt in tries[first:] + tries[:first]:
                     attempt(f"127.0.1.{first + 1}")
             wait_until(lambda: "refused 127.0.1.3" in ring.log_tail(0), "the last one is logged")
             self.assertEqual(re.findall(r"refused 127\.0\.1\.(\d): ([^;\n]+)", ring.log_tail(0, 100)),
-                             [("1", "clients need a key"), ("2", "the status page needs its token"), ("3", "readers need a key")])
-
-    def bob_is_served_beside(self, crowd):
-        """crowd: gives key and address for each of the connections that a node may have."""
-        most = 128
-        with RingWithKeys(nodes=1, settings={"ANEL_MESSAGE_BYTES": "64KiB", "ANEL_MEMORY_BYTES": f"{most * 24}KiB"}) as ring, \
-                contextlib.ExitStack() as sockets:
-            ring.wait_healthy()
-            for name in "bob", "carol", "dave", "alice":
-                ring.anel_key("new", name)
-            ring.wait_served("alice")
-
-            def is_served(name, source, seconds):
-                client = sockets.enter_context(ring.context.socket(zmq.DEALER))
-                client.linger, client.reconnect_ivl = 0, -1
-                read_key(ring.key(name)).encrypt(client)
-                client.connect(f"tcp://{source}:0;127.0.0.1:{ring.nodes[0].port + 1000}")
-                client.send(name.encode())
-                return client.poll(seconds * 1000)
-            for number in range(most):
-                self.assertTrue(is_served(*crowd(number), 30))
-            wait_until(lambda: is_served("bob", "127.0.2.1", 1), "bob is served at the cost of the crowd")
+                             [("1", "this ring needs a key, and it has none or that of another ring"),
+                              ("2", "the status page needs its token"),
+                              ("3", "this ring needs a key, and it left before it showed one")])
 
     def test_a_key_is_taken_away_and_others_stay(self):
         with RingWithKeys(nodes=2) as ring:
@@ -256,7 +257,7 @@ class Keys(unittest.TestCase):
                 read_key(ring.key("alice")).encrypt(client)
                 events = sockets.enter_context(client.get_monitor_socket(zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED))
                 sockets.callback(client.disable_monitor)
-                client.connect(f"tcp://127.0.0.1:{port + 1000}")
+                client.connect(f"tcp://127.0.0.1:{port}")
                 self.assertTrue(events.poll(30_000))
                 self.assertEqual(recv_monitor_message(events)["event"], zmq.EVENT_HANDSHAKE_SUCCEEDED)
                 return client, events
@@ -275,15 +276,15 @@ class Keys(unittest.TestCase):
     def test_deleting_the_last_key_lets_nobody_in_and_only_open_does(self):
         with RingWithKeys(nodes=1) as ring:
             ring.anel_key("new", "alice")
-            wait_until(lambda: ring.text(0).startswith("ERR key_needed"), "the node needs keys")
+            ring.wait_needs_keys(0)
             os.remove(os.path.join(ring.data, ".anel", "clients", "alice.key"))
             wait_until(lambda: "does not let this key in" in ring.send("--key", ring.key("alice"), "late"), "alice is out")
-            self.assertTrue(ring.text(0).startswith("ERR key_needed"))
+            ring.wait_needs_keys(0)
             wait_until(lambda: "none is served" in ring.log_tail(0), "the node says so")
             self.assertIn("none is served", ring.anel("key", "list", "--data", ring.data).stdout)
             ring.anel_key("new", "bob")
             ring.anel_key("remove", "bob", "--open")
-            wait_until(lambda: ring.text(0).startswith("OK"), "everybody is served")
+            ring.wait_serves_everybody(0)
 
     def test_a_key_whose_ids_can_take_all_sessions_is_made_with_a_warning(self):
         with RingWithKeys(nodes=1) as ring:

@@ -63,13 +63,13 @@ class Namespaces(unittest.TestCase):
             ring.anel_key("new", "alice")
             public = shutil.move(os.path.join(ring.data, ".anel", "clients", "alice.key"), ring.folder)
             os.rmdir(os.path.join(ring.data, ".anel", "clients"))
-            wait_until(lambda: ring.text(1).startswith("OK"), "everybody is served")
+            ring.wait_serves_everybody(1)
             mounted = ("mount -t tmpfs none /run && mkdir -p ${2%/*} && touch $2 && mount --bind $1 $2 && shift 2 && "
                        'exec "$@"')
             with_secret = ["unshare", "--mount", "sh", "-c", mounted, "sh", public, "/run/secrets/anel_clients/alice.key"]
             ring.nodes[0].process = subprocess.Popen([*with_secret, ANELD], env=ring.nodes[0].environment,
                                                      stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
-            wait_until(lambda: ring.text(1).startswith("ERR key_needed"), "the other node needs keys, too")
+            ring.wait_needs_keys(1)
             alice = ("--nodes", f"127.0.0.1:{ring.nodes[0].port}", "--key", ring.key("alice"), "hello")
             wait_until(lambda: '"durable":1' in ring.send(*alice), "alice is served")
 
@@ -85,7 +85,7 @@ class Namespaces(unittest.TestCase):
             self.assertIn("only 0 of 1 can be used", inside("doctor"))
             self.assertIn("alice has no key", inside("key", "remove", "alice"))
             wait_until(lambda: "does not let this key in" in ring.send(*alice), "alice is out")
-            self.assertTrue(ring.text(0).startswith("ERR key_needed"))
+            ring.wait_needs_keys(0)
 
 
 class ReadOnly(ReadingTest):

@@ -56,7 +56,7 @@ class Client(Shell):
 
         nodes: a list of "host:port", or a comma-separated string; "host:5000..5004" stands for five ports of one host.
         client_id: 1 to 64 bytes, which no other client uses at the same time; None: a random one.
-        key: the file that `anel key new` made for this client, if any. `nodes` still names the plain ports.
+        key: the file that `anel key new` made for this client, if any.
         @raise ValueError: an argument cannot be used.
         """
         super().__init__(nodes, client_id, key, options)

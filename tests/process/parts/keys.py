@@ -2,10 +2,9 @@
 
 import os
 
-import zmq
-
-from common import PATIENCE_MS, wait_until
+from common import push_text, wait_until
 from parts.readers import RingWithFeeds
+from parts.zmtp import speaks_curve
 
 
 class RingWithKeys(RingWithFeeds):
@@ -24,10 +23,9 @@ class RingWithKeys(RingWithFeeds):
     def wait_served(self, name):
         wait_until(lambda: '"durable":1' in self.send("--key", self.key(name), "in"), "keys are known")
 
-    def text(self, node):
-        """The answer to plain text."""
-        with self.context.socket(zmq.REQ) as client:
-            client.linger = 0
-            client.connect(self.address(node))
-            client.send(b"hello")
-            return client.recv().decode() if client.poll(PATIENCE_MS) else ""
+    def wait_needs_keys(self, node):
+        wait_until(lambda: speaks_curve(self.nodes[node].port), f"node {node} needs keys")
+
+    def wait_serves_everybody(self, node):
+        wait_until(lambda: speaks_curve(self.nodes[node].port) is False, f"node {node} needs no keys")
+        push_text(self, node, "hello")

@@ -19,6 +19,17 @@ def property_of(name, value):
 READY = frame(b"\x05READY" + property_of(b"Socket-Type", b"DEALER") + property_of(b"Identity", b""), COMMAND)
 
 
+def speaks_curve(port):
+    """Whether this port wants keys. None: it does not greet now."""
+    try:
+        with socket.create_connection(("127.0.0.1", port), 20) as client, client.makefile("rb") as answer:
+            client.sendall(GREETING[:11])
+            greeting = answer.read(64)
+            return None if len(greeting) < 64 else greeting[12:17] == b"CURVE"
+    except OSError:
+        return None
+
+
 class Raw:
     """Connected, and greeted unless told otherwise."""
 

@@ -16,7 +16,7 @@ struct LoggedRefusals {
     RefusalLog log;
 
     bool is_logged(const std::string& address, std::chrono::seconds at,
-                   RefusalLog::Reason reason = &RefusalCounters::without_key) {
+                   RefusalLog::Reason reason = &RefusalCounters::unknown_key) {
         const auto before = lines.size();
         log.add(reason, address, "why", RefusalLog::Clock::time_point{at});
         for (const auto& line : log.take_lines()) lines.push_back(line);
@@ -38,7 +38,7 @@ BOOST_AUTO_TEST_CASE(the_refusal_log_names_an_address_once_a_minute_whatever_the
                                             "refused 192.0.2.1: why; 2 other refusals since the last such line",
                                             "refused 2001:db8::1: why"};
     BOOST_TEST(lines == expected, boost::test_tools::per_element());
-    BOOST_TEST(log.counters().without_key == 4U);
+    BOOST_TEST(log.counters().unknown_key == 4U);
     BOOST_TEST(log.counters().no_node == 1U);
 }
 
