@@ -28,8 +28,8 @@ x-image: &image
       GID: ${ANEL_GID:-1000}
       ANEL_DEBIAN:
 
-# What a container of ours may do: write to its volumes, and no more. A node keeps itself below 1.6 GiB, whatever its clients
-# do. If you raise ANEL_MEMORY_BYTES, raise mem_limit, too: `anel status --json` has the new bound as memory_bytes_max.
+# What a container of ours may do: write to its volumes, and no more. A node keeps itself below ANEL_MEMORY_BYTES,
+# by default 2 GiB, whatever its clients do. Change that and mem_limit together.
 x-confined: &confined
   read_only: true
   cap_drop: [ALL]

@@ -136,7 +136,7 @@ spec:
             - {name: ANEL_NODES_EXPECTED, value: "3"}  # as many as replicas
           ports:
             - {name: clients, containerPort: 5000}
-          # A node keeps itself below 1.9 GiB. If you raise ANEL_MEMORY_BYTES, raise the limit, too.
+          # A node keeps itself below ANEL_MEMORY_BYTES, by default 2 GiB. Change the two together.
           resources: {requests: {cpu: 250m, memory: 512Mi}, limits: {memory: 2Gi}}
           securityContext:
             allowPrivilegeEscalation: false

@@ -11,6 +11,12 @@ from ports import free_ports  # noqa: E402,F401
 from ring import Dealer  # noqa: E402,F401
 
 
+def peak_mib(node):
+    """The most memory that a node has had (resident)."""
+    with open(f"/proc/{node.pid}/status", encoding="ascii") as file:
+        return next(int(line.split()[1]) for line in file if line.startswith("VmHWM")) / 1024
+
+
 class Ring(ring.Ring):
     DEFAULTS = {}  # as people run it
 

@@ -6,7 +6,8 @@ import sys
 import time
 import unittest
 
-from common import BINARIES, REPOSITORY, Dealer, Ring, report_figure
+import measure
+from common import BINARIES, REPOSITORY, Dealer, Ring, peak_mib, report_figure
 
 sys.path.insert(0, str(REPOSITORY / "client" / "python"))
 
@@ -37,6 +38,16 @@ class Costs(unittest.TestCase):
             share = (sum(map(processor_seconds, ring.nodes)) - before) / 3 / len(ring.nodes)
             report_figure("share of a processor for an idle node", share, 0.01)
             report_figure("MiB of an idle node", max(map(resident_mib, ring.nodes)), 32)
+
+    def test_a_node_under_load_stays_within_the_256_mib_that_it_is_given(self):
+        with Ring(BINARIES, nodes=3, settings={"ANEL_MEMORY_BYTES": "256MiB"}) as ring:
+            ring.wait_healthy()
+            place = measure.Place(BINARIES, ring.folder, settles=False)
+            for load in {"clients": 5}, {"clients": 100}, {"clients": 100, "size": 256 * 1024, "window": 32}:
+                rate = measure.on_ring(place, ring, 2, **load)["messages_per_second"]
+                self.assertGreater(rate, 0)
+                report_figure(f"MiB at most, at {rate:.0f} messages a second of {load}",
+                              max(map(peak_mib, ring.nodes)), 256)
 
     def test_waiting_pushes_are_cancelled_as_cheaply_from_the_end_as_from_the_front(self):
         async def cost(order):

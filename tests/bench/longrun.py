@@ -82,7 +82,8 @@ def say_hellos(ring, count):
 
 def many_sessions(bench, count):
     with bench.place.folder() as folder, \
-            Ring(bench.place.binaries, folder=folder, settings={"ANEL_SESSIONS": str(count)}) as ring:
+            Ring(bench.place.binaries, folder=folder, settings={"ANEL_SESSIONS": str(count),
+                                                                "ANEL_MEMORY_BYTES": "8GiB"}) as ring:
         ring.wait_healthy()
         begun = time.monotonic()
         say_hellos(ring, count)

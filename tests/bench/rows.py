@@ -11,7 +11,7 @@ KIB = 1024
 SIZES = (16, 100, KIB, 4 * KIB, 16 * KIB, 64 * KIB, 256 * KIB, KIB * KIB)
 NODES = (3, 5, 9, 17, 33)
 CLIENTS = (1, 5, 25, 100, 1000)
-IN_FLIGHT = 400_000  # of all clients together: a node accepts no more than a sixth of `memory_bytes` in any case
+IN_FLIGHT = 400_000  # of all clients together: a node accepts only some 70 MiB in any case
 DISK_SIZE = KIB * KIB
 
 # What bench_ring is told where the client library is to be used as it comes: its own window.

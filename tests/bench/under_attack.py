@@ -1,10 +1,13 @@
 """`./dev bench --attacks`: how much of its throughput a ring keeps while strangers do what they can to one of its nodes.
 
-    /usr/bin/python3 under_attack.py [PAIRS [NAME...]]
+    /usr/bin/python3 under_attack.py [--quick | PAIRS] [NAME...]
 
 There are eight pairs at least. Each is one run without the strangers and one with them, on the same ring; the two take
 turns to be first. The strangers share the processors with the ring, so a part of what is lost is what they need
 themselves. All rows take over half an hour, and the largest one 30 GB of disk.
+
+--quick takes about five minutes: two short pairs for each row, and the two results in place of an interval. That shows
+the memory, and large changes of the shares.
 """
 
 import functools
@@ -21,15 +24,16 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "..", "process")]
 
 from parts import attackers  # noqa: E402
-from parts.attackers import Attack, resident  # noqa: E402
+from parts.attackers import Attack  # noqa: E402
 
 import measure  # noqa: E402
-from common import BINARIES, HttpRing, free_ports  # noqa: E402
+from common import BINARIES, HttpRing, free_ports, peak_mib, wait_until  # noqa: E402
 from tables import markdown  # noqa: E402
 
 SECONDS = 2
+PAIRS = 8
 CLIENTS = 5
-ENCRYPTED = "the port for clients with keys"
+ENCRYPTED = "PORT, after a client was given a key"
 WINDOW = 4096  # messages that a measuring client has on the way
 LIBRARY_WINDOW = 65_536  # the default of the C++ client, which is nearly all that a node allows
 # name: (what they do, how many at once, at which port if not PORT, for how many seconds if not SECONDS, the window if not WINDOW)
@@ -65,19 +69,23 @@ class RingWithFeed(HttpRing):
 
 
 def figures_of(node):
-    """(MiB, threads, open files)"""
+    """(MiB at most so far, threads, open files)"""
     folder = f"/proc/{node.process.pid}"
-    return resident(node) / attackers.MIB, len(os.listdir(f"{folder}/task")), len(os.listdir(f"{folder}/fd"))
+    return peak_mib(node), len(os.listdir(f"{folder}/task")), len(os.listdir(f"{folder}/fd"))
 
 
 def share_left(pairs):
     """The geometric mean of the ratios, and an interval that has 95 % for eight pairs (Student's t) and more for more."""
     logs = [math.log(beside / alone) for alone, beside in pairs]
+    if len(pairs) < PAIRS:
+        return f"{100 * math.exp(statistics.mean(logs)):.0f} % ({', '.join(f'{100 * math.exp(one):.0f}' for one in logs)})"
     mean, reach = statistics.mean(logs), 2.37 * statistics.stdev(logs) / math.sqrt(len(logs))
     return f"{100 * math.exp(mean):.0f} % ({100 * math.exp(mean - reach):.0f} to {100 * math.exp(mean + reach):.0f})"
 
 
 def measured(place, pairs, function, count, port="PORT", seconds=SECONDS, window=WINDOW):
+    if pairs < PAIRS and seconds == SECONDS:
+        seconds = 1
     with tempfile.TemporaryDirectory(dir=place.work) as folder, RingWithFeed(place.binaries, folder=folder) as ring:
         ring.wait_healthy()
         node = ring.nodes[0]
@@ -86,8 +94,11 @@ def measured(place, pairs, function, count, port="PORT", seconds=SECONDS, window
             ring.anel("key", "new", "bench", "--ids", "*", "--data", ring.data, cwd=folder).check_returncode()
             key = os.path.join(folder, "bench.key_secret")
             server_key, _ = zmq.auth.load_certificate(os.path.join(ring.data, ".anel", "server.key"))
+            wait_until(lambda: all(ring.status(one.id)["keys_needed"] for one in ring.nodes), "the nodes need keys")
         os.environ["ANEL_KEY"] = key  # for the clients of the measurement
-        number = node.port + 1000 if key else int(node.environment[port])
+        number = node.port if key else int(node.environment[port])
+        if key and not ring.status_keys():  # programs from before decision 0029, to compare with
+            number += 1000
 
         def written():
             return os.path.getsize(os.path.join(ring.data, "output.txt"))
@@ -114,7 +125,8 @@ def measured(place, pairs, function, count, port="PORT", seconds=SECONDS, window
 
 
 def main():
-    pairs = max(8, int(sys.argv[1])) if len(sys.argv) > 1 else 8
+    asked = sys.argv[1] if len(sys.argv) > 1 else PAIRS
+    pairs = 2 if asked == "--quick" else max(PAIRS, int(asked))
     place = measure.Place(BINARIES, os.path.join(HERE, "..", "..", "build", "bench", "work"), settles=False)
     rows = [(name, *measured(place, pairs, *ATTACKS[name])) for name in sys.argv[2:] or ATTACKS]
     print(markdown(("strangers", "left to five clients", "left of the output", "MiB", "threads", "open files"), rows))

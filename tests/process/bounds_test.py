@@ -1,23 +1,28 @@
 """The memory and the connections of a node are bounded, whatever its clients do, and it serves the others meanwhile."""
 
+import concurrent.futures
 import contextlib
 import os
 import resource
 import select
 import subprocess
+import sys
 import time
 import unittest
 
 import msgpack
 
 from parts.attackers import MIB, Attack, endless_message, endless_small_parts, ignores_busy, never_reads, resident
-from common import ANELD, BINARIES, PATIENCE, Dealer, Ring, free_ports, main, push_text, report_figure, wait_until
-from parts.zmtp import MORE, Raw
+from common import (ANELD, BINARIES, PATIENCE, REPOSITORY, Dealer, Ring, free_ports, main, push_text, report_figure,
+                    wait_until)
+from parts.zmtp import MORE, Raw, frame
 
-SMALL = {"ANEL_SESSIONS": "1000", "ANEL_MESSAGE_BYTES": "256KiB", "ANEL_MEMORY_BYTES": "12MiB"}
-MEMORY_OF_A_CONNECTION = 24 * 1024  # of ANEL_MEMORY_BYTES
-# What may come between two looks of the node at its memory, on a machine where everything waits for a processor.
-OVERSHOOT = 128 * MIB
+sys.path.insert(0, str(REPOSITORY / "client" / "python"))
+
+import anel  # noqa: E402
+
+SMALL = {"ANEL_SESSIONS": "1000", "ANEL_MESSAGE_BYTES": "256KiB", "ANEL_MEMORY_BYTES": "160MiB"}
+OWN_FILES = 448  # that a node keeps for itself; the others are for connections
 
 
 class Bounds(unittest.TestCase):
@@ -28,12 +33,12 @@ class Bounds(unittest.TestCase):
         cls.files = hard
 
     def test_a_node_holds_ten_thousand_connections_cuts_more_and_takes_new_ones_when_others_go(self):
-        most = min(10_000, self.files - 1500)
-        if most < 2100:
+        if self.files < 20_000:
             self.skipTest(f"ulimit -Hn is {self.files}: too few open files for a crowd")
-        print(f"{most} connections")
-        with Ring(BINARIES, nodes=3, settings={"ANEL_MEMORY_BYTES": str(most * MEMORY_OF_A_CONNECTION)}) as ring:
+        with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
+            most = ring.status(0)["connections_max"]
+            self.assertGreater(most, 10_000)
             node = ring.nodes[0]
             crowd = []
             try:
@@ -49,14 +54,8 @@ class Bounds(unittest.TestCase):
                 report_figure("MiB beside a crowd", resident(node) / MIB, ring.status(0)["memory_bytes_max"] / MIB)
                 more = [Raw(node.port) for _ in range(100)]
                 crowd += more
-                wait_until(lambda: self.closed(more) >= 90, "connections beyond the limit are cut")
-                self.assertTrue(node.running)
-                # They all have one address. Whoever comes from another one is served at their cost.
-                elsewhere = [Raw(node.port, address="127.0.0.9") for _ in range(20)]
-                crowd += elsewhere
-                for client in elsewhere:
-                    client.read_greeting()
-                self.assertEqual(self.closed(elsewhere), 0)
+                wait_until(lambda: self.closed(crowd[1:100]) >= 90, "the oldest silent connections make room")
+                self.assertEqual(self.closed(more), 0)
                 for client in crowd[:1000]:
                     client.close()
                 wait_until(lambda: ring.status(0)["connections"] < most - 500, "the node has room again")
@@ -97,7 +96,7 @@ class Bounds(unittest.TestCase):
                     self.assertLess(time.monotonic(), until + PATIENCE, "nobody was cut, or nothing was acked")
                     most = max(most, resident(ring.nodes[0]))
                     acked += self.push_once(honest, acked + 1)
-            report_figure("MiB under attack by clients", most / MIB, (bound + OVERSHOOT) / MIB)
+            report_figure("MiB under attack by clients", most / MIB, bound / MIB)
             ring.wait_healthy()
             wait_until(lambda: resident(ring.nodes[0]) < bound, "memory is given back")
             wait_until(lambda: ring.status(0)["connections"] < 5, "the attackers are gone")
@@ -119,35 +118,71 @@ class Bounds(unittest.TestCase):
         client.send("hello", client.client_id, client.instance, sequence)
         return 0
 
-    def test_no_reader_can_fill_the_memory_of_a_node_and_no_client_pays_for_it(self):
+    def test_no_reader_can_fill_the_memory_of_a_node(self):
         feed, = free_ports(1)
         with Ring(BINARIES, nodes=1, settings={**SMALL, "ANEL_FEED_PORT": str(feed)}) as ring:
             ring.wait_healthy()
             bound = ring.status(0)["memory_bytes_max"]
-            most = 0
-            with Raw(ring.nodes[0].port) as client, Attack(feed, endless_small_parts) as attack:
-                client.read_greeting()  # libzmq ends a connection whose first frame comes before its own READY is out
-                client.send(bytes(2000), MORE)  # the rest of its message is late
-                until = time.monotonic() + PATIENCE
-                while attack.cut < 3:
-                    self.assertLess(time.monotonic(), until, "nobody was cut")
-                    most = max(most, resident(ring.nodes[0]))
-                    push_text(ring, 0, "meanwhile")
-                self.assertEqual(self.closed([client]), 0)
-            report_figure("MiB under attack by readers", most / MIB, (bound + OVERSHOOT) / MIB)
+            sizes = []
+            with Attack(feed, endless_small_parts) as attack:
+                wait_until(lambda: sizes.append(resident(ring.nodes[0])) or attack.cut >= 3,
+                           "the reader is cut again and again")
+            report_figure("MiB under attack by readers", max(sizes) / MIB, bound / MIB)
+            wait_until(lambda: resident(ring.nodes[0]) < bound, "memory is given back")
 
-    def test_one_heavy_connection_does_not_shield_many_light_ones(self):
-        with Ring(BINARIES, nodes=1, settings=SMALL) as ring, contextlib.ExitStack() as sockets:
+    @contextlib.contextmanager
+    def small_node(self, connections):
+        """A ring of one node that has 256 MiB, and open files for so many connections."""
+        with Ring(BINARIES, nodes=1, settings={"ANEL_MEMORY_BYTES": "256MiB"}) as ring:
             ring.wait_healthy()
-            node, bound = ring.nodes[0], ring.status(0)["memory_bytes_max"]
-            light = [sockets.enter_context(Raw(node.port)) for _ in range(200)]
-            for client in light:
-                client.read_greeting()
-            with Attack(node.port, endless_message):
-                for client in light:
-                    client.socket.sendall(bytes([MORE, 1, 0]) * 20_000)  # 60 KB that take 1.3 MB
-                wait_until(lambda: self.closed(light) > 0, "light connections are cut")
-            wait_until(lambda: resident(node) < bound, "memory is within its bound")
+            self.assertEqual(ring.nodes[0].stop(), 0)
+            self.with_files(ring, OWN_FILES + connections)
+            ring.wait_healthy()
+            self.assertEqual(ring.status(0)["connections_max"], connections)
+            yield ring
+
+    def test_clients_whose_frames_together_exceed_the_memory_all_get_through(self):
+        """They share a slow network: all frames grow at the same pace, and none is whole before the others nearly are."""
+        connections, payloads = 150, [[1, b"x" * 1_000_000]] * 4
+        with self.small_node(connections) as ring:
+            waiting = {f"client {number}" for number in range(connections)}
+
+            def try_together():
+                with contextlib.ExitStack() as sockets:
+                    sending = {}
+                    for name in waiting:
+                        with contextlib.suppress(ConnectionError):
+                            client = sockets.enter_context(Raw(ring.nodes[0].port))
+                            client.read_greeting()
+                            client.send(msgpack.packb([1, "hello", name, 1, 0]))
+                            if msgpack.unpackb(client.read_frame())[1] == "welcome":
+                                sending[name] = client, memoryview(frame(msgpack.packb([1, "push", name, 1, 1, payloads])))
+                    for at in range(0, 4 * MIB, MIB // 8):
+                        for client, push in sending.values():
+                            with contextlib.suppress(ConnectionError):
+                                client.socket.sendall(push[at:at + MIB // 8])
+                    for name, (client, _) in sending.items():
+                        with contextlib.suppress(ConnectionError):
+                            if msgpack.unpackb(client.read_frame())[1] == "ack":
+                                waiting.remove(name)
+            wait_until(lambda: try_together() or not waiting, "every client is acked")
+            self.assertIn("too much memory", ring.log_tail(0, 1000))
+            self.assertEqual(ring.status(0)["sequence"], connections * len(payloads))
+
+    def test_more_clients_than_connections_try_again_and_each_message_is_written_once(self):
+        connections, clients, messages = 64, 80, 16
+        with self.small_node(connections) as ring:
+            crowd = [anel.Client(ring.addresses()) for _ in range(clients)]
+            wait_until(lambda: "too many connections" in ring.log_tail(0), "some find no room")
+
+            def send_all(number):
+                with crowd[number] as client:
+                    for push in [client.push(f"{number} {one} ".ljust(250_000, "x")) for one in range(messages)]:
+                        push.result(5 * PATIENCE)
+            with concurrent.futures.ThreadPoolExecutor(clients) as threads:
+                list(threads.map(send_all, range(clients)))
+            self.assertEqual(sorted(tuple(map(int, one.split()[:2])) for one in ring.output().messages),
+                             [(number, one) for number in range(clients) for one in range(messages)])
 
     def test_memory_is_given_back_after_the_last_client_was_cut(self):
         with Ring(BINARIES, nodes=1, settings=SMALL) as ring:
@@ -170,9 +205,6 @@ class Bounds(unittest.TestCase):
             crowd = [Raw(feed) for _ in range(allowed + 50)]
             wait_until(lambda: self.closed(crowd) >= 50, "those beyond the limit are cut")
             self.assertEqual(self.closed(crowd), 50)
-            crowd.append(Raw(feed, address="127.0.0.9"))  # at the cost of the others, which all have one address
-            wait_until(lambda: self.closed(crowd) == 51, "one more is cut")
-            self.assertEqual(self.closed(crowd[-1:]), 0)
             for client in crowd:
                 client.close()
 

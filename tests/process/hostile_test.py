@@ -154,7 +154,7 @@ class Hostile(unittest.TestCase):
             client.socket.send(b"x" * 1_000_000)  # as text
             self.assertTrue(client.socket.recv().startswith(b"ERR too_large"))
             self.assertIn("refused, too_large: the message has 16385 bytes", self.ring.log_tail(1, 1000))
-            client.push(1, [[1, b"x" * 1_500_000]])  # more than two thirds of memory_bytes: the connection is cut
+            client.push(1, [[1, b"x" * 30_000_000]])  # more than may wait unread: the connection is cut
             self.assertFalse(client.socket.poll(500))
         with Dealer(self.ring, 1, "large", 5) as client:
             client.hello()
@@ -162,7 +162,7 @@ class Hostile(unittest.TestCase):
             client.receive_ack(1)
         self.assert_goes_on()
     # For this test alone: a sanitizer's own memory is more than such a node may use, so the node cuts innocent clients.
-    test_too_large_is_refused_and_what_has_no_room_is_cut_off.limits = {**LIMITS, "ANEL_MEMORY_BYTES": "2MiB"}
+    test_too_large_is_refused_and_what_has_no_room_is_cut_off.limits = {**LIMITS, "ANEL_MEMORY_BYTES": "200MiB"}
 
     def test_a_client_that_never_reads_does_not_slow_the_others(self):
         with self.ring.context.socket(zmq.DEALER) as lazy:
