@@ -185,7 +185,7 @@ class Keys(unittest.TestCase):
             for number, stranger in enumerate(strangers, 1):
                 sockets.enter_context(stranger())
                 wait_until(lambda: counted("bad_handshakes") >= before + number, f"stranger {number} is counted")
-            wait_until(lambda: "refused 127.0.0.1" in ring.log_tail(0), "they are logged")
+            wait_until(lambda: "W node 0: refused " in ring.log_tail(0), "they are logged")
 
     def test_the_log_names_each_address_once_whatever_it_tries(self):
         http, = free_ports(1)
@@ -194,14 +194,19 @@ class Keys(unittest.TestCase):
             ring.wait_served("alice")
             node = ring.nodes[0]
 
+            def until_logged(address, port, greet):
+                """It comes again, as a client does: a connection may end before the node has seen its address."""
+                def is_logged():
+                    with Raw(port, greet=greet, address=address) as stranger, contextlib.suppress(ConnectionError):
+                        stranger.read_exactly(1000 if greet else 10)  # until the node closes it, or begins to greet
+                    return f"refused {address}" in ring.log_tail(0, 100)
+                wait_until(is_logged, f"{address} is logged")
+
             def without_key(address):
-                with Raw(node.port, address=address):
-                    wait_until(lambda: f"refused {address}" in ring.log_tail(0, 100), "it is logged")
+                until_logged(address, node.port, greet=True)
 
             def leaves_at_the_greeting(address):
-                with Raw(int(node.environment["ANEL_FEED_PORT"]), greet=False, address=address) as stranger:
-                    stranger.read_exactly(10)
-                wait_until(lambda: f"refused {address}" in ring.log_tail(0, 100), "it is logged")
+                until_logged(address, int(node.environment["ANEL_FEED_PORT"]), greet=False)
 
             def without_token(address):
                 with Raw(http, greet=False, address=address) as stranger:
