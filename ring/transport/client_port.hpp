@@ -13,7 +13,7 @@ public:
                ClientKeys keys = {})
         : PublicPort{context, at, options, std::move(keys)}, counters_{counters} {}
 
-    /// @return the next request that may go to the core; none: there is none in this turn.
+    /// @return the next request that may go to the core; none: there is none in this cycle.
     [[nodiscard]] std::optional<ClientArrived> next();
     /// @return false: the client is gone, or does not read
     bool reply(const Connection& to, const ClientReply& reply);

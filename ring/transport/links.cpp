@@ -120,7 +120,7 @@ void Links::receive_from(Link& link, LinkId id, std::vector<Input>& inputs) {
         }
         ++counters_.received;
         if (link.port && !std::exchange(link.has_peer, true)) {
-            link.port->follow(received->descriptor, [this, id] { left_.put(id); });
+            link.port->when_ended(received->descriptor, [this, id] { left_.put(id); });
         }
         inputs.push_back(LinkArrived{id, std::move(*message)});
     }

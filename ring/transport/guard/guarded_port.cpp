@@ -21,7 +21,7 @@ GuardedPort::~GuardedPort() {
     if (open_ != nullptr) *open_ -= connections_.size();
 }
 
-void GuardedPort::follow(int descriptor, std::function<void()> ended) {
+void GuardedPort::when_ended(int descriptor, std::function<void()> ended) {
     const auto lock = guard_.pause();
     has_events_ = true;  // events that wait may be about an earlier connection with this descriptor
     note_events();

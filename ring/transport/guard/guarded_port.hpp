@@ -29,8 +29,8 @@ public:
     /// The bound port, which the system may have chosen.
     [[nodiscard]] std::uint16_t port() const { return port_; }
     /// Calls `ended` on the guard's thread when the connection that has this descriptor now ends, or at once if it has
-    /// ended. A port follows only one connection, and never cuts it to make room. Called on any thread.
-    void follow(int descriptor, std::function<void()> ended);
+    /// ended. A port does this for one connection only, and never cuts it to make room. Called on any thread.
+    void when_ended(int descriptor, std::function<void()> ended);
 
 private:
     friend class Guard;  // whose thread calls everything below

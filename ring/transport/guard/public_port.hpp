@@ -37,10 +37,10 @@ public:
     [[nodiscard]] bool keys_needed() const { return keys_.needed; }
     [[nodiscard]] std::uint16_t port() const { return at_.port; }
 
-    /// Begins a turn.
+    /// Begins a cycle of the loop.
     void watch(PollSet& set);
     [[nodiscard]] bool readable() const { return readable_; }
-    /// @return none if no message waits, or enough were read in this turn.
+    /// @return none if no message waits, or enough were read in this cycle.
     [[nodiscard]] std::optional<Message> receive();
     /// Never waits. @return false: the peer is gone, or does not read
     [[nodiscard]] bool send(const Connection& to, Blob frame);
@@ -71,7 +71,7 @@ private:
     std::chrono::steady_clock::time_point closed_at_{};
     std::map<int, std::string> speakers_;  ///< the key of the last sender, by the descriptor of the connection
     bool readable_ = false;
-    int reads_left_ = 0;  ///< in this turn
+    int reads_left_ = 0;  ///< in this cycle
 };
 
 }  // namespace anel

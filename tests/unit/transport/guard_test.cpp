@@ -130,9 +130,9 @@ BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_heard_of_yet_is_not_tak
     std::atomic<bool> ended{false};
     Connected other{context, guard};
     Connected link{context, guard};
-    // The guard's thread stays in this call while the link's peer connects. It stays a little longer, so that follow()
+    // The guard's thread stays in this call while the link's peer connects. It stays a little longer, so that when_ended()
     // comes before its next look at the ports.
-    other.port.follow(other.connect(), [&] {
+    other.port.when_ended(other.connect(), [&] {
         held = true;
         static_cast<void>(testing::comes_true([&] { return followed.load(); }));
         std::this_thread::sleep_for(50ms);
@@ -141,7 +141,7 @@ BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_heard_of_yet_is_not_tak
     testing::wait_until([&] { return held.load(); });
     const int descriptor = link.connect();
     followed = true;
-    link.port.follow(descriptor, [&] { ended = true; });
+    link.port.when_ended(descriptor, [&] { ended = true; });
     BOOST_TEST(!ended);
     link.peer.close();
     testing::wait_until([&] { return ended.load(); });
