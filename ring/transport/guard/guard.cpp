@@ -63,7 +63,7 @@ std::unique_lock<std::mutex> Guard::pause() {
 
 void Guard::run() {
     PollSet set;
-    auto check_at = Clock::now() + check_latest;
+    auto check_at = Clock::now();
     while (true) {
         std::unique_lock gate{gate_};
         const std::lock_guard lock{mutex_};
