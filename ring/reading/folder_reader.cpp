@@ -210,7 +210,8 @@ ReadResult<Portion> FolderReader::explain(Sequence sequence, const std::optional
         while (ANEL_TRY(output.is_removed(*kept))) ++kept;
         const auto others = kept->number > file.number + 1 ? " to " + finished_name(kept->number - 1) : "";
         return refuse(ReadFault::removed, kept->base_sequence.next(),
-                      fmt::format("{}{} is not there; a file that is put back is read again", name, others));
+                      fmt::format("{}{} {} not there; a file that is put back is read again", name, others,
+                                  others.empty() ? "is" : "are"));
     }
     if (const auto size = output.size_of(file); !size && file.number < output.newest().number) {
         return refuse(ReadFault::damaged, series()[file.number].base_sequence.next(), size.error().text);

@@ -78,7 +78,7 @@ class Gaps(ReadingTest):
         self.must("read", ring.data, "--count", 12, "--cursor-file", cursor)
         for number in 1, 2:
             ring.file(number).unlink()
-        self.assert_gap(ring, 1, 12, 20, "output.000001.txt to output.000002.txt is not there")
+        self.assert_gap(ring, 1, 12, 20, "output.000001.txt to output.000002.txt are not there")
         for place in (["--cursor", third["cursor"]], ["--since", third["time"]], ["--until", third["time"]],
                       ["--until", third["time"], "-n", 1], ["--offset", 0], ["--offset", 30]):
             self.assert_fails(self.everywhere(ring, *place), 1, r"to 12 cannot be read.*--sequence 13\.\.")
@@ -101,6 +101,17 @@ class Gaps(ReadingTest):
         ring.write(numbered(15, 16))
         ring.rotate()
         self.assert_gap(ring, 7, 12, 16, "output.000002.txt was changed")
+
+    def test_a_node_writes_the_first_byte_of_a_file_whatever_has_become_of_the_one_before(self):
+        ring = self.filled(0)
+        ring.rotate()
+        ring.file(1).unlink()
+        ring.file(1).symlink_to("nothing")
+        self.assertIn("files were removed: sequences 1 to 2", run("export", ring.data, ring.rows)[2])
+        ring.file(1).unlink()
+        ring.file(1).mkdir()
+        ring.write(numbered(3, 4))
+        self.assert_reads(ring, ["--sequence", "3.."], numbered(3, 4))
 
     def test_a_file_that_is_missing_between_others_stops_readers_and_export_until_it_is_put_back(self):
         ring = self.filled(3)

@@ -60,7 +60,7 @@ class Removal(ReadingTest):
                 given = out if words[0] == "read" else lines(map(payload_of, exported(target)))
                 if removed > at:
                     self.assert_fails((code, given, said), 1,
-                                      f"sequences {6 * at + 1} to {6 * removed} cannot be read.* is not there",
+                                      f"sequences {6 * at + 1} to {6 * removed} cannot be read.* not there",
                                       numbered(1, 6 * at))
                 else:
                     self.assertEqual((code, given), (0, lines(numbered(1, 26 if words[0] == "read" else 24))), said)

@@ -84,7 +84,9 @@ Result<OutputFile> Output::oldest() const {
 }
 
 Result<bool> Output::is_removed(const OutputFile& file) const {
-    return file.number < newest().number && !ANEL_TRY(is_named(data_, finished_name(file.number)));
+    if (file.number >= newest().number || status_at(data_, finished_name(file.number).c_str())) return false;
+    if (errno == ENOENT) return true;  // also if it is a link to nothing
+    return io_failure("look for " + finished_name(file.number), errno);
 }
 
 Result<bool> Output::is_removed(const ByteRange& range) const {

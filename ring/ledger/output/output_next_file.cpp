@@ -164,9 +164,8 @@ Result<void> Output::rename_next(const OutputFile& next) {
 // nothing.
 Result<void> Output::show_move() {
     if (shown_ == newest().number) return {};
-    const auto finished = ANEL_TRY(size()) == newest().base
-                              ? ANEL_TRY(open_existing(*files_, data_, finished_name(newest().number - 1), O_RDONLY))
-                              : Descriptor{};
+    const auto finished =
+        ANEL_TRY(size()) == newest().base ? ANEL_TRY(open_finished(newest().number - 1)) : Descriptor{};
     if (finished.valid()) {
         // The name has the number of the next file. If a crash leaves it behind, only a checkpoint in that file removes
         // it, not an earlier one.
@@ -174,10 +173,10 @@ Result<void> Output::show_move() {
         const auto first = hidden();
         const auto second = hidden();
         // If somebody removes the file at this moment, it cannot get another name: such programs see the removal
-        // instead.
+        // instead. Nor can a file that another user has put back, and nobody has followed that one.
         if ((files_->link(finished.get(), data_, first.c_str()) != 0 ||
              files_->rename(data_, first.c_str(), second.c_str()) != 0) &&
-            errno != ENOENT) {
+            errno != ENOENT && errno != EPERM) {
             return io_failure("move a finished file of the output", errno);
         }
         files_->unlink(data_, second.c_str());
