@@ -31,8 +31,8 @@ void print_report(const BackupReport& report, const BackupFlags& flags) {
     fmt::print("copied: {} rounds, {} messages, {} bytes of output, {} segments of the journal\n",
                report.last_round.value, report.last_sequence.value, report.output_bytes, report.segments);
     if (report.sound()) {
-        fmt::print("read back: the copy is whole. To use it: anel repair --adopt {}, then start the ring on it\n",
-                   flags.target);
+        fmt::print("read back: the copy {}. To use it: anel repair --adopt {}, then start the ring on it\n",
+                   report.check.gap ? "has all that is left" : "is whole", flags.target);
     }
 }
 
@@ -40,6 +40,7 @@ int run(const BackupFlags& flags) {
     const auto report = backup(flags.folder, flags.target, ProgressLine{"backup"}.callback());
     if (!report) return fail("backup", report.error());
     print_report(*report, flags);
+    if (report->check.gap) fmt::print(stderr, "anel backup: in the copy as in the original, {}\n", *report->check.gap);
     if (!report->sound()) return fail("backup", unsound_copy_of(flags.folder).value());
     return exit_success;
 }

@@ -52,6 +52,7 @@ private:
         report_.output_replaced = !same_file(output_->identity(), output_of(identity, output_->newest()));
         size_ = ANEL_TRY(output_->size());
         kept_from_ = ANEL_TRY(output_->begin());
+        report_.gap = ANEL_TRY(audit_->check_series()).missing;
         return {};
     }
 

@@ -37,6 +37,7 @@ struct RepairOptions {
 };
 
 struct RepairReport {
+    std::optional<std::string> gap;    ///< a finished file is missing between others, which is no reason to refuse
     std::vector<ByteRange> rewritten;  ///< text that differs from the journal; written again if that is allowed
     std::vector<ByteRange> lost;       ///< missing text that is older than the journal; it becomes blanks when adopted
     std::vector<ByteRange> changed;    ///< text that differs and is older than the journal, in whole MiB
