@@ -86,6 +86,13 @@ class Doctor(unittest.TestCase):
         self.assert_finding(found["nodes"], "warn", "0 of 2 running", "another data folder")
         self.assertEqual(code, 1)
 
+    def test_doctor_learns_from_the_nodes_how_many_are_expected(self):
+        with Ring(BINARIES, nodes=1, settings={"ANEL_NODES_EXPECTED": "3"}) as ring:
+            def found():
+                return self.ask("--timeout-ms", str(PATIENCE_MS), ANEL_DATA=ring.data)[1]
+            wait_until(lambda: found().get("node 0", {}).get("level") == "ok", "the node answers")
+            self.assert_finding(found()["nodes"], "warn", "1 of 3 running")
+
     def test_doctor_fails_on_an_advertised_name_that_does_not_resolve(self):
         _, found, _ = self.ask(ANEL_ADVERTISE="no-such.invalid")
         self.assert_finding(found["own name"], "fail", "no-such.invalid", "ANEL_ADVERTISE")

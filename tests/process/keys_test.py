@@ -146,6 +146,7 @@ class Keys(unittest.TestCase):
             self.assertTrue(ring.status(0)["taking_pushes"], "it still has the pair")
             self.assertIn(f"cannot read {secret}", ring.anel("key", "new", "bob", "--data", ring.data, cwd=ring.folder).stderr)
             self.assertFalse(os.path.exists(secret))
+            self.assertIn("server.key_secret is missing", ring.anel("doctor", ring.data).stdout)
 
     def test_strangers_with_many_addresses_cannot_hold_a_port_that_needs_keys(self):
         with RingWithKeys(nodes=1, settings={"ANEL_MEMORY_BYTES": "256MiB"}) as ring, contextlib.ExitStack() as sockets:

@@ -3,6 +3,7 @@
 #include <netdb.h>
 #include <sys/socket.h>
 #include <sys/time.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -13,6 +14,7 @@
 #include "client/command/listening.hpp"
 #include "client/command/status/ask_nodes.hpp"
 #include "common/descriptor.hpp"
+#include "common/lines.hpp"
 #include "ring/keys/key_files.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/replicated/engine.hpp"
@@ -56,8 +58,11 @@ Finding judge_living(NodeId node, const Registration& at, const NodeAnswer& answ
 }
 
 /// Checks that as many nodes run on this data folder as should.
-Finding judge_number(const Settings& settings, std::size_t running) {
-    const auto expected = settings.nodes_expected;
+/// @param expected  the highest number that this program or a running node was given
+Finding judge_number(const Settings& settings, std::size_t running, std::size_t expected) {
+    if (::access((settings.data + "/.anel/nodes").c_str(), W_OK) != 0 && errno != ENOENT) {
+        return {Level::warn, "nodes", settings.data, "only a user who may write there can see them; try anel status"};
+    }
     if (expected == 0) {
         return {Level::ok, "nodes", settings.data,
                 fmt::format("{} running; set ANEL_NODES_EXPECTED to be told when one is missing", running)};
@@ -127,6 +132,12 @@ std::optional<Finding> judge_keys(const std::string& data, const std::string& li
         return Finding{Level::warn, "client keys", data,
                        fmt::format("only {} of {} can be used; anel key list says why", usable, clients->size())};
     }
+    if (usable > 0 && is_named(folders->anel.get(), "server.key").value_or(false) &&
+        !is_named(folders->anel.get(), server_secret).value_or(true)) {
+        return Finding{
+            Level::fail, "client keys", data,
+            fmt::format(".anel/{} is missing, so a node that starts serves nobody: put it back", server_secret)};
+    }
     if (usable > 0) {
         return Finding{Level::ok, "client keys", data,
                        fmt::format("{} clients have one, and only they are served", clients->size())};
@@ -186,13 +197,16 @@ Findings check_network(const Settings& settings, const std::vector<std::string>&
     for (const auto& [node, at] : living) addresses.push_back(at.clients);
     const auto answers = ask_all(addresses, timeout_ms, {settings.data});
     Versions versions{{ANEL_VERSION, {}}};
+    std::uint64_t expected = settings.nodes_expected;
     for (std::size_t index = 0; const auto& [node, at] : living) {
         const auto& answer = answers[index++];
         findings.push_back(judge_living(node, at, answer, timeout_ms));
-        if (answer.status) versions[field_of(*answer.status, "version")].push_back(node.value);
+        if (!answer.status) continue;
+        versions[field_of(*answer.status, "version")].push_back(node.value);
+        expected = std::max(expected, parse_number(field_of(*answer.status, "nodes_expected")).value_or(0));
     }
     // On several machines the folder knows nothing of the other nodes.
-    if (settings.ledger.empty()) findings.push_back(judge_number(settings, living.size()));
+    if (settings.ledger.empty()) findings.push_back(judge_number(settings, living.size(), expected));
     if (!living.empty()) findings.push_back(judge_versions(versions));
     for (const auto& answer : ask_all(clients, timeout_ms, access)) {
         findings.push_back(judge_client_port(answer));
