@@ -199,7 +199,7 @@ private:
     }
     void handle(const LeaveAsked&) {
         if (leave_until_) return;
-        leave_until_ = context_.now.steady + context_.config.timing.leave_patience;
+        leave_until_ = context_.now.steady + context_.config.linger + context_.config.timing.leave_patience;
         clients_.refuse_new(RejectCode::shutting_down, leaving_text);
     }
     void handle(const BecameDurable& durable) {
