@@ -25,6 +25,8 @@ std::uint64_t body_hash(BytesView changes, std::string_view text) {
 std::uint64_t hash_of(const RecordHeader& header) { return XXH3_64bits(&header, sizeof header); }
 std::uint32_t crc_of(const RecordHeader& header) { return crc32c(bytes_of(header).subspan(crc_begins)); }
 
+static_assert(sizeof(SequenceRun) == 2 * sizeof(std::uint64_t));
+
 void encode_changes(const std::vector<SessionChange>& changes, Bytes& into) {
     ByteWriter writer{into};
     writer.number(static_cast<std::uint32_t>(changes.size()));
@@ -34,10 +36,8 @@ void encode_changes(const std::vector<SessionChange>& changes, Bytes& into) {
         writer.number(static_cast<std::uint8_t>(change.session ? 1 : 0));
         if (change.session) writer.number(*change.session);
         writer.number(static_cast<std::uint32_t>(change.runs.size()));
-        for (const auto& run : change.runs) {
-            writer.number(run.first.value);
-            writer.number(run.count);
-        }
+        const auto runs = std::as_bytes(std::span{change.runs});
+        into.insert(into.end(), runs.begin(), runs.end());
     }
 }
 

@@ -1,5 +1,7 @@
 #include "ring/transport/wire/wire.hpp"
 
+#include <memory>
+
 namespace anel::wire {
 namespace {
 
@@ -12,7 +14,49 @@ bool entries_fill(const std::vector<BidEntry>& entries, std::uint64_t bytes) {
     return bytes == 0;
 }
 
+// Numbers of variable length (LEB128): seven bits in each byte, the lowest first. The high bit says that more follow.
+
+constexpr std::size_t varint_bytes_max = 10;
+
+char* put_varint(char* at, std::uint64_t number) {
+    for (; number >= 0x80; number >>= 7U) *at++ = static_cast<char>(number | 0x80U);
+    *at++ = static_cast<char>(number);
+    return at;
+}
+
+/// Removes the number from the start of `bytes`. @return false: none is there
+bool take_varint(std::string_view& bytes, std::uint64_t& number) {
+    number = 0;
+    for (unsigned shift = 0; shift < 64 && !bytes.empty(); shift += 7) {
+        const auto byte = static_cast<std::uint8_t>(bytes.front());
+        bytes.remove_prefix(1);
+        number |= std::uint64_t{byte & 0x7fU} << shift;
+        if (byte < 0x80) return true;
+    }
+    return false;
+}
+
 }  // namespace
+
+void Writer::put(const SequenceRuns& runs) {
+    const auto packed = std::make_unique_for_overwrite<char[]>(2 * varint_bytes_max * runs.size());
+    char* at = packed.get();
+    for (Sequence end; const auto& run : runs) {
+        at = put_varint(put_varint(at, run.first.value - end.value), run.count);
+        end = run.end();
+    }
+    anel::put(packer_, Binary{{packed.get(), at}});
+}
+
+void Reader::get(SequenceRuns& runs) {
+    auto packed = value_or_zero(reader_.binary());
+    runs.reserve(packed.size() / 2);
+    for (Sequence end; !packed.empty() && ok(); end = runs.back().end()) {
+        auto& run = runs.emplace_back();
+        require(take_varint(packed, run.first.value) && take_varint(packed, run.count));
+        run.first.value += end.value;
+    }
+}
 
 void Writer::put(const Bid& bid) {
     array(4);

@@ -47,6 +47,8 @@ public:
         fields(*this, message);
     }
     void put(const Bid& bid);
+    /// Where the messages of clients alternate, there is a run for each, and every hop pays for it. So runs are packed.
+    void put(const SequenceRuns& runs);
 
     [[nodiscard]] Bytes take() { return std::move(sink_.bytes); }
 
@@ -123,6 +125,7 @@ public:
         require(sound(message));
     }
     void get(Bid& bid);
+    void get(SequenceRuns& runs);
 
     void require(bool truth) { ok_ = ok_ && truth; }
 
