@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "common/ids.hpp"
 
@@ -51,20 +52,17 @@ struct Taken {
 };
 
 /// The outcome of the messages from `first` to `last`. Each message is in one such run.
-///
-/// If they are Durable, `outcome` has the sequence of the first one, and the others follow it without gaps. For
-/// example, {first 7, last 9, sequence 100} says that 7, 8 and 9 have the sequences 100, 101 and 102. If the sequence
-/// is unknown, it is so for all of them.
 struct Settled {
     Ordinal first;
     Ordinal last;
-    Outcome outcome;
+    Outcome outcome;  ///< of the first one. The others differ only in their sequences
+    /// The ledger sequence of each of them, if they are Durable and that is known; else empty.
+    std::vector<Sequence> sequences{};
 
     /// The outcome of one of its messages, with the sequence of that message.
     [[nodiscard]] Outcome outcome_of(Ordinal message) const {
-        const auto* durable = std::get_if<Durable>(&outcome);
-        if (durable == nullptr || !durable->sequence) return outcome;
-        return Durable{Sequence{durable->sequence->value + (message.value - first.value)}, durable->acked_round};
+        if (sequences.empty()) return outcome;
+        return Durable{sequences.at(message.value - first.value), std::get<Durable>(outcome).acked_round};
     }
 };
 

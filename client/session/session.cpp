@@ -14,11 +14,21 @@ namespace {
 void report(Ordinal first, std::uint64_t count, Outcome outcome, Actions& actions) {
     const Ordinal last{first.value + count - 1};
     auto* run = actions.empty() ? nullptr : std::get_if<Settled>(&actions.back());
-    if (run && run->last.next() == first && run->outcome_of(first) == outcome) {
+    if (run && run->last.next() == first && run->outcome == outcome) {
         run->last = last;
     } else {
         actions.emplace_back(Settled{first, last, std::move(outcome)});
     }
+}
+
+/// The same for durable messages whose sequences are known, of which one step has those of one ack only.
+void report(Ordinal first, SequenceRun known, Round round, Actions& actions) {
+    auto* run = actions.empty() ? nullptr : std::get_if<Settled>(&actions.back());
+    if (run == nullptr || run->sequences.empty() || run->last.next() != first) {
+        run = &std::get<Settled>(actions.emplace_back(Settled{first, first, Durable{known.first, round}}));
+    }
+    for (auto one = known.first; one < known.end(); one = one.next()) run->sequences.push_back(one);
+    run->last = {first.value + known.count - 1};
 }
 
 }  // namespace
@@ -108,15 +118,15 @@ void Session::settle(const Entry& entry, Outcome outcome, Actions& actions) {
     report(entry.ordinal, entry.batch.count(), std::move(outcome), actions);
 }
 
-/// Reports a batch as durable, in as many runs as its ledger sequences have.
+/// Reports a batch as durable, with the ledger sequences that are known.
 void Session::settle_durable(const Entry& entry, RunReader& sequences, Round round, Actions& actions) {
     count_as_settled(entry);
     for (std::uint64_t done = 0; done < entry.batch.count();) {
         const auto run = sequences.from({entry.first.value + done});
         const auto count = std::min(run.count, entry.batch.count() - done);
-        Durable durable{std::nullopt, round};
-        if (run.first.value != 0) durable.sequence = run.first;
-        report({entry.ordinal.value + done}, count, durable, actions);
+        const Ordinal first{entry.ordinal.value + done};
+        if (run.first.value == 0) report(first, count, Durable{std::nullopt, round}, actions);
+        else report(first, {run.first, count}, round, actions);
         done += count;
     }
 }

@@ -15,7 +15,7 @@ BOOST_AUTO_TEST_CASE(lines_come_in_the_order_of_the_input_whatever_the_order_of_
     lines.taken({{2}, {5}});
     lines.settled({{3}, {3}, Refused{}});
     BOOST_TEST(lines.take() == "");
-    lines.settled({{1}, {2}, Durable{Sequence{10}, {}}});
+    lines.settled({{1}, {2}, Durable{Sequence{10}, {}}, {{10}, {11}}});
     BOOST_TEST(lines.take() == "10\nrefused\n11\nrefused\n");
     BOOST_TEST(lines.waits());
     lines.settled({{4}, {4}, Durable{}});
@@ -28,7 +28,7 @@ BOOST_AUTO_TEST_CASE(messages_from_the_outbox_get_no_line) {
     command::SequenceLines lines{2};
     lines.not_taken();
     lines.taken({{3}, {3}});
-    lines.settled({{1}, {3}, Durable{Sequence{10}, {}}});
+    lines.settled({{1}, {3}, Durable{Sequence{10}, {}}, {{10}, {11}, {12}}});
     BOOST_TEST(lines.take() == "refused\n12\n");
 }
 

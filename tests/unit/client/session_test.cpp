@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(each_message_learns_its_own_sequence_however_runs_and_batch
     world.reply(Ack{"tea", {2}, {11}, {9}, {{{10}, 2}}});
     world.reply(Ack{"tea", {8}, {41}, {9}, {{{10}, 3}, {{20}, 3}, {{40}, 2}}});  // it repeats the first two
     BOOST_TEST((sequences_in(world) == std::vector<std::uint64_t>{10, 11, 12, 20, 21, 22, 40, 41}));
-    BOOST_TEST(world.runs == 4U);
+    BOOST_TEST(world.runs == 2U);
 }
 
 BOOST_AUTO_TEST_CASE(a_message_that_the_runs_of_its_ack_do_not_reach_has_no_sequence) {
