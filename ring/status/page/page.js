@@ -203,11 +203,11 @@ function tokenMotion(ring, picture) {
 }
 function animateToken(now) {
   token.frame = 0;
-  if (!shown || paused) return;
+  if (!shown || paused || shown.ring.members.length === 0) return;
   const { ring, picture } = shown;
   const length = ring.members.length;
   const motion = tokenMotion(ring, picture);
-  const passed = Math.min((now - token.last) / 1000, 0.1);
+  const passed = Math.min(Math.max(now - token.last, 0) / 1000, 0.1);
   token.last = now;
   token.at %= length;
   let moves = motion.speed > 0;
