@@ -6,7 +6,7 @@ There are eight pairs at least. Each is one run without the strangers and one wi
 turns to be first. The strangers share the processors with the ring, so a part of what is lost is what they need
 themselves. All rows take over half an hour, and the largest one 30 GB of disk.
 
---quick takes about five minutes: two short pairs for each row, and the two results in place of an interval. That shows
+--quick takes 20 s for most rows: two short pairs for each row, and the two results in place of an interval. That shows
 the memory, and large changes of the shares.
 """
 
