@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <thread>
 
+#include "client/clock.hpp"
 #include "common/try.hpp"
 
 namespace anel::client {
@@ -16,10 +17,6 @@ constexpr std::chrono::milliseconds feed_patience_max = 60 * feed_heartbeat;
 constexpr std::chrono::milliseconds pause_after_lap{500};
 constexpr std::chrono::milliseconds look_up_pause{10};
 constexpr unsigned empty_answers_max = 5;  ///< each takes a heartbeat
-
-Instant feed_now() {
-    return Instant{std::chrono::duration_cast<Instant::duration>(std::chrono::steady_clock::now().time_since_epoch())};
-}
 
 /// Nodes send no heartbeats to readers. The reader sends them, so that a node notices when it is frozen.
 void set_reader_heartbeats(zmq::socket_t& socket) {
@@ -81,8 +78,8 @@ ReadResult<std::optional<Portion>> FeedSource::read(const Cursor& cursor, std::s
 }
 
 ReadResult<std::optional<FeedAnswer>> FeedSource::ask(const FeedRequest& request, std::chrono::milliseconds wait) {
-    const Instant until = feed_now() + wait;
-    std::this_thread::sleep_for(std::min(pause_until_, until) - feed_now());
+    const Instant until = now() + wait;
+    std::this_thread::sleep_for(std::min(pause_until_, until) - now());
     if (pause_until_ > until) return std::nullopt;
     while (true) {
         auto answer = ask_node(request, until);
@@ -97,7 +94,7 @@ ReadResult<std::optional<FeedAnswer>> FeedSource::ask(const FeedRequest& request
         if (++failures_ < addresses_.size()) continue;
         failures_ = 0;
         if (refusal_) return tl::unexpected{*std::exchange(refusal_, std::nullopt)};
-        pause_until_ = feed_now() + pause_after_lap;
+        pause_until_ = now() + pause_after_lap;
         return read_failure(ReadFault::unreachable, "no node answers; the last one: " + trouble);
     }
 }
@@ -106,14 +103,14 @@ ReadResult<std::optional<FeedAnswer>> FeedSource::ask_node(const FeedRequest& re
     try {
         if (asked_ && asked_ != request) dealer_.close();  // so that the answer to that one cannot arrive
         while (!dealer_.is_open() && !ANEL_TRY(connect())) {
-            if (feed_now() >= until) return std::nullopt;
+            if (now() >= until) return std::nullopt;
             std::this_thread::sleep_for(look_up_pause);
         }
         if (asked_ != request) {
             const auto frame = encode(request);
             (void)dealer_.socket().send(zmq::buffer(frame.data(), frame.size()), zmq::send_flags::dontwait);
             asked_ = request;
-            asked_at_ = feed_now();
+            asked_at_ = now();
         }
         if (!ANEL_TRY(receive(until))) return std::nullopt;
     } catch (const zmq::error_t& error) {
@@ -121,7 +118,7 @@ ReadResult<std::optional<FeedAnswer>> FeedSource::ask_node(const FeedRequest& re
         return read_failure(ReadFault::unreachable, error.what());
     }
     asked_.reset();
-    if (feed_now() - asked_at_ < feed_patience_min / 2) patience_ = feed_patience_min;
+    if (now() - asked_at_ < feed_patience_min / 2) patience_ = feed_patience_min;
     auto answer = ANEL_TRY(decode_feed_answer({received_.data<std::byte>(), received_.size()}));
     if (auto* error = std::get_if<ReadError>(&answer)) return tl::unexpected{std::move(*error)};
     if (!fits(answer, request)) return read_failure(ReadFault::unreadable, "its answer does not fit the request");
@@ -138,8 +135,7 @@ ReadResult<bool> FeedSource::connect() {
 
 ReadResult<bool> FeedSource::receive(Instant until) {
     while (true) {
-        const auto left =
-            std::chrono::ceil<std::chrono::milliseconds>(std::min(until, asked_at_ + patience_) - feed_now());
+        const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(until, asked_at_ + patience_) - now());
         std::array<zmq::pollitem_t, 2> items{
             {{dealer_.socket().handle(), 0, ZMQ_POLLIN, 0}, {dealer_.monitor().handle(), 0, ZMQ_POLLIN, 0}}};
         zmq::poll(items, std::max(left, std::chrono::milliseconds{0}));
@@ -149,11 +145,11 @@ ReadResult<bool> FeedSource::receive(Instant until) {
             if (const auto* gone = std::get_if<Dealer::Gone>(&*event))
                 return read_failure(ReadFault::unreachable, gone->why);
         }
-        if (feed_now() >= asked_at_ + patience_) {
+        if (now() >= asked_at_ + patience_) {
             if (failures_ + 1 == addresses_.size()) patience_ = std::min(2 * patience_, feed_patience_max);
             return read_failure(ReadFault::unreachable, "it does not answer");
         }
-        if (feed_now() >= until) return false;
+        if (now() >= until) return false;
     }
 }
 

@@ -10,15 +10,12 @@
 #include <csignal>
 #include <system_error>
 
+#include "client/clock.hpp"
 #include "common/assert.hpp"
 #include "common/random_number.hpp"
 
 namespace anel::client {
 namespace {
-
-Instant now() {
-    return Instant{std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch())};
-}
 
 /// `milliseconds::max()` is how people say "for ever", and would overflow the clock.
 std::chrono::steady_clock::time_point after(std::chrono::milliseconds time) {
