@@ -33,12 +33,12 @@ struct Context {
     Instant place_bids_after{};
 
     /// A round found no space. From now on this node says that it takes no messages, but it still tries to write them.
-    /// That ends when a round is written, or when a check finds space.
+    /// That ends only when a check finds space: a small round may fit into space that was reserved before.
     ///
     /// For example, the disk fills up, and the only client is told `disk_full` and gives up. No round would ever
     /// show that an operator has made room. So this node looks for room itself, every 900 ms.
     void found_no_room() { look_for_room_at = now.steady + config.timing.look_for_room; }
-    std::optional<Instant> look_for_room_at{};  ///< when to check next; none: the last round found space
+    std::optional<Instant> look_for_room_at{};  ///< when to check next; none: there is room, as far as is known
 
     /// The period of the output in which the tip lies has text, so its file has to be finished when the period is over.
     /// If in doubt this is true. That costs one round with nothing in it, and no file.
@@ -95,7 +95,6 @@ struct Context {
     /// also answers the clients.
     void advance(const RoundResult& result) {
         ANEL_ASSERT(result.continues(tip.round));
-        look_for_room_at.reset();
         sessions.forget_ended();
         for (const auto& change : result.changes) sessions.change(change);
         if (!config.rotation.same_period(tip.wall_us, result.wall_us)) period_has_text = false;

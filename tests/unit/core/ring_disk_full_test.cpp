@@ -44,14 +44,24 @@ BOOST_AUTO_TEST_CASE(all_nodes_say_that_there_is_no_room_until_there_is) {
     ring.ledger.disk_full = false;
     ring.run(1s);
     all_are(Readiness::ready);
+}
+
+BOOST_AUTO_TEST_CASE(a_round_that_fits_into_reserved_space_does_not_make_a_full_disk_healthy) {
+    SmallRing ring{3};
+    ring.boot_all();
+    ring.run(2s);
+    check_service(ring, "before");
     ring.ledger.disk_full = true;
-    ring.say(1, "before", push("before1", 7, 2, {"no space"}));
+    ring.say(1, "before", push("before1", 7, 2, {"too large"}));
     ring.run(100ms);
-    all_are(Readiness::no_room);
-    ring.ledger.disk_full = false;
-    ring.say(1, "before", push("before1", 7, 2, {"space"}));
+    const auto acks = ring.told<Ack>(1, "before").size();
+    ring.ledger.disk_full = false;  // for this round, which comes before the next check
+    ring.say(1, "before", push("before1", 7, 2, {"small"}));
     ring.run(100ms);
-    all_are(Readiness::ready);
+    ring.ledger.disk_full = true;
+    BOOST_TEST(ring.told<Ack>(1, "before").size() == acks + 1);
+    ring.run(5s);
+    for (std::uint64_t node = 0; node < 3; ++node) BOOST_TEST((ring.status(node).readiness == Readiness::no_room));
 }
 
 BOOST_AUTO_TEST_CASE(a_node_whose_clients_wait_for_a_disk_that_hangs_says_so) {
