@@ -113,7 +113,7 @@ bool MessageParser::parse_classic(std::string_view& text) {
 }
 
 bool MessageParser::parse_jsonl(std::string_view& text) {
-    auto& sender = message_.sender.emplace();
+    auto& sender = message_.sender.emplace(ParsedMessage::Sender{});
     std::uint64_t sequence = 0;
     std::uint64_t round = 0;
     return take_word(text, R"({"sequence":)") && take_number(text, sequence) && sequence == next_.value &&
