@@ -70,7 +70,8 @@ struct Source {
 /// together.
 [[nodiscard]] Result<Settings> resolve_settings(const std::vector<Source>& sources);
 
-/// The environment variables of the settings. An empty variable counts as not set.
+/// The environment variables of the settings. An empty variable counts as not set, and so does one in which
+/// Kubernetes names the address of a Service.
 [[nodiscard]] Values values_of_environment();
 /// A TOML file without tables. Values are strings and whole numbers. Unknown names are refused.
 [[nodiscard]] Result<Values> values_of_file(const std::string& path);

@@ -68,6 +68,19 @@ class Configuration(unittest.TestCase):
         for line in ("port = 5001 ", "linger_ms = 2 ", "sessions = 3 "):
             self.assertIn(line, result.stdout)
 
+    def test_the_address_of_a_service_of_kubernetes_is_not_taken_for_a_setting(self):
+        path = os.path.join(self.folder.name, "aneld.toml")
+        with open(path, "w", encoding="ascii") as file:
+            file.write("http_port = 8081\n")
+        expected = self.run_aneld("--config", path, "--print-config").stdout
+        variables = [variable for _, variable in self.keys() if variable.endswith("_PORT")]
+        self.assertIn("ANEL_HTTP_PORT", variables)
+        for address in ("tcp://10.96.0.8:8080", "udp://10.96.0.8:53", "sctp://[fd00::8]:80"):
+            result = self.run_aneld("--config", path, "--print-config", **dict.fromkeys(variables, address))
+            self.assertEqual(result.stdout, expected, result.stderr)
+        # No Service makes this variable, so somebody has meant it.
+        self.assert_refused(self.run_aneld(PORT="tcp://10.96.0.8:8080"), 2, "port", "allowed")
+
     def test_unknown_keys_unknown_flags_and_missing_files_are_refused(self):
         path = os.path.join(self.folder.name, "aneld.toml")
         with open(path, "w", encoding="ascii") as file:
