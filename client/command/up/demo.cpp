@@ -3,10 +3,12 @@
 
 #include <random>
 
+#include "client/address.hpp"
 #include "client/client.hpp"
 #include "client/command/commands.hpp"
 #include "client/command/status/ask_nodes.hpp"
 #include "client/command/up/demo_step.hpp"
+#include "common/endpoint.hpp"
 #include "common/random_number.hpp"
 #include "ring/daemon/clock.hpp"
 
@@ -39,6 +41,16 @@ std::optional<client::Outcome> wait_for(std::future<client::Outcome>& outcome) {
         }
     }
     return outcome.get();
+}
+
+/// The addresses as numbers, as far as their names are known now. With Podman, a client that looked the names up for each
+/// question of wait_for_others() was held up for seconds, and missed the common start.
+std::vector<std::string> as_numbers(std::vector<std::string> nodes) {
+    for (auto& node : nodes) {
+        const auto address = *client::parse_address(node);
+        if (const auto host = resolve_host(address.host)) node = to_text(Endpoint{*host, address.port});
+    }
+    return nodes;
 }
 
 /// Waits until the nodes know so many clients and have decided all their hellos.
@@ -74,6 +86,8 @@ int run(const DemoOptions& options) {
     wanted.first_node = options.first_node;
     wanted.batch_messages = 1;  // or the second of two messages would wait for the ack of the first
     catch_signals();
+    const auto asked =
+        options.together > 0 ? as_numbers(*nodes) : *nodes;  // before its hello, which the others wait for
     auto started = client::Client::start(std::move(wanted));
     if (!started) return fail("demo", started.error().text, exit_usage);
     auto& client = **started;
@@ -85,7 +99,7 @@ int run(const DemoOptions& options) {
     if (options.together > 0) {
         const auto access = status_access({}, options.key_file);
         if (!access) return fail("demo", access.error());
-        step.emplace(wait_for_others(*nodes, *access, options.together));
+        step.emplace(wait_for_others(asked, *access, options.together));
         sleep_for(interval / 2);  // so that the others see an idle ring, too
     }
     const auto end = options.count == 0 ? UINT64_MAX : options.count;
