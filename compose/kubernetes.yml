@@ -6,7 +6,7 @@
 #   kubectl exec anel-2 -- cat /shared_data/output.txt
 #
 # Put the image of compose/Dockerfile where your cluster finds it, and name it below. Clients of the cluster connect to
-# anel:5000.
+# anel:5000. All pods meet the Pod Security level "restricted".
 
 apiVersion: v1
 kind: ConfigMap
@@ -49,6 +49,14 @@ spec:
   template:
     metadata: {labels: {app: anel-nats}}
     spec:
+      enableServiceLinks: false
+      securityContext:
+        seccompProfile: {type: RuntimeDefault}
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
       # One machine may be lost, so no two servers may be on the same.
       affinity:
         podAntiAffinity:
@@ -61,6 +69,10 @@ spec:
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           resources: {requests: {cpu: 250m, memory: 512Mi}}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           readinessProbe:
             httpGet: {path: /healthz, port: 8222}
           volumeMounts:
@@ -116,6 +128,7 @@ spec:
     metadata: {labels: {app: anel}}
     spec:
       terminationGracePeriodSeconds: 10
+      enableServiceLinks: false  # otherwise each Service of the namespace adds variables, such as ANEL_HTTP_PORT
       securityContext:
         seccompProfile: {type: RuntimeDefault}  # unlike Docker, Kubernetes applies none by itself
         runAsNonRoot: true
@@ -134,15 +147,33 @@ spec:
             - name: ANEL_LEDGER
               value: nats://anel-nats-0.anel-nats:4222,anel-nats-1.anel-nats:4222,anel-nats-2.anel-nats:4222/orders
             - {name: ANEL_NODES_EXPECTED, value: "3"}  # as many as replicas
+            # The pod anel-2 is node 2. Before Kubernetes 1.28 this label is missing, and a node takes any free id.
+            - {name: ID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
+            # For the probes. The status page and the metrics at this port ask for their token.
+            - {name: ANEL_HTTP_PORT, value: "8080"}
+            - {name: ANEL_HTTP_BIND, value: "*"}
           ports:
             - {name: clients, containerPort: 5000}
+            - {name: http, containerPort: 8080}
           # A node keeps itself below ANEL_MEMORY_BYTES, by default 2 GiB. Change the two together.
           resources: {requests: {cpu: 250m, memory: 512Mi}, limits: {memory: 2Gi}}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
-          # Ready: it takes messages. There is no probe that restarts it: a node that waits for the servers is not ill.
+          # A node answers only when it has read what its folder lacks from the servers. It gets an hour for that.
+          startupProbe:
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 1800
+          # A node whose main loop has not run for a minute is restarted. One that waits for the servers still answers.
+          livenessProbe:
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # Ready: it takes messages.
           readinessProbe:
             exec: {command: [anel, status, --nodes, "127.0.0.1:5000", --healthy]}
             periodSeconds: 2

@@ -36,9 +36,18 @@ class Compose(unittest.TestCase):
                     self.assertEqual(service.get("network_mode"), "none")
 
     def test_each_node_of_a_ring_of_fixed_size_knows_how_many_there_are(self):
-        for name, prefix in (("docker-compose.yml", "cluster_sync_"), ("three-machines.yml", "node_")):
+        for name, prefix in (("docker-compose.yml", "cluster_sync_"), ("podman.yml", "cluster_sync_"),
+                             ("three-machines.yml", "node_")):
             nodes = [service for key, service in documents(name)[0]["services"].items() if key.startswith(prefix)]
             self.assertEqual({node["environment"].get("ANEL_NODES_EXPECTED") for node in nodes}, {len(nodes)}, name)
+
+    def test_the_demo_for_podman_has_nothing_that_podman_compose_gets_wrong(self):
+        services = documents("podman.yml")[0]["services"]
+        self.assertEqual(len(services), 10)
+        for name, service in services.items():
+            self.assertEqual({"depends_on", "profiles", "network_mode", "build"} & set(service), set(), name)
+            for variable, value in service["environment"].items():
+                self.assertNotIn("${" + variable, str(value), name)
 
     def test_the_feed_can_be_read_with_a_key(self):
         services = documents("docker-compose.secure.yml")[0]["services"]
@@ -55,8 +64,30 @@ class Kubernetes(unittest.TestCase):
     def test_a_restart_keeps_the_modes_of_files(self):
         self.assertEqual(self.pod["securityContext"].get("fsGroupChangePolicy"), "OnRootMismatch")
 
-    def test_the_system_calls_of_a_node_are_filtered(self):
-        self.assertEqual(self.pod["securityContext"].get("seccompProfile"), {"type": "RuntimeDefault"})
+    def test_all_pods_are_restricted_and_get_no_variables_of_services(self):
+        pods = [spec["template"]["spec"] for spec in self.specs.values() if "template" in (spec or {})]
+        self.assertEqual(len(pods), 2)
+        for pod in pods:
+            self.assertIs(pod.get("enableServiceLinks"), False)
+            self.assertEqual(pod["securityContext"].get("seccompProfile"), {"type": "RuntimeDefault"})
+            self.assertIs(pod["securityContext"].get("runAsNonRoot"), True)
+            self.assertGreater(pod["securityContext"]["runAsUser"], 0)
+            for container in pod["containers"] + pod.get("initContainers", []):
+                self.assertIs(container["securityContext"].get("allowPrivilegeEscalation"), False)
+                self.assertEqual(container["securityContext"].get("capabilities"), {"drop": ["ALL"]})
+
+    def test_a_node_has_the_number_of_its_pod(self):
+        [source] = [one["valueFrom"] for one in self.pod["containers"][0]["env"] if one["name"] == "ID"]
+        self.assertEqual(source["fieldRef"]["fieldPath"], "metadata.labels['apps.kubernetes.io/pod-index']")
+
+    def test_the_probes_that_restart_a_node_ask_only_whether_its_loop_runs(self):
+        [node] = self.pod["containers"]
+        ports = {one["name"]: str(one["containerPort"]) for one in node["ports"]}
+        settings = {one["name"]: one.get("value") for one in node["env"]}
+        for probe in ("startupProbe", "livenessProbe"):
+            asked = node[probe]["httpGet"]
+            self.assertEqual((asked["path"], ports[asked["port"]]), ("/healthz", settings["ANEL_HTTP_PORT"]))
+        self.assertEqual(settings["ANEL_HTTP_BIND"], "*")
 
     def test_each_node_knows_how_many_there_are(self):
         replicas = self.specs["StatefulSet", "anel"]["replicas"]

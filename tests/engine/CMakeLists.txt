@@ -2,6 +2,7 @@
 # their power, or are cut off the network: only root can do that.
 anel_test(engine TIER full FIGURES)
 anel_test(reading TIER full)
+anel_test(probes TIER full)
 anel_test(power TIER full)
 anel_test(machines TIER full)
 anel_test(campaign TIER release COMMAND env ANEL_TURNS=100 ${python} ${CMAKE_CURRENT_SOURCE_DIR}/campaign_test.py -v)
