@@ -37,7 +37,7 @@ FROM base AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends g++ cmake ninja-build pkg-config libzmq3-dev cppzmq-dev \
         libmsgpack-cxx-dev libboost-dev libfmt-dev libspdlog-dev libcli11-dev libexpected-dev \
-        nlohmann-json3-dev libxxhash-dev prometheus-cpp-dev libnats-dev libzstd-dev libtomlplusplus-dev \
+        nlohmann-json3-dev libxxhash-dev prometheus-cpp-dev libnats-dev libssl-dev libzstd-dev libtomlplusplus-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY LICENSE CMakeLists.txt CMakePresets.json ./

@@ -15,6 +15,7 @@
 #include "ring/daemon/command_line.hpp"
 #include "ring/daemon/daemon.hpp"
 #include "ring/daemon/memory.hpp"
+#include "ring/daemon/slow_start.hpp"
 #include "ring/feed/output_feed.hpp"
 #include "ring/keys/client_folder.hpp"
 #include "ring/keys/key_files.hpp"
@@ -30,12 +31,17 @@ namespace {
 
 constexpr std::chrono::seconds own_name_timeout{10};
 
+/// Lines of the log name the node. Other threads may be writing some.
+void name_in_log(std::optional<NodeId> id) {
+    spdlog::set_pattern(fmt::format("%Y-%m-%dT%H:%M:%S.%eZ %L node {}: %v", id ? std::to_string(id->value) : "?"),
+                        spdlog::pattern_time_type::utc);
+}
+
 void start_log(const Settings& settings) {
     auto log = spdlog::stderr_logger_mt("aneld");
-    log->set_pattern(fmt::format("%Y-%m-%dT%H:%M:%S.%eZ %L node {}: %v", settings.node.self.value),
-                     spdlog::pattern_time_type::utc);
     log->set_level(spdlog::level::from_str(settings.log_level));
     spdlog::set_default_logger(std::move(log));
+    name_in_log(settings.id);
 }
 
 /// The name or number by which others know this node; empty: use the address of its machine.
@@ -101,6 +107,8 @@ Result<void> fit_connections(Settings& settings) {
 struct Shared {
     std::unique_ptr<Ledger> ledger;
     std::unique_ptr<NodeRegister> nodes;
+    std::shared_ptr<Troubles> troubles = std::make_shared<Troubles>();
+    std::shared_ptr<void> watch{};
 };
 
 /// The nodes share the data folder.
@@ -111,7 +119,7 @@ Result<Shared> share_folder(const LedgerOptions& options) {
 }
 
 /// The nodes share a log that other machines keep, and the data folder is this node's copy.
-Result<Shared> share_log(const Settings& settings, const LedgerOptions& options) {
+Result<Shared> share_log(const Settings& settings, const LedgerOptions& options, SlowStart& slow) {
     const auto address = *parse_engine_address(settings.ledger);
     const auto own = ANEL_TRY(LocalCopy::id_of(options.folder));
     LocalCopy::Options copy_options{.folder = options.folder,
@@ -125,6 +133,7 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options)
     std::unique_ptr<LocalCopy> copy;
     if (own) copy = ANEL_TRY(LocalCopy::open(copy_options));
     const auto start = own ? ANEL_TRY(copy->start_of_new_log()) : LogStart{LedgerId{random_number()}, {}, 0};
+    slow.waits_for("the servers of ANEL_LEDGER");
     auto engine = ANEL_TRY(open_engine(address, start, options.format));
     if (own && *own != engine.start.id) {
         return failure(
@@ -135,9 +144,10 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options)
     }
     copy_options.id = engine.start.id;
     if (!copy) copy = ANEL_TRY(LocalCopy::open(copy_options));
+    slow.waits_for("the servers of ANEL_LEDGER to take an entry, and to give out earlier ones");
     auto ledger = ANEL_TRY(LogLedger::open(std::move(engine.log), std::move(copy), engine.start,
                                            {.rotation = options.rotation, .durable = options.durable}));
-    return Shared{std::move(ledger), std::move(engine.nodes)};
+    return Shared{std::move(ledger), std::move(engine.nodes), engine.troubles, engine.watch};
 }
 
 /// Batches and bids of several megabytes come and go all the time. glibc would give each back to the system, which then
@@ -169,15 +179,21 @@ Result<Ending> run(Settings settings) {
     SharedHistogram sync_us;
     Mailbox<Result<Input>> answers;
     const auto ledger_options = ledger_options_of(settings, sync_us, answers);
+    start_log(settings);
     // The servers of a remote ledger may need minutes, and this node can be told to end meanwhile.
     std::optional<ExitOnSignal> until_loop;
     if (settings.node.remote_ledger) until_loop.emplace(signals);
+    std::optional<SlowStart> slow;
+    if (!settings.ledger.empty()) slow.emplace("its data folder to be read");
     const auto shared =
-        ANEL_TRY(settings.ledger.empty() ? share_folder(ledger_options) : share_log(settings, ledger_options));
-    const auto& [ledger, nodes] = shared;
+        ANEL_TRY(settings.ledger.empty() ? share_folder(ledger_options) : share_log(settings, ledger_options, *slow));
+    const auto& ledger = shared.ledger;
+    const auto& nodes = shared.nodes;
+    if (slow) slow->waits_for("the servers of ANEL_LEDGER to pass on its claim to an id");
     const auto self = settings.node.self = ANEL_TRY(nodes->take_id(settings.id));
 
-    start_log(settings);
+    name_in_log(self);
+    if (slow) slow->waits_for("the rest of the log, from the servers of ANEL_LEDGER");
     if (nodes->descriptor() < 0) {
         spdlog::warn(
             "no inotify watch is available, so this node is slow to notice new nodes; raise "
@@ -192,7 +208,8 @@ Result<Ending> run(Settings settings) {
                                   own_host.error().text)};
     }
     FeedFigures feed_figures;
-    const ProcessInfo process{settings, Incarnation{random_number()}, moment_now(), sync_us, feed_figures};
+    const ProcessInfo process{settings,     Incarnation{random_number()},          moment_now(), sync_us,
+                              feed_figures, [&] { return shared.troubles->all(); }};
 
     const auto key = ANEL_TRY(new_key_pair());
     zmq::context_t context{socket_threads};
@@ -206,6 +223,7 @@ Result<Ending> run(Settings settings) {
     if (settings.http_port != 0) ANEL_TRY(page.start(transport->refusals()));
     const auto history = ANEL_TRY(ledger->read(Round{}));
     until_loop.reset();
+    slow.reset();
     std::unique_ptr<OutputFeed> output_feed;
     if (settings.feed_port != 0) {
         output_feed = ANEL_TRY(OutputFeed::start(

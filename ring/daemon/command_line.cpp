@@ -53,7 +53,7 @@ Result<CommandLine> read_command_line(std::vector<std::string> arguments) {
         return CommandLine{{}, app.version() + "\n"};
     } catch (const CLI::ParseError& error) {
         std::string what = error.what();  // it repeats the value of a mistyped flag
-        if (what.find("nats://") != what.npos) what = hide_passwords(what);
+        if (what.find("://") != what.npos) what = hide_passwords(what);
         return failure(ErrorCode::bad_configuration, fmt::format("{}; aneld --help lists what is allowed", what));
     }
 

@@ -131,6 +131,8 @@ bool set_data(Settings& settings, string_view text) {
 
 std::string show_data(const Settings& settings) { return settings.data; }
 
+constexpr auto ledger_form =
+    "nats:// or tls://host:port,.../name[?ca=/FILE&cert=/FILE&key=/FILE&creds=/FILE&unchecked]";
 constexpr auto ledger_help =
     "NATS JetStream servers that keep the ledger of a ring on several machines; by default it is in the data folder";
 
@@ -184,7 +186,7 @@ const std::vector<Setting>& setting_table() {
         number({"nodes_expected", "ANEL_NODES_EXPECTED"}, {0, limits::nodes_max}, at(&S::nodes_expected),
                "how many nodes the ring should have; with fewer it works, but is reported as degraded; 0: any number"),
         {"data", "ANEL_DATA", "a folder", "data folder, with output.txt and its journal", set_data, show_data},
-        {"ledger", "ANEL_LEDGER", "nats://host:port,host:port,.../name", ledger_help, set_ledger,
+        {"ledger", "ANEL_LEDGER", ledger_form, ledger_help, set_ledger,
          [](const Settings& settings) { return hide_passwords(settings.ledger); }},
         word<OutputFormat>({"format", "ANEL_FORMAT"},
                            {{"classic", OutputFormat::classic}, {"jsonl", OutputFormat::jsonl}},

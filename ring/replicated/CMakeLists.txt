@@ -1,5 +1,5 @@
 # The engines that can keep a log on several machines. Each folder adds its own files and libraries to this target.
-add_library(ring_engines STATIC engine.cpp engine_address.cpp)
+add_library(ring_engines STATIC engine.cpp engine_address.cpp troubles.cpp)
 target_link_libraries(ring_engines PUBLIC common ring_core PRIVATE fmt::fmt)
 add_subdirectory(nats)
 

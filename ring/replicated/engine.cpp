@@ -11,13 +11,14 @@ namespace {
 
 struct EngineKind {
     std::string_view scheme;
-    Result<std::string> (*check)(const std::vector<std::string>& servers);
+    decltype(&check_servers) check;
     decltype(&open_engine) open;
 };
 
 /// Another engine needs a folder beside nats/, and a line here.
 constexpr std::array engines{
     EngineKind{"nats", check_nats_servers, open_nats},
+    EngineKind{"tls", check_nats_servers, open_nats},
 };
 
 auto find_engine(const EngineAddress& address) {
@@ -34,7 +35,7 @@ const EngineKind& engine_of(const EngineAddress& address) {
 
 bool has_engine(const EngineAddress& address) { return find_engine(address) != engines.end(); }
 
-Result<std::string> check_servers(const EngineAddress& address) { return engine_of(address).check(address.servers); }
+Result<std::string> check_servers(const EngineAddress& address) { return engine_of(address).check(address); }
 
 Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& new_log, OutputFormat format) {
     return engine_of(address).open(address, new_log, format);

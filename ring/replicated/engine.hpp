@@ -8,6 +8,7 @@
 #include "ring/core/node_register.hpp"
 #include "ring/replicated/engine_address.hpp"
 #include "ring/replicated/replicated_log.hpp"
+#include "ring/replicated/troubles.hpp"
 
 namespace anel {
 
@@ -31,13 +32,16 @@ struct Engine {
     LogStart start;
     std::unique_ptr<ReplicatedLog> log;
     std::unique_ptr<NodeRegister> nodes;
+    std::shared_ptr<Troubles> troubles;
+    std::shared_ptr<void> watch;  ///< keeps looking for troubles for as long as it lives
 };
 
 /// Whether some engine has the scheme of this address.
 [[nodiscard]] bool has_engine(const EngineAddress& address);
 
-/// Asks the servers whether an ack of theirs means that an entry is on the disks of a majority.
-/// @return a warning about servers that do not say; empty: all say yes. `bad_configuration`: one says no
+/// Asks the servers all that a starting node asks, and changes nothing: whether they take this node, have room, and
+/// whether an ack of theirs means that an entry is on the disks of a majority.
+/// @return warnings; empty: all is well. `unreachable`, `bad_configuration`: why a node would not start
 [[nodiscard]] Result<std::string> check_servers(const EngineAddress& address);
 
 /// Waits up to a minute for the engine, and makes the log if there is none. `unreachable`, `bad_configuration`.

@@ -217,8 +217,11 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
         if (!parts) {
             const bool begins_file = options_.rotation.begins_file(copy_.fill(), record);
             own_ = LoggedRound{{}, std::exchange(record, {}), begins_file};
-            parts.emplace(*own_, copy_.end(), entry(LogEntry::Kind::part));
+            parts.emplace(*own_, copy_.end(), entry(LogEntry::Kind::part), log_->entry_bytes_max());
             went_on = ANEL_TRY(try_append(lock, parts->count(), [&](std::size_t at) { return parts->entry(at); }));
+        } else if (!parts->fits(log_->entry_bytes_max())) {
+            // It cannot be cut anew in this epoch: a part that is still under way would be joined with the new ones.
+            return failure(ErrorCode::fenced, "the servers now take only smaller entries than those of this round");
         } else {
             // If a barrier takes the position of part 1, part 2 gets in after it and counts for nothing. It would be in
             // the way of the next row of parts as the barrier was, and so on. So the missing ones go one by one.

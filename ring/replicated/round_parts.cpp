@@ -8,8 +8,13 @@
 namespace anel {
 namespace {
 
-/// An engine may limit its entries to 1 MiB.
-constexpr std::size_t piece_bytes = 960 * 1024;
+/// An engine usually limits its entries to 1 MiB.
+constexpr std::size_t piece_bytes_max = 960 * 1024;
+/// The first piece must have the whole header of the record.
+constexpr std::size_t piece_bytes_min = 1024;
+static_assert(piece_bytes_min >= record_header_bytes);
+/// The fields of an entry need less.
+constexpr std::size_t field_bytes_max = 256;
 /// A smaller piece takes one block of a disk anyway.
 constexpr std::size_t compress_from = 4096;
 
@@ -24,6 +29,11 @@ std::optional<Bytes> compress(BytesView piece) {
     return bytes;
 }
 
+std::size_t piece_bytes_for(std::size_t entry_bytes_max) {
+    return std::clamp(entry_bytes_max, piece_bytes_min + field_bytes_max, piece_bytes_max + field_bytes_max) -
+           field_bytes_max;
+}
+
 tl::unexpected<Error> damaged_round(Round round, std::string_view why) {
     return failure(ErrorCode::ledger_damaged,
                    fmt::format("round {} of the replicated log cannot be used: {}", round.value, why));
@@ -31,7 +41,8 @@ tl::unexpected<Error> damaged_round(Round round, std::string_view why) {
 
 }  // namespace
 
-RoundParts::RoundParts(LoggedRound& round, const Position& before, const LogEntry& part) : part_{part} {
+RoundParts::RoundParts(LoggedRound& round, const Position& before, const LogEntry& part, std::size_t entry_bytes_max)
+    : part_{part}, piece_bytes_{piece_bytes_for(entry_bytes_max)} {
     round.header = encode_record(round.record, before, record_);
     const auto text = as_bytes(round.record.text);
     record_.reserve(round.header.length);
@@ -39,15 +50,19 @@ RoundParts::RoundParts(LoggedRound& round, const Position& before, const LogEntr
     record_.resize(round.header.length);
     part_.round = round.record.round;
     part_.begins_file = round.begins_file;
-    part_.parts = static_cast<std::uint32_t>((record_.size() + piece_bytes - 1) / piece_bytes);
+    part_.parts = static_cast<std::uint32_t>((record_.size() + piece_bytes_ - 1) / piece_bytes_);
     entries_.resize(part_.parts);
+}
+
+bool RoundParts::fits(std::size_t entry_bytes_max) const {
+    return std::min(piece_bytes_, record_.size()) <= piece_bytes_for(entry_bytes_max);
 }
 
 const Blob& RoundParts::entry(std::size_t number) {
     auto& entry = entries_.at(number);
     if (!entry.empty()) return entry;
-    const auto from = number * piece_bytes;
-    const auto piece = BytesView{record_}.subspan(from, std::min(piece_bytes, record_.size() - from));
+    const auto from = number * piece_bytes_;
+    const auto piece = BytesView{record_}.subspan(from, std::min(piece_bytes_, record_.size() - from));
     const auto smaller = compress(piece);
     auto part = part_;
     part.part = static_cast<std::uint32_t>(number);
@@ -63,7 +78,7 @@ Result<void> add_piece(const LogEntry& part, Bytes& record) {
         return {};
     }
     const auto size = ZSTD_getFrameContentSize(part.bytes.data(), part.bytes.size());  // an error is a huge number
-    if (size == 0 || size > piece_bytes) return damaged_round(part.round, "a part has a wrong size");
+    if (size == 0 || size > piece_bytes_max) return damaged_round(part.round, "a part has a wrong size");
     const auto before = record.size();
     record.resize(before + size);
     if (ZSTD_decompress(record.data() + before, size, part.bytes.data(), part.bytes.size()) == size) return {};

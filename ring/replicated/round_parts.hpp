@@ -21,13 +21,17 @@ class RoundParts {
 public:
     /// @param round  follows `before`, and gets its header here
     /// @param part  has the epoch and its grant
-    RoundParts(LoggedRound& round, const Position& before, const LogEntry& part);
+    /// @param entry_bytes_max  as ReplicatedLog::entry_bytes_max()
+    RoundParts(LoggedRound& round, const Position& before, const LogEntry& part, std::size_t entry_bytes_max);
+    /// False if the round would be cut into smaller pieces for this limit.
+    [[nodiscard]] bool fits(std::size_t entry_bytes_max) const;
     [[nodiscard]] std::size_t count() const { return entries_.size(); }
     /// An entry is made when it is first asked for. @param number  from 0
     [[nodiscard]] const Blob& entry(std::size_t number);
 
 private:
     LogEntry part_;
+    std::size_t piece_bytes_;
     Bytes record_;
     std::vector<Blob> entries_;
 };

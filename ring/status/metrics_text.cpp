@@ -76,6 +76,8 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
     out.labelled("state", "The phase of this node, as a label; the value is always 1.", "state", state_of(node));
     out.gauge("taking_pushes", "1 while this node accepts messages from clients.",
               std::uint64_t{node.readiness == Readiness::ready});
+    out.gauge("troubles", "How many things are wrong with the servers that keep the ledger; anel status names them.",
+              process.troubles().size());
     out.gauge("epoch", "The epoch of the present view.", node.view ? node.view->epoch.value : node.tip.epoch.value);
     out.gauge("members", "Nodes of the present view.", node.view ? node.view->members.size() : 0);
     out.gauge("nodes_expected", "How many nodes the ring should have; 0: any number.", process.settings.nodes_expected);

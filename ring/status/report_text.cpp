@@ -61,6 +61,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"state", state_of(node)},
         {"taking_pushes", !why},
         {"refuses_because", why ? nlohmann::ordered_json(*why) : nullptr},
+        {"troubles", process.troubles()},
         {"epoch", node.tip.epoch.value},
         {"coordinator", nullptr},
         {"members", members},

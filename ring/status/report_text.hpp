@@ -1,9 +1,11 @@
 // A node's report as JSON for `anel status` and the status page, and as metrics.
 #pragma once
 
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "ring/daemon/daemon.hpp"
 #include "ring/daemon/settings.hpp"
@@ -18,6 +20,8 @@ struct ProcessInfo {
     Moment started;
     const SharedHistogram& sync_us;  ///< how long syncs of the journal took
     const FeedFigures& output_feed;
+    /// What is wrong now with the servers that keep the ledger, as lines for people.
+    std::function<std::vector<std::string>()> troubles;
 };
 
 /// The phase of the node in one word, for example "operational".

@@ -16,10 +16,15 @@ from ring import IMPATIENT, Node, Ring, output_bytes, wait_until  # noqa: E402
 CONFIGURATION = """
 server_name: s{number}
 listen: "{host}:4222"
-http: "{host}:8222"
-jetstream {{ store_dir: "{folder}", sync_interval: {sync} }}
-cluster {{ name: anel, listen: "{host}:6222", routes: [{routes}] }}
+{monitoring}: "{host}:8222"
+jetstream {{
+  store_dir: "{folder}"
+  sync_interval: {sync}
+  {store}
+}}
+{more}
 """
+CLUSTER = 'cluster {{ name: anel, listen: "{host}:6222", routes: [{routes}] }}\n'
 
 
 def find_server():
@@ -39,18 +44,24 @@ class Engine:
         # Loopback has many addresses: as on machines of their own, all servers have the usual ports.
         own = os.getpid()
         self.hosts = hosts or [f"127.{100 + own % 100}.{own // 100 % 250}.{number + 1}" for number in range(count)]
+        self.folder = folder
         self.servers = []
         for number in range(count):
             own = os.path.join(folder, f"server_{number}")
             os.makedirs(own, exist_ok=True)
-            path = own + ".conf"
-            with open(path, "w", encoding="ascii") as file:
-                file.write(CONFIGURATION.format(
-                    number=number, host=self.hosts[number], folder=own, sync=sync,
-                    routes=", ".join(f'"nats://{host}:6222"' for host in self.hosts)))
+            self.configure(number, sync)
             server = Node(number, program, dict(os.environ), own + ".log")
-            server.command += ["-c", path]
+            server.command += ["-c", own + ".conf"]
             self.servers.append(server)
+
+    def configure(self, number, sync="always", monitoring="http", store="", more=""):
+        """Writes the settings of a server. store: a line for its block `jetstream`. more: lines beside that block."""
+        own, host = os.path.join(self.folder, f"server_{number}"), self.hosts[number]
+        with open(own + ".conf", "w", encoding="ascii") as file:
+            file.write(CONFIGURATION.format(number=number, host=host, folder=own, sync=sync, monitoring=monitoring,
+                                            store=store, more=more))
+            if len(self.hosts) > 1:
+                file.write(CLUSTER.format(host=host, routes=", ".join(f'"nats://{one}:6222"' for one in self.hosts)))
 
     def start(self):
         """Until all take clients: a node that finds its own server away stays with another one."""

@@ -40,7 +40,7 @@ class EngineTest(unittest.TestCase):
         environment = dict(os.environ, ANEL_DATA=folder, ANEL_LEDGER=engine.address + "/orders")
         try:
             engine.start()
-            refusal = self.refused_start(environment, 2).removeprefix("aneld: ").strip()
+            refusal = self.refused_start(environment, 2).splitlines()[-1].removeprefix("aneld: ")
             self.assertRegex(ask_doctor(environment), r"(?m)^fail +ledger .*" + re.escape(refusal))
         finally:
             engine.stop()
@@ -273,9 +273,10 @@ class EngineTest(unittest.TestCase):
             ring.wait_healthy()
             node.kill()
             self.assertIn("has too few replicas, 1", refusal(ring.engine.address + "/small"))
-            ring.engine.servers[2].kill()
-            self.assertRegex(ask_doctor(dict(node.environment, ANEL_LEDGER=ring.engine.address + "/small")),
-                             rf"(?m)^warn +ledger .*sync each write: {ring.engine.hosts[2]}:4222$")
+            ring.engine.servers[2].stop()
+            wait_until(lambda: re.search(rf"(?m)^warn +ledger .*sync each write: s2 \({ring.engine.hosts[2]}:8222",
+                                         ask_doctor(dict(node.environment, ANEL_LEDGER=ring.engine.address + "/orders"))),
+                       "the doctor names the server that does not say")
 
     def test_no_message_is_lost_when_everything_fails_at_random(self):
         """A short slice of `./dev chaos --engine`."""

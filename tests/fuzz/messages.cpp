@@ -124,19 +124,31 @@ std::vector<Bytes> log_entries() {
     std::vector<Bytes> all;
     for (const auto letters : {10U, 5000U}) {  // the second is compressed
         LoggedRound round{{}, {{1}, {1}, 1, 0, std::string(letters, 'a'), {}}};
-        const auto packed = RoundParts{round, {}, {.kind = LogEntry::Kind::part}}.entry(0);
+        const auto packed = RoundParts{round, {}, {.kind = LogEntry::Kind::part}, 1 << 20}.entry(0);
         all.emplace_back(packed.bytes().begin(), packed.bytes().end());
     }
     return all;
 }
 
-void read_engine_address(BytesView input) { static_cast<void>(parse_engine_address(as_text(input))); }
-std::vector<Bytes> engine_addresses() { return inputs({"nats://a:4222,b:4222,c:4222/orders?unchecked"}); }
+void read_engine_address(BytesView input) {
+    static_cast<void>(parse_engine_address(as_text(input)));
+    static_cast<void>(hide_passwords(as_text(input)));
+}
+std::vector<Bytes> engine_addresses() {
+    return inputs(
+        {"nats://a:4222,b:4222,c:4222/orders?unchecked", "tls://me:p@a/orders?ca=/a&cert=/b&key=/c&creds=/d"});
+}
 
 void read_nats_text(BytesView input) {
     const auto text = as_text(input);
-    static_cast<void>(parse_stream_ack(text));
-    static_cast<void>(parse_server_facts(text));
+    const auto answer = parse_answer(text);
+    static_cast<void>(position_of(answer));
+    static_cast<void>(refusal_in(answer));
+    static_cast<void>(stream_facts_of(answer));
+    static_cast<void>(entry_of(answer));
+    static_cast<void>(room_of_account(answer, 3));
+    static_cast<void>(parse_delivery(text));
+    static_cast<void>(parse_server_facts(text, text));
     if (const auto about = parse_description(text)) {
         require(parse_description(to_text(*about)).has_value(), "a description can be written and read again");
     }
@@ -146,9 +158,13 @@ void read_nats_text(BytesView input) {
     }
 }
 std::vector<Bytes> nats_texts() {
-    return inputs({R"({"stream": "ANEL_a", "seq": 7, "duplicate": false})",
-                   R"({"version": "2.15.1", "jetstream": {"config": {"sync_always": true}}})",
-                   to_text(StreamDescription{}), to_text(Announcement{"lives", {2}, 5, {}})});
+    return inputs(
+        {R"({"stream": "ANEL_a", "seq": 7, "duplicate": false})",
+         R"({"version": "2.15.1", "connect_urls": ["a:1"], "config": {"store_dir": "/", "sync_always": true}})",
+         R"({"config": {}, "state": {}, "cluster": {"leader": "a", "replicas": [{"name": "b"}]}})",
+         R"({"message": {"seq": 7, "data": "YQ=="}, "limits": {"max_storage": 9}})",
+         R"({"error": {"err_code": 10047, "description": "storage"}})", "$JS.ACK.ANEL_a.b.1.7.2.0.0",
+         to_text(StreamDescription{}), to_text(Announcement{"lives", {2}, 5, {}})});
 }
 
 }  // namespace

@@ -53,6 +53,9 @@ Finding judge_living(NodeId node, const Registration& at, const NodeAnswer& answ
     if (!answer.status) {
         return {Level::fail, what, at.clients, "it is running, but does not answer there: it is paused, or very busy"};
     }
+    if (const auto troubles = troubles_of(answer); !troubles.empty()) {
+        return {Level::warn, what, at.nodes, fmt::format("{}", fmt::join(troubles, ". "))};
+    }
     return {Level::ok, what, at.nodes,
             fmt::format("{}, version {}", field_of(*answer.status, "state"), field_of(*answer.status, "version"))};
 }
@@ -79,6 +82,9 @@ Finding judge_client_port(const NodeAnswer& answer) {
                 answer.problem + (answer.problem.find("key") == std::string::npos
                                       ? ": start the node, or correct --nodes (ANEL_NODES)"
                                       : "")};
+    }
+    if (const auto troubles = troubles_of(answer); !troubles.empty()) {
+        return {Level::warn, "clients", answer.address, fmt::format("{}", fmt::join(troubles, ". "))};
     }
     const bool serves = is_serving(answer);
     return {
@@ -217,10 +223,10 @@ Findings check_network(const Settings& settings, const std::vector<std::string>&
 Finding check_ledger(const std::string& address) {
     const auto engine = *parse_engine_address(address);
     const auto silent = check_servers(engine);
-    if (!silent)
-        return {engine.unchecked ? Level::warn : Level::fail, "ledger", hide_passwords(address), silent.error().text};
+    if (!silent) return {Level::fail, "ledger", hide_passwords(address), silent.error().text};
     if (!silent->empty()) return {Level::warn, "ledger", hide_passwords(address), *silent};
-    return {Level::ok, "ledger", hide_passwords(address), "the servers are new enough, and sync what they ack"};
+    return {Level::ok, "ledger", hide_passwords(address),
+            "the servers take this node, are new enough, and sync what they ack"};
 }
 
 }  // namespace anel::command::doctor

@@ -36,6 +36,15 @@ bool is_serving(const NodeAnswer& answer) {
     return answer.status && is_operational(*answer.status) && field_of(*answer.status, "taking_pushes") == "yes";
 }
 
+std::vector<std::string> troubles_of(const NodeAnswer& answer) {
+    std::vector<std::string> lines;
+    if (!answer.status || size_of(*answer.status, "troubles") == 0) return lines;
+    for (const auto& line : answer.status->at("troubles")) {
+        if (line.is_string()) lines.push_back(line.get<std::string>());
+    }
+    return lines;
+}
+
 Health health_of(const std::vector<NodeAnswer>& answers) {
     bool answered = false;
     bool ring = false;
@@ -47,6 +56,7 @@ Health health_of(const std::vector<NodeAnswer>& answers) {
         if (is_operational(*answer.status)) ring = true;
         const auto expected = parse_number(field_of(*answer.status, "nodes_expected")).value_or(0);
         if (size_of(*answer.status, "members") < expected) complete = false;
+        if (!troubles_of(answer).empty()) complete = false;
     }
     if (!answered) return Health::no_answer;
     if (!ring) return Health::no_ring;
@@ -77,8 +87,13 @@ std::string warning_of(const std::vector<NodeAnswer>& answers) {
     const auto is_open = [](const NodeAnswer& one) {
         return one.status && field_of(*one.status, "open_to_network") == "yes";
     };
-    return std::ranges::any_of(answers, is_open) ? "warning: anyone on the network may push; anel key new makes a key\n"
-                                                 : "";
+    std::string lines;
+    for (const auto& answer : answers) {
+        for (const auto& line : troubles_of(answer)) lines += fmt::format("warning: {}: {}\n", answer.address, line);
+    }
+    if (std::ranges::any_of(answers, is_open))
+        lines += "warning: anyone on the network may push; anel key new makes a key\n";
+    return lines;
 }
 
 std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {

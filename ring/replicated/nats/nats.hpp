@@ -1,29 +1,39 @@
-// NATS JetStream as an engine: all that the table in engine.cpp needs of this folder.
+// NATS JetStream as an engine: what the table in engine.cpp needs of this folder, and the names that all its files use.
 #pragma once
 
+#include <fmt/format.h>
+
 #include <string>
-#include <vector>
 
 #include "ring/replicated/engine.hpp"
 
 namespace anel {
 
 inline constexpr std::size_t nats_servers_least = 3;
+/// How far back a machine can follow after it was away. Older rounds are in the folders alone.
+inline constexpr std::uint64_t nats_log_bytes = std::uint64_t{4} * 1024 * 1024 * 1024;
+inline constexpr auto how_to_make_room =
+    "a ledger reserves 4 GiB on each of its servers: free their disks, or raise max_file_store or the account's limit";
+
+[[nodiscard]] inline std::string stream_of(const EngineAddress& address) { return "ANEL_" + address.name; }
+[[nodiscard]] inline std::string log_subject_of(const EngineAddress& address, LedgerId id) {
+    return fmt::format("anel.{}.{:016x}", address.name, id.value);
+}
+[[nodiscard]] inline std::string register_subject_of(const EngineAddress& address) {
+    return "anel.nodes." + address.name;
+}
+/// How many copies a new stream gets.
+[[nodiscard]] inline std::size_t replicas_for(const EngineAddress& address) {
+    return address.servers.size() >= 5 ? 5 : address.servers.size() >= 3 ? 3 : 1;
+}
 
 /// An error in the setting `ledger`, or in the servers that it names.
 [[nodiscard]] inline tl::unexpected<Error> wrong_ledger(const std::string& text) {
     return failure(ErrorCode::bad_configuration, "ledger (ANEL_LEDGER): " + text);
 }
 
-/// An ack of JetStream means "on the disks of a majority" only with the setting `sync_interval: always`. With others,
-/// one power cut of all machines can remove the whole stream (seen with nats-server 2.15.1). And before version 2.14, a
-/// replaced disk could take acked messages with it (seen with 2.10.27).
-///
-/// Only a server's monitoring page shows these two facts. Its port is assumed to be 4000 above the one for clients, as
-/// in the usual 4222 and 8222. Servers that do not answer are skipped, as long as one does.
-/// @return a warning that names those; empty: all have answered. `bad_configuration`: a server is too old, or does not
-/// sync, or none tells, or there are too few for a majority to outlive one of them
-[[nodiscard]] Result<std::string> check_nats_servers(const std::vector<std::string>& servers);
+/// As check_servers().
+[[nodiscard]] Result<std::string> check_nats_servers(const EngineAddress& address);
 
 /// As open_engine().
 [[nodiscard]] Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogStart>& new_log,

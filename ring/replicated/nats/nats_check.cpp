@@ -1,123 +1,149 @@
-// Asks the servers of NATS whether they keep what Anel promises.
+#include "ring/replicated/nats/nats_check.hpp"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
-#include <boost/beast/http/empty_body.hpp>
-#include <boost/beast/http/read.hpp>
-#include <boost/beast/http/string_body.hpp>
-#include <boost/beast/http/write.hpp>
+#include <algorithm>
 #include <cstdio>
-#include <thread>
+#include <map>
+#include <set>
 
+#include "common/try.hpp"
 #include "ring/replicated/nats/nats.hpp"
-#include "ring/replicated/nats/nats_text.hpp"
 #include "ring/transport/address.hpp"
 
 namespace anel {
 namespace {
 
-constexpr int monitoring_port_above = 4000;
 constexpr std::pair<int, int> version_least{2, 14};
-constexpr auto unless = "or add ?unchecked to ANEL_LEDGER to go without that";
+constexpr auto unless = "or add the option unchecked to ANEL_LEDGER to go without that";
 
-/// "nats://user:password@host:port", the port being 4222 if there is none.
+/// The port is 4222 if there is none.
 std::optional<Endpoint> endpoint_of(std::string_view server) {
-    server.remove_prefix(std::min(server.size(), server.find("://") + 3));
-    if (const auto at = server.rfind('@'); at != std::string_view::npos) server.remove_prefix(at + 1);
-    auto endpoint = parse_endpoint(server);
-    return endpoint ? std::optional{*endpoint} : parse_endpoint(fmt::format("{}:4222", server));
+    const auto endpoint = parse_endpoint(without_login(server));
+    return endpoint ? endpoint : parse_endpoint(fmt::format("{}:4222", without_login(server)));
 }
 
-/// The body of the page at this path; none: no answer in time, or one with an error.
-std::optional<std::string> http_get(const Endpoint& at, const char* path) {
-    namespace http = boost::beast::http;
-    using boost::system::error_code;
-    boost::asio::io_context io;
-    error_code error;
-    const auto addresses = boost::asio::ip::tcp::resolver{io}.resolve(at.host, std::to_string(at.port), error);
-    // Only asynchronous operations of a stream have a time limit, so each one is started and then run to its end.
-    const auto note = [&error](error_code result, const auto&) { error = result; };
-    const auto finish = [&io] {
-        io.run();
-        io.restart();
-    };
-    boost::beast::tcp_stream stream{io};
-    stream.expires_after(std::chrono::seconds{1});
-    if (!error) stream.async_connect(addresses, note);
-    finish();
+/// What the pages of some servers say.
+struct PagesRead {
+    std::map<std::string, ServerFacts> by_name;
+    std::set<std::string> asked;      ///< host:port
+    std::vector<std::string> silent;  ///< a page, and what is wrong with it
 
-    http::request<http::empty_body> request{http::verb::get, path, 11};
-    request.set(http::field::host, to_text(at));
-    stream.expires_after(std::chrono::seconds{2});
-    if (!error) http::async_write(stream, request, note);
-    finish();
-
-    boost::beast::flat_buffer buffer;
-    http::response<http::string_body> answer;
-    if (!error) http::async_read(stream, buffer, answer, note);
-    finish();
-    if (error || answer.result() != http::status::ok) return std::nullopt;
-    return std::move(answer.body());
-}
-
-/// A server's monitoring data; none: no answer. For a moment after its start, a server leaves out JetStream.
-std::optional<ServerFacts> ask(const Endpoint& server) {
-    const Endpoint monitoring{server.host, static_cast<std::uint16_t>(server.port + monitoring_port_above)};
-    constexpr int tries = 25;
-    std::optional<ServerFacts> about;
-    for (int asked = 0; asked < tries; ++asked) {
-        const auto answer = http_get(monitoring, "/varz");
-        if (!answer) return {};
-        about = parse_server_facts(*answer);
-        if (!about || about->has_jetstream) break;
-        std::this_thread::sleep_for(std::chrono::milliseconds{200});
+    void add(NatsPages& pages, const std::vector<std::string>& servers) {
+        std::vector<Endpoint> endpoints;
+        for (const auto& server : servers) {
+            const auto endpoint = endpoint_of(server);
+            if (endpoint && asked.insert(to_text(*endpoint)).second) endpoints.push_back(*endpoint);
+        }
+        for (const auto& facts : pages.ask(endpoints)) {
+            if (facts) by_name.emplace(facts->name, *facts);
+            else silent.push_back(facts.error().text);
+        }
     }
-    return about;
+    /// Asks the other servers of the cluster, of which those have told that were asked.
+    void add_others(NatsPages& pages) {
+        std::vector<std::string> others;
+        for (const auto& one : by_name)
+            others.insert(others.end(), one.second.cluster.begin(), one.second.cluster.end());
+        add(pages, others);
+    }
+};
+
+/// Why an ack of this server cannot be trusted; empty: it can.
+std::string fault_of(const ServerFacts& server) {
+    std::pair<int, int> number{};
+    std::sscanf(server.version.c_str(), "%d.%d", &number.first, &number.second);
+    if (number < version_least) {
+        return fmt::format("the server {} runs nats-server {}: use {}.{} or newer, {}", server.name, server.version,
+                           version_least.first, version_least.second, unless);
+    }
+    if (server.syncs_always) return {};
+    return fmt::format(
+        "the server {} does not sync each write, so a power cut may take acked messages: set sync_interval: always in "
+        "its jetstream block and start it again, {}",
+        server.name, unless);
+}
+
+std::string lack_of_copies(const EngineAddress& address, const std::optional<StreamFacts>& stream) {
+    if ((stream ? stream->replicas : replicas_for(address)) >= nats_servers_least) return {};
+    if (!stream) {
+        return fmt::format("the ledger would be on one disk: name {} servers at least, {}", nats_servers_least, unless);
+    }
+    return fmt::format("the stream {} has too few replicas, {}: it needs at least {}", stream_of(address),
+                       stream->replicas, nats_servers_least);
+}
+
+std::string lack_of_room(const PagesRead& read, const EngineAddress& address) {
+    const auto with_room = static_cast<std::size_t>(std::ranges::count_if(
+        read.by_name, [](const auto& server) { return server.second.room_bytes >= nats_log_bytes; }));
+    if (with_room == read.by_name.size() || with_room + read.silent.size() >= replicas_for(address)) return {};
+    return fmt::format("only {} servers have storage left for a new ledger; {}", with_room, how_to_make_room);
 }
 
 }  // namespace
 
-Result<std::string> check_nats_servers(const std::vector<std::string>& servers) {
-    std::vector<std::string> silent;
-    for (const auto& server : servers) {
-        const auto endpoint = endpoint_of(server);
-        if (!endpoint) {
-            const auto all = hide_passwords(fmt::format("{}", fmt::join(servers, ",")));
-            return wrong_ledger(fmt::format("{}: each server must be host:port", all));
-        }
-        const auto about = ask(*endpoint);
-        if (!about) {
-            silent.push_back(to_text(*endpoint));
-            continue;
-        }
-        const auto& version = about->version;
-        std::pair<int, int> number{};
-        std::sscanf(version.c_str(), "%d.%d", &number.first, &number.second);
-        if (number < version_least) {
-            return wrong_ledger(fmt::format("{} runs nats-server {}: use {}.{} or newer, {}", hide_passwords(server),
-                                            version, version_least.first, version_least.second, unless));
-        }
-        if (!about->syncs_always) {
-            return wrong_ledger(
-                fmt::format("{} does not sync each write, so a power cut may take acked messages: set "
-                            "sync_interval: always in its jetstream block, {}",
-                            hide_passwords(server), unless));
-        }
+ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address, const std::optional<StreamFacts>& stream) {
+    PagesRead read;
+    read.add(pages, address.servers);
+    std::set<std::string> that_matter;
+    std::vector<std::string> unknown;
+    if (stream && !stream->copies.empty()) {
+        for (const auto& copy : stream->copies) that_matter.insert(copy.server);
+    } else {
+        for (const auto& one : read.by_name) that_matter.insert(one.first);
+        if (!read.silent.empty()) unknown.emplace_back("some of ANEL_LEDGER");
     }
-    if (silent.size() == servers.size()) {
-        return wrong_ledger(
-            fmt::format("no server says whether it syncs each write: let them have their monitoring page 4000 ports "
-                        "above the port for clients (http: 8222), {}",
-                        unless));
+    const auto is_known = [&](const std::string& name) { return read.by_name.contains(name); };
+    if (!stream || !std::ranges::all_of(that_matter, is_known)) read.add_others(pages);
+
+    ServersVerdict verdict;
+    verdict.none_says = std::ranges::none_of(that_matter, is_known);
+    for (const auto& name : that_matter) {
+        if (!is_known(name)) unknown.push_back(name);
+        else if (verdict.unsafe.empty()) verdict.unsafe = fault_of(read.by_name.at(name));
     }
-    if (servers.size() < nats_servers_least) {
-        return wrong_ledger(
-            fmt::format("the ledger would be on one disk: name {} servers at least, {}", nats_servers_least, unless));
+    if (verdict.unsafe.empty()) verdict.unsafe = lack_of_copies(address, stream);
+    if (!stream) verdict.no_room = lack_of_room(read, address);
+    if (unknown.empty()) return verdict;
+    if (read.silent.empty()) read.silent.emplace_back("ANEL_LEDGER does not name them");
+    verdict.unknown = fmt::format("no monitoring page says whether these servers sync each write: {} ({})",
+                                  fmt::join(unknown, ", "), fmt::join(read.silent, "; "));
+    if (verdict.none_says) {
+        verdict.unknown +=
+            fmt::format(": let them have it 4000 ports above the port for clients (http: 8222), {}", unless);
     }
-    if (silent.empty()) return std::string{};
-    return fmt::format("no monitoring page says whether these servers sync each write: {}", fmt::join(silent, ", "));
+    return verdict;
+}
+
+Result<void> check_hosts(const EngineAddress& address) {
+    if (std::ranges::all_of(address.servers, [](const auto& server) { return endpoint_of(server).has_value(); }))
+        return {};
+    const auto all = hide_passwords(fmt::format("{}", fmt::join(address.servers, ",")));
+    return wrong_ledger(fmt::format("{}: each server must be host:port", all));
+}
+
+Result<void> check_connection(NatsConnection& connection, const EngineAddress& address) {
+    constexpr std::size_t payload_bytes_least = 64 * 1024;
+    ANEL_TRY(connection.wait_until_tried());
+    // None of these changes anything: no node can read `{}`, and the servers refuse it as a request.
+    const auto stream = stream_of(address);
+    ANEL_TRY(connection.try_subjects(
+        {register_subject_of(address), "$JS.API.STREAM.INFO." + stream, "$JS.API.STREAM.MSG.GET." + stream,
+         "$JS.API.CONSUMER.CREATE." + stream, "$JS.FC." + stream + ".none.none"},
+        {register_subject_of(address), new_inbox(), new_inbox() + ".*"}));
+    if (connection.payload_bytes_max() >= payload_bytes_least) return {};
+    return wrong_ledger(fmt::format("the servers' max_payload is {} bytes; allowed: {} or more",
+                                    connection.payload_bytes_max(), payload_bytes_least));
+}
+
+Result<std::optional<StreamFacts>> ask_for_stream(NatsConnection& connection, const EngineAddress& address) {
+    const auto answer = connection.ask("STREAM.INFO." + stream_of(address));
+    if (answer && answer->error_code == JetStreamAnswer::no_such_stream) return std::nullopt;
+    if (answer && answer->is_refusal()) return failure(ErrorCode::unreachable, refusal_in(*answer));
+    if (auto stream = answer ? stream_facts_of(*answer) : std::nullopt; stream && stream->has_leader) return stream;
+    return failure(ErrorCode::unreachable,
+                   "JetStream does not answer: the servers elect a leader, or most of them are down, or it is off");
 }
 
 }  // namespace anel

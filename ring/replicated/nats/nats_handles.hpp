@@ -16,11 +16,9 @@ struct NatsDelete {
     }
 };
 using NatsOptions = std::unique_ptr<natsOptions, NatsDelete<natsOptions_Destroy>>;
-using NatsConnection = std::unique_ptr<natsConnection, NatsDelete<natsConnection_Destroy>>;
+using NatsHandle = std::unique_ptr<natsConnection, NatsDelete<natsConnection_Destroy>>;
 using NatsSubscription = std::unique_ptr<natsSubscription, NatsDelete<natsSubscription_Destroy>>;
 using NatsMessage = std::unique_ptr<natsMsg, NatsDelete<natsMsg_Destroy>>;
-using JetStream = std::unique_ptr<jsCtx, NatsDelete<jsCtx_Destroy>>;
-using JetStreamInfo = std::unique_ptr<jsStreamInfo, NatsDelete<jsStreamInfo_Destroy>>;
 
 inline std::string_view text_of(natsMsg* message) {
     return {natsMsg_GetData(message), static_cast<std::size_t>(natsMsg_GetDataLength(message))};

@@ -5,22 +5,26 @@
 // call an entry with other bytes a duplicate (seen with nats-server 2.10.27 and 2.15.1).
 #pragma once
 
-#include "ring/replicated/nats/nats_handles.hpp"
+#include "ring/replicated/nats/nats_connection.hpp"
+#include "ring/replicated/nats/nats_follower.hpp"
 #include "ring/replicated/replicated_log.hpp"
 
 namespace anel {
 
 class NatsLog final : public ReplicatedLog {
 public:
-    NatsLog(NatsConnection connection, JetStream stream, std::string name, std::string subject);
+    NatsLog(std::unique_ptr<NatsConnection> connection, std::string name, std::string subject);
 
+    [[nodiscard]] std::size_t entry_bytes_max() const override;
     void begin_append(const Blob& entry, std::uint64_t position) override;
     [[nodiscard]] std::size_t finish_appends() override;
     [[nodiscard]] std::optional<std::uint64_t> append(const Blob& entry) override;
     [[nodiscard]] std::optional<Range> range() override;
     [[nodiscard]] std::optional<Entry> read(std::uint64_t position) override;
-    void follow_from(std::uint64_t position) override;
-    [[nodiscard]] std::optional<Entry> next(std::chrono::milliseconds patience) override;
+    void follow_from(std::uint64_t position) override { follower_.follow_from(position); }
+    [[nodiscard]] std::optional<Entry> next(std::chrono::milliseconds patience) override {
+        return follower_.next(patience, *this);
+    }
 
 private:
     /// The subject where the answer to an append comes; none: none will come any more.
@@ -33,19 +37,15 @@ private:
     [[nodiscard]] ReplyTo send(const Blob& entry, std::optional<std::uint64_t> position);
     /// @return the position of the entry, if it is acked
     [[nodiscard]] std::optional<std::uint64_t> wait_for_ack(const ReplyTo& reply_to);
-    void subscribe();
 
-    NatsConnection connection_;
-    JetStream stream_;
+    std::unique_ptr<NatsConnection> connection_;
     std::string name_;
     std::string subject_;
     std::string inbox_;  ///< the answers to appends come to subjects below this one
-    NatsSubscription answers_;
+    NatsSubscriber answers_;
     std::uint64_t calls_ = 0;
     std::vector<Begun> begun_;
-    NatsSubscription follower_;
-    std::uint64_t next_ = 1;
-    std::chrono::steady_clock::time_point heard_;  ///< when the last entry came, or this node looked for more
+    NatsFollower follower_;
 };
 
 }  // namespace anel

@@ -21,11 +21,8 @@ constexpr auto claim_settles = 200ms;
 
 }  // namespace
 
-NatsRegister::NatsRegister(NatsConnection connection, std::string subject)
-    : connection_{std::move(connection)}, subject_{std::move(subject)}, number_{random_number()} {
-    natsSubscription* made = nullptr;
-    natsConnection_SubscribeSync(&made, connection_.get(), subject_.c_str());
-    subscription_.reset(made);
+NatsRegister::NatsRegister(std::shared_ptr<NatsConnection> connection, std::string subject)
+    : connection_{std::move(connection)}, subscriber_{*connection_, std::move(subject)}, number_{random_number()} {
     thread_ = std::jthread{[this](const std::stop_token& stop) { run(stop); }};
 }
 
@@ -47,12 +44,9 @@ void NatsRegister::run(const std::stop_token& stop) {
             lock.lock();
         }
         lock.unlock();
-        natsMsg* came = nullptr;
-        const auto status = natsSubscription_NextMsg(&came, subscription_.get(), news_within.count());
-        if (status != NATS_OK && status != NATS_TIMEOUT) nats_Sleep(news_within.count());
-        const NatsMessage message{came};
+        const auto came = subscriber_.next(news_within);
         lock.lock();
-        if (came != nullptr) take(text_of(came));
+        if (came) take(text_of(came.get()));
     }
     lock.unlock();
     tell("leaves");
@@ -65,7 +59,7 @@ void NatsRegister::tell(std::string_view what) {
         if (!self_) return;
         text = to_text(Announcement{std::string{what}, *self_, number_, own_});
     }
-    natsConnection_Publish(connection_.get(), subject_.c_str(), text.data(), static_cast<int>(text.size()));
+    connection_->publish({.subject = subscriber_.subject(), .text = text});
 }
 
 void NatsRegister::take(std::string_view text) {

@@ -8,14 +8,14 @@
 #include <variant>
 
 #include "ring/core/node_register.hpp"
-#include "ring/replicated/nats/nats_handles.hpp"
+#include "ring/replicated/nats/nats_connection.hpp"
 #include "ring/transport/mailbox.hpp"
 
 namespace anel {
 
 class NatsRegister final : public NodeRegister {
 public:
-    NatsRegister(NatsConnection connection, std::string subject);
+    NatsRegister(std::shared_ptr<NatsConnection> connection, std::string subject);
 
     /// Takes the id when this node has heard its own claim and no better one. Of two nodes that claim an id in the same
     /// moment, the one with the lower number keeps it.
@@ -42,9 +42,8 @@ private:
     void tell(std::string_view what);
     [[nodiscard]] bool is_taken(NodeId node) const;
 
-    NatsConnection connection_;
-    std::string subject_;
-    NatsSubscription subscription_;
+    std::shared_ptr<NatsConnection> connection_;
+    NatsSubscriber subscriber_;
     const std::uint64_t number_;       ///< random, names this register to others
     Mailbox<std::monostate> changes_;  ///< another node has signed on, or left
     mutable std::mutex mutex_;         ///< guards all but known_

@@ -1,9 +1,12 @@
 // The texts that a node reads from servers of NATS. Pure: no function here needs a connection, and none throws.
 #pragma once
 
+#include <cstdint>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "ring/core/node_register.hpp"
 #include "ring/replicated/engine.hpp"
@@ -30,16 +33,67 @@ struct Announcement {
 [[nodiscard]] std::string to_text(const Announcement& told);
 [[nodiscard]] std::optional<Announcement> parse_announcement(std::string_view text);
 
-/// The number in {"stream": ..., "seq": 7}; none: it is a refusal.
-[[nodiscard]] std::optional<std::uint64_t> parse_stream_ack(std::string_view text);
+/// What JetStream answers to an append, or to a request to its API.
+struct JetStreamAnswer {
+    static constexpr std::uint64_t no_such_stream = 10059;
+    nlohmann::json body;
+    std::uint64_t error_code = 0;  ///< the servers' number for the error
+    std::string error;             ///< their words; empty: it has worked
 
-/// What a server's monitoring page (`/varz`) says.
-struct ServerFacts {
-    std::string version;
-    bool has_jetstream = false;
-    bool syncs_always = false;
+    /// Whether people must hear of the error. Elections, lost races and things that are not there are no refusals.
+    [[nodiscard]] bool is_refusal() const;
 };
-/// None: the page is not one of a NATS server.
-[[nodiscard]] std::optional<ServerFacts> parse_server_facts(std::string_view text);
+[[nodiscard]] JetStreamAnswer parse_answer(std::string_view text);
+
+/// A line for people, with the servers' words.
+[[nodiscard]] std::string refusal_in(const JetStreamAnswer& answer);
+
+/// The number in {"stream": ..., "seq": 7}; none: the entry was not taken.
+[[nodiscard]] std::optional<std::uint64_t> position_of(const JetStreamAnswer& ack);
+
+/// The answer to STREAM.INFO.
+struct StreamFacts {
+    struct Copy {
+        std::string server;    ///< its name
+        bool current = false;  ///< the leader has heard of it lately, and it has all entries
+    };
+    std::string description;
+    std::uint64_t replicas = 0;  ///< how many copies it should have
+    ReplicatedLog::Range range;
+    bool has_leader = false;   ///< if not, the range may be old, and copies may be missing
+    std::vector<Copy> copies;  ///< the leader's is first. None on a server that is not in a cluster
+};
+/// None: the answer is an error.
+[[nodiscard]] std::optional<StreamFacts> stream_facts_of(const JetStreamAnswer& info);
+
+/// `bad_configuration`: the stream is not a ledger, or has another layout.
+[[nodiscard]] Result<StreamDescription> description_of(const StreamFacts& stream, const EngineAddress& address);
+
+/// The entry in the answer to STREAM.MSG.GET; none: the answer is an error.
+[[nodiscard]] std::optional<ReplicatedLog::Entry> entry_of(const JetStreamAnswer& got);
+
+/// How many more bytes the account may reserve for each copy of a stream, by the answer to INFO; none: any number.
+[[nodiscard]] std::optional<std::uint64_t> room_of_account(const JetStreamAnswer& info, std::uint64_t replicas);
+
+/// What a consumer says about an entry, in the subject for the reply.
+struct Delivery {
+    std::uint64_t position = 0;  ///< in the stream
+    std::uint64_t number = 0;    ///< counts the deliveries of this consumer, from 1
+};
+[[nodiscard]] std::optional<Delivery> parse_delivery(std::string_view reply_to);
+
+/// What a server's monitoring pages say.
+struct ServerFacts {
+    std::string name;
+    std::string version;
+    bool syncs_always = false;
+    std::uint64_t room_bytes = 0;      ///< of its storage that no stream has reserved
+    std::vector<std::string> cluster;  ///< where the servers of its cluster take clients, as host:port
+};
+/// Whether the page `/jsz` has the settings of JetStream. It has none while the server starts.
+[[nodiscard]] bool has_jetstream(std::string_view jsz);
+/// None: the pages do not say, or are not those of a NATS server. `/varz` has the settings of JetStream, too, but if it
+/// was first asked for while the server started, it lacks them for good (seen with nats-server 2.15.1).
+[[nodiscard]] std::optional<ServerFacts> parse_server_facts(std::string_view varz, std::string_view jsz);
 
 }  // namespace anel

@@ -63,6 +63,19 @@ BOOST_FIXTURE_TEST_CASE(a_large_round_is_cut_into_parts, TwoMachines) {
     BOOST_TEST((two.output() == texts(1, 1'300'000)));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_round_that_the_engine_no_longer_takes_ends_the_epoch_and_the_next_has_smaller_parts,
+                        TwoMachines) {
+    one.lead();
+    one.log->before_append = [this] { engine.entry_bytes_max = 2000; };
+    const auto refused = one.write(3000);  // too small to be compressed
+    BOOST_TEST((!refused && refused.error().code == ErrorCode::fenced));
+    one.lead();
+    one.must_write(3000);
+    BOOST_TEST(decode_log_entry(engine.entries.back().bytes())->parts == 2U);
+    BOOST_TEST(two.tip().round.value == 1U);
+    BOOST_TEST((two.output() == texts(1, 3000)));
+}
+
 BOOST_AUTO_TEST_CASE(new_files_of_the_output_begin_at_the_same_byte) {
     MemoryEngine engine{1};
     Machine one{engine, {.bytes = 200}};
@@ -159,7 +172,7 @@ BOOST_AUTO_TEST_CASE(a_round_with_a_flipped_bit_or_of_another_history_ends_the_n
         LoggedRound round{{}, make_round(1, "a"), false};
         Position before;
         before.hash = flipped ? 0 : 5;
-        RoundParts parts{round, before, {.kind = LogEntry::Kind::part, .epoch = {1}, .round = {1}}};
+        RoundParts parts{round, before, {.kind = LogEntry::Kind::part, .epoch = {1}, .round = {1}}, 1 << 20};
         Bytes entry{parts.entry(0).bytes().begin(), parts.entry(0).bytes().end()};
         if (flipped) entry[entry.size() - 20] ^= std::byte{1};
         BOOST_REQUIRE(ring.engine.append(Blob::of(std::move(entry))).has_value());

@@ -24,6 +24,7 @@ public:
     double faults = 0;             ///< how likely something becomes of an append
     std::uint64_t barrier_at = 0;  ///< another node's entry is first at this position
     std::uint64_t unreadable = 0;  ///< this position cannot be read alone
+    std::atomic<std::size_t> entry_bytes_max = 1 << 20;
     /// The next append gets no answer, and so many after it are refused. Only then it is taken, or vanishes.
     struct Hold {
         int refusals = 0;
@@ -35,6 +36,7 @@ public:
 
     [[nodiscard]] bool append(const Blob& entry, std::uint64_t position) {
         const std::lock_guard lock{mutex};
+        if (entry.size() > entry_bytes_max) return false;
         if (!holds_next && strikes() && strikes()) holds_next = Hold{.refusals = 2, .vanishes = random_() % 2 == 0};
         if (holds_next && !holds_next->entry) {
             if (entries.size() == position) holds_next->entry = entry;
@@ -83,6 +85,7 @@ private:
 class MemoryLog final : public ReplicatedLog {
 public:
     explicit MemoryLog(MemoryEngine& engine) : engine_{engine} {}
+    [[nodiscard]] std::size_t entry_bytes_max() const override { return engine_.entry_bytes_max; }
     void begin_append(const Blob& entry, std::uint64_t position) override {
         if (before_append) before_append();
         answers_.push_back(engine_.append(entry, position));

@@ -8,23 +8,80 @@ using namespace anel;
 BOOST_AUTO_TEST_SUITE(nats_text)
 
 BOOST_AUTO_TEST_CASE(only_a_new_entry_is_an_ack) {
-    BOOST_TEST(parse_stream_ack(R"({"stream": "ANEL_a", "seq": 7})").value_or(0) == 7);
-    BOOST_TEST(parse_stream_ack(R"({"seq": 7, "duplicate": false})").value_or(0) == 7);
+    BOOST_TEST(position_of(parse_answer(R"({"stream": "ANEL_a", "seq": 7})")).value_or(0) == 7);
+    BOOST_TEST(position_of(parse_answer(R"({"seq": 7, "duplicate": false})")).value_or(0) == 7);
     for (const auto* text :
          {R"({"seq": 7, "duplicate": true})", R"({"seq": 7, "duplicate": 1})", R"({"error": {}, "seq": 7})",
           R"({"seq": 0})", R"({"seq": "7"})", R"({"seq": -1})", "[7]", ""}) {
-        BOOST_TEST(!parse_stream_ack(text), text);
+        BOOST_TEST(!position_of(parse_answer(text)), text);
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_page_with_members_of_other_types_promises_nothing) {
-    const auto good = parse_server_facts(R"({"version": "2.15.1", "jetstream": {"config": {"sync_always": true}}})");
-    BOOST_TEST((good && good->version == "2.15.1" && good->has_jetstream && good->syncs_always));
-    BOOST_TEST(!parse_server_facts(R"({"version": 2})"));
-    for (const auto* text : {R"({"version": "2.15.1", "jetstream": {"config": {"sync_always": "yes"}}})",
-                             R"({"version": "2.15.1", "jetstream": true})"}) {
-        BOOST_TEST(!parse_server_facts(text).value().syncs_always, text);
+BOOST_AUTO_TEST_CASE(a_lost_race_is_no_refusal_and_a_full_store_is_one_in_the_servers_words) {
+    BOOST_TEST(
+        !parse_answer(R"({"error": {"err_code": 10071, "description": "wrong last sequence: 4"}})").is_refusal());
+    BOOST_TEST(!parse_answer(R"({"seq": 7})").is_refusal());
+    const auto full = parse_answer(R"({"error": {"err_code": 10023, "description": "insufficient resources"}})");
+    BOOST_TEST(full.is_refusal());
+    BOOST_TEST(refusal_in(full).starts_with("the servers say \"insufficient resources\"; a ledger reserves 4 GiB"));
+}
+
+BOOST_AUTO_TEST_CASE(a_page_without_the_settings_says_neither_yes_nor_no) {
+    constexpr auto varz = R"({"version": "2.15.1", "server_name": "a", "jetstream": {}})";
+    const auto good = parse_server_facts(varz, R"({"config": {"store_dir": "/data", "sync_always": true}})");
+    BOOST_TEST((good && good->name == "a" && good->version == "2.15.1" && good->syncs_always));
+    for (const auto* jsz : {R"({"disabled": true, "config": {"max_storage": 0}})", R"({"config": true})", ""}) {
+        BOOST_TEST(!parse_server_facts(varz, jsz), jsz);
     }
+    for (const auto* jsz :
+         {R"({"config": {"store_dir": "/data"}})", R"({"config": {"store_dir": "/data", "sync_always": "yes"}})"}) {
+        BOOST_TEST(!parse_server_facts(varz, jsz).value().syncs_always, jsz);
+        BOOST_TEST(!parse_server_facts(R"({"version": 2})", jsz));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(both_forms_of_a_delivery_are_read) {
+    for (const auto* subject : {"$JS.ACK.ANEL_a.c.1.70.2.99.0", "$JS.ACK._.hash.ANEL_a.c.1.70.2.99.0"}) {
+        const auto delivery = parse_delivery(subject);
+        BOOST_TEST((delivery && delivery->position == 70 && delivery->number == 2), subject);
+    }
+    BOOST_TEST(!parse_delivery("$JS.FC.ANEL_a.c.1.70.2.99.0"));
+}
+
+BOOST_AUTO_TEST_CASE(each_copy_counts_in_an_account_unless_it_has_a_limit_for_that_many) {
+    const auto room = [](const char* text) { return room_of_account(parse_answer(text), 3).value_or(1); };
+    BOOST_TEST(room(R"({"reserved_storage": 30, "limits": {"max_storage": 90}})") == 20U);
+    BOOST_TEST(room(R"({"tiers": {"R3": {"reserved_storage": 30, "limits": {"max_storage": 90}}}})") == 60U);
+    BOOST_TEST(!room_of_account(parse_answer(R"({"limits": {"max_storage": -1}})"), 3));
+}
+
+BOOST_AUTO_TEST_CASE(an_address_has_options_although_a_password_or_a_path_looks_like_another_part) {
+    constexpr auto text = "tls://me:a/b?c@a:1,b:2/orders?ca=/run/anel@0/ca.pem&creds=/x&unchecked";
+    const auto address = parse_engine_address(text).value();
+    BOOST_TEST((address.servers == std::vector<std::string>{"tls://me:a/b?c@a:1", "tls://b:2"}));
+    BOOST_TEST(
+        (address.name == "orders" && address.ca == "/run/anel@0/ca.pem" && address.creds == "/x" && address.unchecked));
+    BOOST_TEST(hide_passwords(text) == "tls://***@a:1,b:2/orders?ca=/run/anel@0/ca.pem&creds=/x&unchecked");
+    for (const std::string options : {"creds=SUSECRET", "password=SECRET", "cred=/etc/SECRET", "key=/SECRET", ""}) {
+        BOOST_TEST(!parse_engine_address("nats://a:1/orders?" + options), options);
+        BOOST_TEST(hide_passwords("nats://a:1/orders?" + options).find("SECRET") == std::string::npos, options);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_trouble_is_said_once_and_lasts_while_it_is_noted) {
+    std::vector<std::string> said;
+    Troubles troubles{[&](const std::string& line) { said.push_back(line); }};
+    const Troubles::Clock::time_point first;
+    const auto again = first + std::chrono::seconds{1};
+    troubles.note("refused", first);
+    troubles.note("refused", again);
+    troubles.set("settings", "no sync");
+    BOOST_TEST(troubles.all(first + Troubles::noted_for).size() == 2U);
+    BOOST_TEST(troubles.all(again + Troubles::noted_for).size() == 1U);
+    troubles.set("settings", "");
+    BOOST_TEST(troubles.all().empty());
+    BOOST_TEST(
+        (said == std::vector<std::string>{"refused", "no sync", "this is over: refused", "this is over: no sync"}));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

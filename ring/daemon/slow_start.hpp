@@ -1,0 +1,36 @@
+// Says in the log what a node is waiting for when its start takes long.
+#pragma once
+
+#include <spdlog/spdlog.h>
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <mutex>
+#include <thread>
+
+namespace anel {
+
+/// For as long as this object lives, it writes a line after five seconds, and then twice a minute.
+class SlowStart {
+public:
+    /// @param what  a literal that continues "it waits for"
+    explicit SlowStart(const char* what) : what_{what}, thread_{[this](const std::stop_token& stop) { run(stop); }} {}
+    void waits_for(const char* what) { what_ = what; }
+
+private:
+    void run(const std::stop_token& stop) const {
+        std::mutex mutex;
+        std::unique_lock lock{mutex};
+        std::condition_variable_any never;
+        for (std::chrono::seconds pause{5};; pause = std::chrono::seconds{30}) {
+            if (never.wait_for(lock, stop, pause, [&] { return stop.stop_requested(); })) return;
+            spdlog::info("still starting: it waits for {}", what_.load());
+        }
+    }
+
+    std::atomic<const char*> what_;
+    std::jthread thread_;
+};
+
+}  // namespace anel

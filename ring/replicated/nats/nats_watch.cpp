@@ -1,0 +1,46 @@
+#include "ring/replicated/nats/nats_watch.hpp"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <condition_variable>
+#include <mutex>
+#include <utility>
+
+#include "ring/replicated/nats/nats.hpp"
+
+namespace anel {
+
+NatsWatch::NatsWatch(std::shared_ptr<NatsConnection> connection, EngineAddress address)
+    : connection_{std::move(connection)},
+      address_{std::move(address)},
+      pages_{address_.ca},
+      thread_{[this](const std::stop_token& stop) { run(stop); }} {}
+
+void NatsWatch::run(const std::stop_token& stop) {
+    constexpr std::chrono::seconds pause{4};
+    std::mutex mutex;
+    std::unique_lock lock{mutex};
+    std::condition_variable_any never;
+    do {
+        look();
+        static_cast<void>(connection_->troubles().all());  // so that the log says which are over, although nobody asks
+    } while (!never.wait_for(lock, stop, pause, [&] { return stop.stop_requested(); }));
+}
+
+void NatsWatch::look() {
+    auto& troubles = connection_->troubles();
+    const auto stream = ask_for_stream(*connection_, address_);
+    if (!stream) return;  // what was known stays
+    troubles.set("stream", *stream ? ""
+                                   : fmt::format("the servers say that there is no stream {}. If that lasts, {}",
+                                                 stream_of(address_), keep_this_folder));
+    if (!*stream || address_.unchecked) return;
+    const auto verdict = judge_servers(pages_, address_, *stream);
+    if (!verdict.none_says) troubles.set("settings", verdict.unsafe);
+    if (std::exchange(all_said_, verdict.unknown.empty()) && !all_said_) {
+        spdlog::warn("ledger (ANEL_LEDGER): {}", verdict.unknown);
+    }
+}
+
+}  // namespace anel

@@ -1,0 +1,38 @@
+// What is wrong with the servers that keep the ledger, for a node's log and its status.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <string>
+#include <vector>
+
+namespace anel {
+
+/// Each trouble is one line for people. Any thread may call.
+class Troubles {
+public:
+    using Clock = std::chrono::steady_clock;
+    /// All that was refused is tried again well within this time.
+    static constexpr std::chrono::seconds noted_for{5};
+
+    /// @param say  gets a line when a trouble begins, and one when it is over
+    explicit Troubles(std::function<void(const std::string&)> say = [](const std::string&) {});
+
+    /// For what has just happened, such as a refusal. The trouble lasts until it has not been noted for `noted_for`.
+    void note(const std::string& text, Clock::time_point now = Clock::now());
+    /// For a state. The trouble lasts until the next call with this topic. @param text  empty: all is well
+    void set(const std::string& topic, const std::string& text);
+    /// Ends all that were noted, because what was refused has worked since.
+    void end_noted();
+    [[nodiscard]] std::vector<std::string> all(Clock::time_point now = Clock::now());
+
+private:
+    std::function<void(const std::string&)> say_;
+    std::mutex mutex_;  ///< guards all that follows
+    std::map<std::string, Clock::time_point> noted_;
+    std::map<std::string, std::string> states_;  ///< by topic
+};
+
+}  // namespace anel
