@@ -4,6 +4,7 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
+#include <atomic>
 #include <random>
 #include <thread>
 
@@ -15,6 +16,7 @@
 #include "ring/daemon/command_line.hpp"
 #include "ring/daemon/daemon.hpp"
 #include "ring/daemon/memory.hpp"
+#include "ring/daemon/own_address.hpp"
 #include "ring/daemon/slow_start.hpp"
 #include "ring/feed/output_feed.hpp"
 #include "ring/keys/client_folder.hpp"
@@ -24,7 +26,9 @@
 #include "ring/ledger/register_files.hpp"
 #include "ring/replicated/engine.hpp"
 #include "ring/replicated/log_ledger.hpp"
+#include "ring/status/lookout.hpp"
 #include "ring/status/status_page.hpp"
+#include "ring/transport/route.hpp"
 
 namespace anel {
 namespace {
@@ -38,7 +42,7 @@ void name_in_log(std::optional<NodeId> id) {
 }
 
 void start_log(const Settings& settings) {
-    auto log = spdlog::stderr_logger_mt("aneld");
+    auto log = std::make_shared<spdlog::logger>("aneld", std::make_shared<spdlog::sinks::stderr_sink_mt>());
     log->set_level(spdlog::level::from_str(settings.log_level));
     spdlog::set_default_logger(std::move(log));
     name_in_log(settings.id);
@@ -52,8 +56,10 @@ std::string own_name_of(const Settings& settings) {
 
 /// The numeric address at which others reach this node. In a container its name may become known only a moment after
 /// the start, so this keeps trying for ten seconds.
-Result<std::string> find_own_host(const Settings& settings, Signals& signals) {
+/// @param landmark  see landmark_of()
+Result<std::string> find_own_host(const Settings& settings, const std::string& landmark, Signals& signals) {
     const auto name = own_name_of(settings);
+    if (const auto routed = address_towards(landmark)) return *routed;
     if (name.empty()) return is_any_host(settings.bind) ? address_in_network() : "127.0.0.1";
     const ExitOnSignal meanwhile{signals};
     for (const auto until = steady_now() + own_name_timeout;;) {
@@ -109,6 +115,7 @@ struct Shared {
     std::unique_ptr<NodeRegister> nodes;
     std::shared_ptr<Troubles> troubles = std::make_shared<Troubles>();
     std::shared_ptr<void> watch{};
+    AskCopies ask_copies{};  ///< none on one folder
 };
 
 /// The nodes share the data folder.
@@ -147,7 +154,18 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options,
     slow.waits_for("the servers of ANEL_LEDGER to take an entry, and to give out earlier ones");
     auto ledger = ANEL_TRY(LogLedger::open(std::move(engine.log), std::move(copy), engine.start,
                                            {.rotation = options.rotation, .durable = options.durable}));
-    return Shared{std::move(ledger), std::move(engine.nodes), engine.troubles, engine.watch};
+    return Shared{std::move(ledger), std::move(engine.nodes), engine.troubles, engine.watch, engine.ask_copies};
+}
+
+/// On several machines the register is not in the folder. So the node notes there where `anel doctor` finds it.
+Result<RegisterFiles> note_in_folder(const Settings& settings, const std::string& bind_host, Registration at) {
+    for (auto* address : {&at.nodes, &at.clients}) {
+        *address = to_text({host_nearby(bind_host), parse_endpoint(*address).value_or(Endpoint{}).port});
+    }
+    auto files = ANEL_TRY(RegisterFiles::open(settings.data));
+    ANEL_TRY(files.take_id(std::nullopt));
+    ANEL_TRY(files.sign_on(at));
+    return files;
 }
 
 /// Batches and bids of several megabytes come and go all the time. glibc would give each back to the system, which then
@@ -189,6 +207,7 @@ Result<Ending> run(Settings settings) {
         ANEL_TRY(settings.ledger.empty() ? share_folder(ledger_options) : share_log(settings, ledger_options, *slow));
     const auto& ledger = shared.ledger;
     const auto& nodes = shared.nodes;
+    const auto& ask_copies = shared.ask_copies;
     if (slow) slow->waits_for("the servers of ANEL_LEDGER to pass on its claim to an id");
     const auto self = settings.node.self = ANEL_TRY(nodes->take_id(settings.id));
 
@@ -200,23 +219,32 @@ Result<Ending> run(Settings settings) {
             "fs.inotify.max_user_instances");
     }
     ANEL_TRY(fit_connections(settings));
-    const auto own_host = find_own_host(settings, signals);
+    const bool finds_address = is_any_host(settings.bind) && settings.advertise.empty();
+    const auto landmark = finds_address ? landmark_of(settings) : std::string{};
+    const auto own_host = find_own_host(settings, landmark, signals);
     if (!own_host) {
         return Ending{2,
                       fmt::format("advertise (ANEL_ADVERTISE): {}; allowed: a name or address at which the others can "
                                   "reach this node",
                                   own_host.error().text)};
     }
+    ANEL_TRY(check_advertise(settings, *own_host));
     FeedFigures feed_figures;
-    const ProcessInfo process{settings,     Incarnation{random_number()},          moment_now(), sync_us,
-                              feed_figures, [&] { return shared.troubles->all(); }};
+    SharedOutlook outlook;
+    std::atomic<bool> is_paused = false;
+    const auto troubles = [&] { return shared.troubles->all(); };
+    const ProcessInfo process{settings, Incarnation{random_number()}, moment_now(), sync_us, feed_figures, troubles,
+                              outlook};
 
     const auto key = ANEL_TRY(new_key_pair());
     zmq::context_t context{socket_threads};
     ClientFolder clients{settings.data};
     auto options = transport_options(settings, process.incarnation, key, *own_host);
     options.client_keys = clients.read();
+    options.landmark = landmark;
     const auto transport = ANEL_TRY(Transport::open(context, options));
+    std::optional<RegisterFiles> note;
+    if (ask_copies) note = ANEL_TRY(note_in_folder(settings, options.bind_host, transport->registration()));
 
     Mailbox<ReportRequest> report_requests;
     StatusPage page{process, report_requests, context, key};
@@ -235,7 +263,11 @@ Result<Ending> run(Settings settings) {
              .bytes_under_way = std::min<std::size_t>(limits::feed_bytes_under_way_max, settings.unread_bytes / 2),
              .keys = clients.read(),
              .figures = feed_figures,
-             .guard = transport->guard()}));
+             .guard = transport->guard(),
+             .doubt = [&]() -> std::string_view {
+                 if (is_paused) return "its disk is full";
+                 return outlook.now().is_in_touch() ? "" : "it reaches no majority of the servers";
+             }}));
     }
 
     FileSystem files;
@@ -246,6 +278,8 @@ Result<Ending> run(Settings settings) {
                  process.incarnation.value, at.clients, at.nodes, settings.data, history.tip.round.value);
     std::optional<LedgerThread> ledger_thread;
     if (settings.node.remote_ledger) ledger_thread.emplace(*ledger, answers);
+    std::optional<Lookout> lookout;
+    if (ask_copies) lookout.emplace(Lookout::Parts{self, ask_copies, report_requests, context, key, outlook});
     const auto tell_feed = [&](const ClientKeys& keys) {
         if (output_feed) output_feed->clients_are(keys);
     };
@@ -260,16 +294,39 @@ Result<Ending> run(Settings settings) {
                    .bids = bids,
                    .signals = signals,
                    .answers = answers,
-                   .report_requests = report_requests},
+                   .report_requests = report_requests,
+                   .room = ask_copies ? std::optional{Room{settings}} : std::nullopt,
+                   .may_change_id = !settings.id,
+                   .tell_paused = [&] { is_paused = true; }},
                   self,
                   settings.node.client_limits,
                   {.status = [&](const Report& report) { return status_json(report, process); },
                    .figures = [&](const Report& report) { return figures_json(report, process); }}};
     auto ending = daemon.run();
-    if (ending.exit_code != 0) return ending;
-    ANEL_TRY(ledger->finish(node.status().tip.round));
+    if (ending.exit_code != 0 || is_paused) return ending;
+    if (const auto finished = ledger->finish(node.status().tip.round); !finished) return ending_of(finished.error());
     spdlog::info("left the ring");
     return ending;
+}
+
+/// Runs one life of the node after the other. On a machine of its own, a start that finds no room waits for some.
+Ending run_lives(const Settings& settings) {
+    while (true) {
+        const auto ran = run(settings);
+        if (ran && ran->exit_code == begin_again) continue;
+        if (ran) return *ran;
+        const Room room{settings};
+        const auto code = ran.error().code;
+        const bool lacks_room =
+            code == ErrorCode::disk_full || (code == ErrorCode::folder_unusable && !room.is_there());
+        if (settings.ledger.empty() || !lacks_room) return ending_of(ran.error());
+        fmt::print(stderr, "aneld: {}\n", room.trouble(ran.error()));
+        Signals signals;
+        const ExitOnSignal meanwhile{signals};
+        do {
+            std::this_thread::sleep_for(Room::look_every);
+        } while (!room.is_there());
+    }
 }
 
 }  // namespace
@@ -285,8 +342,7 @@ int main(int argc, char** argv) {
         fmt::print("{}", asked->print);
         return 0;
     }
-    const auto ran = anel::run(asked->settings);
-    const auto ending = ran ? *ran : anel::ending_of(ran.error());
+    const auto ending = anel::run_lives(asked->settings);
     if (!ending.text.empty()) fmt::print(stderr, "aneld: {}\n", ending.text);
     return ending.exit_code;
 }

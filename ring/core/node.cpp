@@ -197,8 +197,12 @@ private:
         clients_.arrived(arrived);
         work_waits_ = true;
     }
+    /// A node that is asked a second time leaves at once, without finishing what it has accepted.
     void handle(const LeaveAsked&) {
-        if (leave_until_) return;
+        if (leave_until_) {
+            leave_until_ = context_.now.steady;
+            return;
+        }
         leave_until_ = context_.now.steady + context_.config.linger + context_.config.timing.leave_patience;
         clients_.refuse_new(RejectCode::shutting_down, leaving_text);
     }

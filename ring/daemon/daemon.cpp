@@ -41,6 +41,7 @@ Ending Daemon::run() {
 void Daemon::run_cycle() {
     auto until = parts_.node.next_wakeup();
     if (reload_keys_at_) until = std::min(until.value_or(*reload_keys_at_), *reload_keys_at_);
+    if (pause_) until = std::min(until.value_or(pause_->look_at), pause_->look_at);
     parts_.transport.wait(time_until(until, steady_now()),
                           {{parts_.signals.descriptor(), &ready_.signals},
                            {parts_.answers.descriptor(), &ready_.answers},
@@ -49,16 +50,15 @@ void Daemon::run_cycle() {
                            {parts_.keys_descriptor, &ready_.keys},
                            {parts_.transport.refusals().descriptor(), &ready_.refusals}});
     if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
-    if (const auto signal = ready_.signals ? parts_.signals.take() : ""; !signal.empty()) {
-        spdlog::info("told to stop by {}: finishing the accepted messages", signal);
-        step(LeaveAsked{});
-    }
+    if (const auto signal = ready_.signals ? parts_.signals.take() : ""; !signal.empty()) stop_asked(signal);
     if (ready_.answers) {
         for (auto& answer : parts_.answers.take()) {
+            if (pause_) break;
             if (!answer) return end(answer.error());
             step(std::move(*answer));
         }
     }
+    if (pause_) look_for_room();
     if (ending_) return;
     if (ready_.nodes && parts_.nodes.take_changes()) step(sign_on_and_read());
     arrived_.clear();
@@ -77,6 +77,7 @@ void Daemon::run_cycle() {
     }
     if (parts_.transport.figures_asked()) parts_.transport.tell_figures(texts_.figures(report()));
     if (ready_.report_requests) {
+        if (parts_.ledger_thread != nullptr) read_register();  // nothing announces that a machine has fallen silent
         const auto for_all = report();
         for (auto& request : parts_.report_requests.take()) request.set_value(for_all);
     }
@@ -145,7 +146,9 @@ void Daemon::take_clients() {
         auto arrived = parts_.transport.next_from_client();
         if (!arrived) break;
         bytes += arrived->frame.size();
-        if (!answer_question(*arrived)) step(std::move(*arrived));
+        if (answer_question(*arrived)) continue;
+        if (pause_) refuse_while_paused(*arrived);
+        else step(std::move(*arrived));
     }
     // All clients that asked in this cycle get one text: writing it takes as long as accepting a batch of messages.
     if (status_asked_.empty()) return;
@@ -175,6 +178,13 @@ bool Daemon::answer_question(const ClientArrived& arrived) {
 Report Daemon::report() const {
     auto node = parts_.node.status();
     if (node.readiness == Readiness::ready && !serves_keys_) node.readiness = Readiness::no_keys;
+    std::vector<std::string> troubles;
+    if (pause_) {
+        node.leaving = false;
+        node.readiness = Readiness::no_room;
+        troubles.push_back(pause_->why);
+    }
+    if (!keys_trouble_.empty()) troubles.push_back("clients cannot be served here: " + keys_trouble_);
     return {std::move(node),
             observer_.counters(),
             observer_.histograms(),
@@ -184,7 +194,8 @@ Report Daemon::report() const {
             parts_.transport.refusals().counters(),
             parts_.nodes.known(),
             parts_.transport.keys_needed(),
-            parts_.transport.is_open()};
+            parts_.transport.is_open(),
+            std::move(troubles)};
 }
 
 void Daemon::step(Input input) {
@@ -204,12 +215,59 @@ void Daemon::step(Input input) {
             std::visit([this](auto& one) { perform(one); }, action);
             if (ending_) break;
         }
-        if (look) observer_.after(parts_.node.status(), now);
+        if (look && !pause_) observer_.after(parts_.node.status(), now);
     }
 }
 
 void Daemon::end(const Error& error) {
-    if (!ending_) ending_ = ending_of(error);
+    if (ending_ || pause_) return;
+    if (error.code == ErrorCode::disk_full && parts_.room && !told_to_stop_) return pause(error);
+    ending_ = ending_of(error);
+    if (error.code == ErrorCode::id_taken && parts_.may_change_id && !told_to_stop_) {
+        spdlog::warn("another node has this id, too, so this one takes another id");
+        ending_ = Ending{begin_again, {}};
+    }
+}
+
+void Daemon::stop_asked(const std::string& signal) {
+    spdlog::info("told to stop by {}{}", signal, pause_ ? "" : ": finishing the accepted messages");
+    if (pause_) ending_ = Ending{};
+    else if (!std::exchange(told_to_stop_, true)) step(LeaveAsked{});
+}
+
+void Daemon::pause(const Error& cause) {
+    pause_ = Pause{parts_.room->trouble(cause), steady_now() + Room::look_every};
+    spdlog::error("{}", pause_->why);
+    parts_.tell_paused();
+    // Without its ledger the core cannot finish what it has accepted. Asked twice, it does not wait for that.
+    step(LeaveAsked{});
+    step(LeaveAsked{});
+}
+
+void Daemon::look_for_room() {
+    if (ending_ || steady_now() < pause_->look_at) return;
+    pause_->look_at = steady_now() + Room::look_every;
+    if (!parts_.room->is_there()) return;
+    spdlog::info("there is room again");
+    ending_ = Ending{begin_again, {}};
+}
+
+void Daemon::refuse_while_paused(const ClientArrived& arrived) {
+    constexpr auto text = "the disk of this machine is full; try another node";
+    const auto refuse = [&](std::string_view client_id, ClientSequence first) {
+        parts_.transport.perform(
+            ReplyClient{arrived.connection, Reject{std::string{client_id}, first, RejectCode::disk_full, text}});
+    };
+    if (is_plain_text(arrived.frame.bytes())) {
+        parts_.transport.perform(ReplyClient{arrived.connection, TextError{RejectCode::disk_full, text}});
+    } else if (const auto request = decode_request(arrived.frame.bytes(), limits_)) {
+        std::visit(Overloaded{[&](const PushRequest& push) { refuse(push.client_id, push.first); },
+                              [&](const HelloRequest& hello) { refuse(hello.client_id, {}); },
+                              [&](const ByeRequest& bye) { refuse(bye.client_id, {}); }, [](const auto&) {}},
+                   *request);
+    } else {
+        refuse(request.error().client_id, request.error().sequence);
+    }
 }
 
 void Daemon::sync(bool is_idle) {
@@ -241,6 +299,9 @@ void Daemon::perform(const MakeDurable& action) {
 }
 
 void Daemon::perform(const WriteCheckpoint&) { ask_ledger(parts_.node.snapshot()); }
-void Daemon::perform(const Stop&) { ending_ = Ending{}; }
+void Daemon::perform(const Stop&) {
+    if (pause_) parts_.transport.close_links();
+    else ending_ = Ending{};
+}
 
 }  // namespace anel

@@ -14,6 +14,7 @@
 #include "ring/core/token/placed_bids.hpp"
 #include "ring/daemon/ledger_calls.hpp"
 #include "ring/daemon/observer.hpp"
+#include "ring/daemon/room.hpp"
 #include "ring/daemon/signals.hpp"
 #include "ring/transport/mailbox.hpp"
 #include "ring/transport/transport.hpp"
@@ -29,12 +30,16 @@ struct Report {
     std::deque<ViewSeen> views;
     TransportCounters transport;
     RefusalCounters refusals;
-    Registrations living;      ///< this node included
-    bool keys_needed = false;  ///< clients without a key are refused
-    bool open = false;         ///< see Transport::is_open()
+    Registrations living;                 ///< this node included
+    bool keys_needed = false;             ///< clients without a key are refused
+    bool open = false;                    ///< see Transport::is_open()
+    std::vector<std::string> troubles{};  ///< that the loop knows of, each with its cure
 };
 /// Another thread waits for a report.
 using ReportRequest = std::promise<Report>;
+
+/// In the place of an exit code: the process does not end, but starts the node again.
+inline constexpr int begin_again = -1;
 
 class Daemon {
 public:
@@ -51,6 +56,9 @@ public:
         Signals& signals;
         Mailbox<Result<Input>>& answers;  ///< of the ledger that come later, for example that rounds are durable
         Mailbox<ReportRequest>& report_requests;
+        std::optional<Room> room;  ///< that this node pauses for; none: the ring shares the disk, and waits as a whole
+        bool may_change_id;        ///< nobody has asked for this one
+        std::function<void()> tell_paused;
     };
     /// How a report is written, for each audience.
     struct Texts {
@@ -59,7 +67,7 @@ public:
     };
     Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts texts);
 
-    /// Runs until the node has left the ring, or must end because of an error.
+    /// Runs until the node has left the ring, or must end because of an error, or has to `begin_again`.
     [[nodiscard]] Ending run();
 
 private:
@@ -111,6 +119,11 @@ private:
     void sync(bool is_idle);
     void ask_ledger(LedgerAction action);
     void end(const Error& error);
+    void stop_asked(const std::string& signal);
+    /// Leaves the ring at once. The ports stay open, so that clients, readers and operators are told why.
+    void pause(const Error& cause);
+    void look_for_room();
+    void refuse_while_paused(const ClientArrived& arrived);
 
     Parts parts_;
     LedgerCalls ledger_;
@@ -130,6 +143,12 @@ private:
     std::deque<Input> pending_;            ///< inputs that step() still has to give to the core
     std::optional<MakeDurable> unsynced_;  ///< the last round of this cycle; one sync serves all before it
     std::optional<Ending> ending_;
+    bool told_to_stop_ = false;
+    struct Pause {
+        std::string why;
+        Instant look_at;
+    };
+    std::optional<Pause> pause_;
 };
 
 }  // namespace anel

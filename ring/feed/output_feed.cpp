@@ -157,10 +157,24 @@ private:
             readers_.serve_due(end_, room, in_flight, options_.now(), [this](const auto& one) { return serve(one); }));
     }
 
+    /// An answer without messages says where the ledger ends. A node that cannot know that refuses instead.
+    ReadResult<void> check_end_is_known() const {
+        const auto doubt = options_.doubt();
+        if (doubt.empty()) return {};
+        return read_failure(ReadFault::unreachable,
+                            fmt::format("this node cannot know whether there are more messages, because {}: read from "
+                                        "another node, or from its folder",
+                                        doubt));
+    }
+
     ReadResult<FeedAnswer> answer_to(const FeedRequest& request) {
-        if (const auto* search = std::get_if<Search>(&request)) return ANEL_TRY(reader_.find(*search));
+        if (const auto* search = std::get_if<Search>(&request)) {
+            ANEL_TRY(check_end_is_known());
+            return ANEL_TRY(reader_.find(*search));
+        }
         const auto& [cursor, bytes] = std::get<FeedRead>(request);
         auto portion = ANEL_TRY(reader_.read(cursor, bytes));
+        if (portion.rounds.empty()) ANEL_TRY(check_end_is_known());
         shorten(portion, bytes);
         if (!portion.rounds.empty()) ++options_.figures.answers;
         for (const auto& round : portion.rounds) options_.figures.bytes += round.text.size();

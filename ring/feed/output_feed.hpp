@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <zmq.hpp>
 
 #include "common/instant.hpp"
@@ -28,6 +29,8 @@ struct FeedOptions {
     ClientKeys keys;               ///< until the first call of clients_are()
     FeedFigures& figures;          ///< must outlive the feed
     Guard& guard;                  ///< the same
+    /// Why the folder may lack messages for more than a moment; empty: it does not. Called on the feed's thread.
+    std::function<std::string_view()> doubt;
 };
 
 class OutputFeed {

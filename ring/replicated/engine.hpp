@@ -7,6 +7,7 @@
 #include "ring/core/config.hpp"
 #include "ring/core/node_register.hpp"
 #include "ring/replicated/engine_address.hpp"
+#include "ring/replicated/log_copies.hpp"
 #include "ring/replicated/replicated_log.hpp"
 #include "ring/replicated/troubles.hpp"
 
@@ -34,6 +35,7 @@ struct Engine {
     std::unique_ptr<NodeRegister> nodes;
     std::shared_ptr<Troubles> troubles;
     std::shared_ptr<void> watch;  ///< keeps looking for troubles for as long as it lives
+    AskCopies ask_copies;
 };
 
 /// Whether some engine has the scheme of this address.

@@ -134,8 +134,9 @@ Result<void> LogLedger::take_part(const LogEntry& part) {
 }
 
 void LogLedger::fail(Error error) {
-    // To the core, these two would say that nothing was decided.
-    if (error.code == ErrorCode::disk_full || error.code == ErrorCode::fenced) error.code = ErrorCode::io_failed;
+    // Nobody else writes this copy, so it is fenced only where it finds no room in the middle of a step. The node hears
+    // of the error here, before any call returns it, so its core never takes it for a round that was not decided.
+    if (error.code == ErrorCode::fenced) error.code = ErrorCode::disk_full;
     error_ = error;
     options_.durable(tl::unexpected{std::move(error)});
 }

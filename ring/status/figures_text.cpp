@@ -51,6 +51,7 @@ std::string figures_json(const Report& report, const ProcessInfo& process) {
     const auto& ring = report.ring;
     auto status = status_object(report, process);
     status.erase("timing");
+    status.erase("living");
     return as_text({{"status", status},
                     {"token", token_of(report.token)},
                     {"views", views_of(report.views)},

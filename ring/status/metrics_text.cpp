@@ -76,8 +76,6 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
     out.labelled("state", "The phase of this node, as a label; the value is always 1.", "state", state_of(node));
     out.gauge("taking_pushes", "1 while this node accepts messages from clients.",
               std::uint64_t{node.readiness == Readiness::ready});
-    out.gauge("troubles", "How many things are wrong with the servers that keep the ledger; anel status names them.",
-              process.troubles().size());
     out.gauge("epoch", "The epoch of the present view.", node.view ? node.view->epoch.value : node.tip.epoch.value);
     out.gauge("members", "Nodes of the present view.", node.view ? node.view->members.size() : 0);
     out.gauge("nodes_expected", "How many nodes the ring should have; 0: any number.", process.settings.nodes_expected);
@@ -95,6 +93,16 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
     out.gauge("memory_bytes", "Resident memory of this process.", resident_bytes());
     out.gauge("memory_bytes_max", "Most memory that this process uses: the setting memory_bytes.",
               process.settings.memory_bytes);
+}
+
+void put_troubles(Families& out, const Report& report, const ProcessInfo& process) {
+    const auto outlook = process.outlook.now();
+    out.gauge("troubles", "How many things this node knows to be wrong; anel status names them.",
+              troubles_of(report, process).size());
+    out.gauge("log_copies", "Servers whose copy of the replicated log is up to date; 0: this node does not know.",
+              outlook.copies());
+    out.gauge("log_copies_wanted", "How many copies the replicated log should have; 0 on one folder.",
+              outlook.copies_wanted());
 }
 
 void put_histograms(Families& out, const Report& report, const ProcessInfo& process) {
@@ -182,6 +190,7 @@ void put_output_feed(Families& out, const FeedFigures& feed) {
 std::string metrics_text(const Report& report, const ProcessInfo& process) {
     Families out;
     put_state(out, report, process);
+    put_troubles(out, report, process);
     put_histograms(out, report, process);
     put_ring_counters(out, report.ring);
     put_transport_counters(out, report.transport);

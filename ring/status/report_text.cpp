@@ -29,6 +29,18 @@ nlohmann::ordered_json timing_json(const Timing& timing) {
             {"leave_patience", ms(timing.leave_patience)}};
 }
 
+/// What only a node on a machine of its own has to say.
+void add_machines(nlohmann::ordered_json& json, const Report& report, const Outlook& outlook) {
+    json["copies"] = outlook.copies();
+    json["copies_wanted"] = outlook.copies_wanted();
+    json["living"] = nlohmann::ordered_json::array();
+    json["unreached"] = nlohmann::ordered_json::array();
+    for (const auto& [node, at] : report.living) {
+        json["living"].push_back({{"node", node.value}, {"nodes", at.nodes}, {"clients", at.clients}});
+    }
+    for (const auto node : outlook.unreached()) json["unreached"].push_back(node.value);
+}
+
 }  // namespace
 
 std::optional<std::string_view> refuses_because(Readiness readiness) {
@@ -44,7 +56,21 @@ std::optional<std::string_view> refuses_because(Readiness readiness) {
     return std::nullopt;
 }
 
-std::string_view state_of(const NodeStatus& status) { return status.leaving ? "leaving" : name_of(status.phase); }
+std::string_view state_of(const NodeStatus& status) {
+    if (status.phase == Phase::stopped && status.readiness == Readiness::no_room) return "paused";
+    return status.leaving ? "leaving" : name_of(status.phase);
+}
+
+std::vector<std::string> troubles_of(const Report& report, const ProcessInfo& process) {
+    auto lines = process.troubles();
+    const auto outlook = process.outlook.now();
+    // If the servers cannot be asked, what the engine knows of them says better why.
+    if (outlook.is_in_touch() || lines.empty()) {
+        for (auto& line : outlook.troubles()) lines.push_back(std::move(line));
+    }
+    lines.insert(lines.begin(), report.troubles.begin(), report.troubles.end());
+    return lines;
+}
 
 nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& process) {
     const auto& node = report.node;
@@ -61,7 +87,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"state", state_of(node)},
         {"taking_pushes", !why},
         {"refuses_because", why ? nlohmann::ordered_json(*why) : nullptr},
-        {"troubles", process.troubles()},
+        {"troubles", troubles_of(report, process)},
         {"epoch", node.tip.epoch.value},
         {"coordinator", nullptr},
         {"members", members},
@@ -94,6 +120,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         json["epoch"] = node.view->epoch.value;
         json["coordinator"] = node.view->coordinator.value;
     }
+    if (config.remote_ledger) add_machines(json, report, process.outlook.now());
     return json;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <mutex>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -10,8 +11,26 @@
 #include "ring/daemon/daemon.hpp"
 #include "ring/daemon/settings.hpp"
 #include "ring/feed/feed_figures.hpp"
+#include "ring/status/outlook.hpp"
 
 namespace anel {
+
+/// The Lookout sets it, and any thread reads it.
+class SharedOutlook {
+public:
+    void set(const Outlook& outlook) {
+        const std::lock_guard lock{mutex_};
+        outlook_ = outlook;
+    }
+    [[nodiscard]] Outlook now() const {
+        const std::lock_guard lock{mutex_};
+        return outlook_;
+    }
+
+private:
+    mutable std::mutex mutex_;
+    Outlook outlook_;
+};
 
 /// What stays the same from the start of a node to its end.
 struct ProcessInfo {
@@ -22,12 +41,15 @@ struct ProcessInfo {
     const FeedFigures& output_feed;
     /// What is wrong now with the servers that keep the ledger, as lines for people.
     std::function<std::vector<std::string>()> troubles;
+    const SharedOutlook& outlook;  ///< empty on one folder
 };
 
 /// The phase of the node in one word, for example "operational".
 [[nodiscard]] std::string_view state_of(const NodeStatus& status);
 /// Why the node takes no messages; none: it takes them.
 [[nodiscard]] std::optional<std::string_view> refuses_because(Readiness readiness);
+/// What the node knows to be wrong, each with its cure. It may take messages all the same.
+[[nodiscard]] std::vector<std::string> troubles_of(const Report& report, const ProcessInfo& process);
 [[nodiscard]] nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& process);
 [[nodiscard]] std::string status_json(const Report& report, const ProcessInfo& process);
 /// One line of JSON. Paths and names may contain bytes that are not UTF-8; these become the replacement character.

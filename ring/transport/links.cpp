@@ -93,6 +93,11 @@ void Links::close(LinkId id) {
     dropped_.erase(id);
 }
 
+void Links::close_all() {
+    links_.clear();
+    dropped_.clear();
+}
+
 void Links::send(LinkId id, const LinkMessage& message) {
     const auto place = links_.find(id);
     if (place == links_.end()) return;

@@ -46,6 +46,7 @@ public:
     /// @param address  as the successor's bind() returned it. If it cannot be used, LinkDropped follows.
     void connect(LinkId link, const std::string& address);
     void close(LinkId link);
+    void close_all();
     /// Never waits. A message that cannot be sent is lost, and the core sends it again.
     void send(LinkId link, const LinkMessage& message);
 

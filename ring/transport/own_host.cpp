@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "ring/transport/address.hpp"
+#include "ring/transport/route.hpp"
 
 namespace anel {
 namespace {
@@ -22,6 +23,7 @@ void OwnHost::found(const std::string& numeric) {
 void OwnHost::look_up(Instant now) {
     if (under_way_ || (last_ && now - *last_ < again_after)) return;
     last_ = now;
+    if (name_.empty() && !landmark_.empty()) return found(address_towards(landmark_).value_or(""));
     if (name_.empty()) return found(is_loopback(numeric_) ? numeric_ : address_in_network());
     if (is_numeric_host(name_)) return found(name_);
     try {

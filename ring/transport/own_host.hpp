@@ -15,7 +15,9 @@ class OwnHost {
 public:
     /// @param name     by which the others know this node; empty: use the address of its machine
     /// @param numeric  the address when this node bound its ports
-    OwnHost(std::string name, std::string numeric) : name_{std::move(name)}, numeric_{std::move(numeric)} {}
+    /// @param landmark  a numeric host: the machine's address is that of the route there; empty: its first one
+    OwnHost(std::string name, std::string numeric, std::string landmark = {})
+        : name_{std::move(name)}, numeric_{std::move(numeric)}, landmark_{std::move(landmark)} {}
 
     /// The last address that is known.
     [[nodiscard]] const std::string& numeric() const { return numeric_; }
@@ -31,6 +33,7 @@ public:
 private:
     std::string name_;
     std::string numeric_;
+    std::string landmark_;
     // Shared with the threads, which may outlive this object: a look-up cannot be cancelled.
     std::shared_ptr<Mailbox<std::string>> answers_ = std::make_shared<Mailbox<std::string>>();
     bool under_way_ = false;

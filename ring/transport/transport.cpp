@@ -25,7 +25,7 @@ Transport::Transport(zmq::context_t& context, const TransportOptions& options, E
                          .key = options.key,
                          .heartbeat = options.heartbeat}},
       admission_{context, guard_.refusals()},
-      own_host_{options.own_name, options.own_host} {}
+      own_host_{options.own_name, options.own_host, options.landmark} {}
 
 Result<std::unique_ptr<Transport>> Transport::open(zmq::context_t& context, const TransportOptions& options) {
     const bool any = options.client_port == 0;

@@ -33,6 +33,7 @@ struct TransportOptions {
     KeyPair key;  ///< by which the other nodes know this life of this node
     Heartbeat heartbeat{};
     ClientKeys client_keys{};  ///< until the first clients_are()
+    std::string landmark{};    ///< as OwnHost takes it
 };
 
 class Transport {
@@ -74,6 +75,8 @@ public:
     [[nodiscard]] LinkBound perform(const BindLink& action, Instant now);
     void perform(const ConnectLink& action) { links_.connect(action.link, action.address); }
     void perform(const CloseLink& action) { links_.close(action.link); }
+    /// To the neighbours this looks as if the node had ended.
+    void close_links() { links_.close_all(); }
     void perform(const SendLink& action) { links_.send(action.link, action.message); }
     /// @return false: the client is gone, or does not read
     bool perform(const ReplyClient& action) { return clients_.reply(action.connection, action.reply); }

@@ -6,6 +6,7 @@ anel_test(reading TIER full)
 anel_test(probes TIER full)
 anel_test(power TIER full)
 anel_test(machines TIER full)
+anel_test(night TIER full)
 anel_test(campaign TIER release COMMAND env ANEL_TURNS=100 ${python} ${CMAKE_CURRENT_SOURCE_DIR}/campaign_test.py -v)
 
 # Not a test: speed.py measures the engine with it.

@@ -28,7 +28,14 @@ def enter_machines():
     except OSError as error:
         skip_file(f"no wires between machines can be made here: {error}")
     find_server()  # from the mirror, which cannot be reached from inside
-    enter(lambda: [run("ip", "netns", "add", f"machine{number}") for number in range(MACHINES)])
+    enter(lambda: [make_machine(f"machine{number}") for number in range(MACHINES)])
+
+
+def make_machine(name):
+    """As on many virtual machines, the first interface has the same address everywhere, and leads to no other one."""
+    run("ip", "netns", "add", name)
+    run("ip", "-n", name, "link", "add", "first", "up", "type", "bridge")
+    run("ip", "-n", name, "address", "add", "10.0.2.15/24", "dev", "first")
 
 
 class MachineRing(EngineRing):

@@ -60,6 +60,11 @@ class Configuration(unittest.TestCase):
         self.assertEqual(result.returncode, 0, result.stderr)
         self.assertIn("told to stop by SIGTERM", result.stderr)
 
+    def test_an_advertised_address_at_which_the_node_does_not_listen_is_refused(self):
+        for advertise, bind in (("192.0.2.1", "localhost"), ("127.0.0.2", "127.0.0.1"), ("::1", "0.0.0.0")):
+            self.assert_refused(self.run_aneld("--data", self.folder.name, "--advertise", advertise, "--bind", bind), 2,
+                                advertise, bind, "ANEL_BIND", "allowed")
+
     def test_a_flag_overrides_the_environment_and_the_environment_overrides_the_file(self):
         path = os.path.join(self.folder.name, "aneld.toml")
         with open(path, "w", encoding="ascii") as file:

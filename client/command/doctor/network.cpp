@@ -11,12 +11,13 @@
 #include <map>
 
 #include "client/command/doctor/checks.hpp"
+#include "client/command/doctor/running.hpp"
 #include "client/command/listening.hpp"
 #include "client/command/status/ask_nodes.hpp"
 #include "common/descriptor.hpp"
 #include "common/lines.hpp"
+#include "ring/daemon/own_address.hpp"
 #include "ring/keys/key_files.hpp"
-#include "ring/ledger/register_files.hpp"
 #include "ring/replicated/engine.hpp"
 #include "ring/transport/address.hpp"
 
@@ -43,18 +44,23 @@ std::string connecting_problem(const std::string& numeric_address, int timeout_m
     return problem;
 }
 
-Finding judge_living(NodeId node, const Registration& at, const NodeAnswer& answer, int timeout_ms) {
-    const auto what = fmt::format("node {}", node.value);
+/// @param is_elsewhere  it has another folder, so the key for the status in this one may not open it
+Finding judge_living(const std::string& what, const Registration& at, const NodeAnswer& answer, bool is_elsewhere,
+                     int timeout_ms) {
     if (const auto problem = connecting_problem(at.nodes, timeout_ms); !problem.empty()) {
         return {Level::fail, what, at.nodes,
-                problem + ": it is running, but this machine cannot reach its cluster port (firewall, ANEL_BIND)"};
+                problem +
+                    ": it is running, but this machine cannot reach its cluster port (firewall, ANEL_BIND, "
+                    "ANEL_ADVERTISE)"};
     }
+    if (!answer.status && is_elsewhere) return {Level::ok, what, at.nodes, "can be reached"};
     if (!answer.status && answer.problem != no_answer) return {Level::fail, what, at.clients, answer.problem};
     if (!answer.status) {
         return {Level::fail, what, at.clients, "it is running, but does not answer there: it is paused, or very busy"};
     }
-    if (const auto troubles = troubles_of(answer); !troubles.empty()) {
-        return {Level::warn, what, at.nodes, fmt::format("{}", fmt::join(troubles, ". "))};
+    if (const auto why = field_of(*answer.status, "refuses_because"); why != "-") {
+        return {Level::warn, what, at.nodes,
+                fmt::format("{}, takes no messages: {}", field_of(*answer.status, "state"), why)};
     }
     return {Level::ok, what, at.nodes,
             fmt::format("{}, version {}", field_of(*answer.status, "state"), field_of(*answer.status, "version"))};
@@ -73,7 +79,8 @@ Finding judge_number(const Settings& settings, std::size_t running, std::size_t 
     const auto text = fmt::format("{} of {} running", running, expected);
     if (running >= expected) return {Level::ok, "nodes", settings.data, text};
     return {Level::warn, "nodes", settings.data,
-            text + ": start the others; if they run, they have another data folder"};
+            text + (settings.ledger.empty() ? ": start the others; if they run, they have another data folder"
+                                            : ": start the others; if they run, run anel doctor on their machines")};
 }
 
 Finding judge_client_port(const NodeAnswer& answer) {
@@ -82,9 +89,6 @@ Finding judge_client_port(const NodeAnswer& answer) {
                 answer.problem + (answer.problem.find("key") == std::string::npos
                                       ? ": start the node, or correct --nodes (ANEL_NODES)"
                                       : "")};
-    }
-    if (const auto troubles = troubles_of(answer); !troubles.empty()) {
-        return {Level::warn, "clients", answer.address, fmt::format("{}", fmt::join(troubles, ". "))};
     }
     const bool serves = is_serving(answer);
     return {
@@ -117,15 +121,6 @@ Result<std::string> own_host_of(const Settings& settings) {
     return settings.advertise.empty() ? "127.0.0.1" : resolve_host(settings.advertise);
 }
 
-/// The living node that would have this node's ports if it runs already.
-std::optional<NodeId> running_of(const Settings& settings, const Registrations& living) {
-    if (settings.id) return living.contains(*settings.id) ? settings.id : std::nullopt;
-    const auto found = std::find_if(living.begin(), living.end(), [&](const auto& node) {
-        return settings.port != 0 && node.second.clients.ends_with(fmt::format(":{}", settings.port));
-    });
-    return found == living.end() ? std::nullopt : std::optional{found->first};
-}
-
 /// Reports which clients are served. None: there is no ledger yet, or its folders cannot be read, which another check
 /// reports.
 std::optional<Finding> judge_keys(const std::string& data, const std::string& listens_at) {
@@ -156,14 +151,17 @@ std::optional<Finding> judge_keys(const std::string& data, const std::string& li
 }
 
 /// Checks this node's own ports: each is free, or a node of the same ring has it.
-Findings check_ports(const Settings& settings, const Registrations& living) {
+/// @param running  names the node that has them if it runs already
+Findings check_ports(const Settings& settings, const std::optional<std::string>& running) {
     const auto host = own_host_of(settings);
     if (!host) {
         return {{Level::fail, "own name", settings.advertise,
                  host.error().text + ": correct ANEL_ADVERTISE, or make the name resolvable"}};
     }
     Findings findings;
-    const auto running = running_of(settings, living);
+    if (const auto fits = check_advertise(settings, *host); !fits) {
+        findings.push_back({Level::fail, "own name", settings.advertise, fits.error().text});
+    }
     const auto check = [&](const std::string& what, const std::string& at, std::uint16_t port) {
         if (port == 0) return;  // the node takes a free one
         const auto where = to_text({at, port});
@@ -171,7 +169,7 @@ Findings check_ports(const Settings& settings, const Registrations& living) {
         if (problem.empty()) {
             findings.push_back({Level::ok, what, where, "free"});
         } else if (running) {
-            findings.push_back({Level::ok, what, where, fmt::format("node {} runs and uses it", running->value)});
+            findings.push_back({Level::ok, what, where, *running + " runs and uses it"});
         } else {
             findings.push_back(
                 {Level::fail, what, where,
@@ -183,6 +181,7 @@ Findings check_ports(const Settings& settings, const Registrations& living) {
     check("client port", listens_at, settings.port);
     check("cluster port", listens_at, settings.cluster_port);
     check("http port", settings.http_bind, settings.http_port);
+    check("feed port", listens_at, settings.feed_port);
     if (auto keys = judge_keys(settings.data, listens_at)) findings.push_back(std::move(*keys));
     const auto& links = settings.link_ports;
     if (links.first != 0 && links.last - links.first + 1U < link_ports_min) {
@@ -197,25 +196,28 @@ Findings check_ports(const Settings& settings, const Registrations& living) {
 
 Findings check_network(const Settings& settings, const std::vector<std::string>& clients, const StatusAccess& access,
                        int timeout_ms) {
-    const auto living = RegisterFiles::living_in(settings.data);
-    auto findings = check_ports(settings, living);
-    std::vector<std::string> addresses;
-    for (const auto& [node, at] : living) addresses.push_back(at.clients);
-    const auto answers = ask_all(addresses, timeout_ms, {settings.data});
+    const auto running = ask_running(settings, timeout_ms);
+    const auto& living = running.living;
+    // On several machines, only the node itself knows its id and the other nodes.
+    const bool knows_all = settings.ledger.empty() || running.told_by_own;
+    const auto name = [&](NodeId node) { return knows_all ? fmt::format("node {}", node.value) : "this node"; };
+    auto findings = check_ports(settings, running.own ? std::optional{name(*running.own)} : std::nullopt);
     Versions versions{{ANEL_VERSION, {}}};
     std::uint64_t expected = settings.nodes_expected;
     for (std::size_t index = 0; const auto& [node, at] : living) {
-        const auto& answer = answers[index++];
-        findings.push_back(judge_living(node, at, answer, timeout_ms));
+        const auto& answer = running.answers[index++];
+        findings.push_back(
+            judge_living(name(node), at, answer, running.told_by_own && node != running.own, timeout_ms));
+        repeat_troubles(answer, findings);
         if (!answer.status) continue;
         versions[field_of(*answer.status, "version")].push_back(node.value);
         expected = std::max(expected, parse_number(field_of(*answer.status, "nodes_expected")).value_or(0));
     }
-    // On several machines the folder knows nothing of the other nodes.
-    if (settings.ledger.empty()) findings.push_back(judge_number(settings, living.size(), expected));
+    if (knows_all) findings.push_back(judge_number(settings, living.size(), expected));
     if (!living.empty()) findings.push_back(judge_versions(versions));
     for (const auto& answer : ask_all(clients, timeout_ms, access)) {
         findings.push_back(judge_client_port(answer));
+        repeat_troubles(answer, findings);
     }
     return findings;
 }

@@ -70,12 +70,14 @@ public:
         for (std::size_t node = 0; node < answers.size(); ++node) {
             print_line(table[node + 1], is_serving(answers[node]) ? nullptr : answers[node].status ? yellow : red);
         }
+        for (auto line = answers.size() + 1; line < table.size(); ++line) print_line(table[line], yellow);
         print_line(fmt::format("ring: {}   {} messages/s   {:%H:%M:%S} UTC", name_of(health), next_rate(answers),
                                fmt::gmtime(time)),
                    health == Health::healthy    ? green
                    : health == Health::degraded ? yellow
                                                 : red);
         if (!terminal_) fmt::print("\n");
+        else if (table.size() + 1 < lines_) fmt::print("\x1b[J");  // clears the rest of a longer frame
         lines_ = table.size() + 1;
     }
 

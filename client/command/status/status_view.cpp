@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "common/lines.hpp"
 
@@ -83,17 +84,24 @@ std::string name_of(Health health) {
     return {};
 }
 
+/// What several nodes say alike is told once.
+static std::vector<std::string> trouble_lines(const std::vector<NodeAnswer>& answers) {
+    std::set<std::string> said;
+    std::vector<std::string> lines;
+    for (const auto& answer : answers) {
+        for (const auto& line : troubles_of(answer)) {
+            if (said.insert(line).second) lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
+        }
+    }
+    return lines;
+}
+
 std::string warning_of(const std::vector<NodeAnswer>& answers) {
     const auto is_open = [](const NodeAnswer& one) {
         return one.status && field_of(*one.status, "open_to_network") == "yes";
     };
-    std::string lines;
-    for (const auto& answer : answers) {
-        for (const auto& line : troubles_of(answer)) lines += fmt::format("warning: {}: {}\n", answer.address, line);
-    }
-    if (std::ranges::any_of(answers, is_open))
-        lines += "warning: anyone on the network may push; anel key new makes a key\n";
-    return lines;
+    return std::ranges::any_of(answers, is_open) ? "warning: anyone on the network may push; anel key new makes a key\n"
+                                                 : "";
 }
 
 std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
@@ -114,6 +122,7 @@ std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
                                     field("sequence"), holder, field("pending_messages")));
         if (const auto why = field("refuses_because"); why != "-") lines.back() += "  " + why;
     }
+    for (auto& line : trouble_lines(answers)) lines.push_back(std::move(line));
     return lines;
 }
 

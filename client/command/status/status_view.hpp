@@ -16,7 +16,7 @@ struct NodeAnswer {
 
 enum class Health {
     healthy,    ///< every asked node takes pushes, and its view has as many members as it expects
-    degraded,   ///< the ring works, but a node is missing, or has trouble with the servers of its ledger
+    degraded,   ///< the ring works, but a node is missing or has a trouble
     no_ring,    ///< nodes answer, but none is in a view
     no_answer,  ///< no node answers
 };
@@ -25,14 +25,14 @@ enum class Health {
 [[nodiscard]] std::string field_of(const nlohmann::json& status, const char* key);
 /// Whether the node is in a view and takes pushes.
 [[nodiscard]] bool is_serving(const NodeAnswer& answer);
-/// What the node says is wrong with the servers that keep its ledger.
+/// What the node says is wrong, each with its cure. It may take messages all the same.
 [[nodiscard]] std::vector<std::string> troubles_of(const NodeAnswer& answer);
 [[nodiscard]] Health health_of(const std::vector<NodeAnswer>& answers);
 [[nodiscard]] int exit_code_of(Health health);
 [[nodiscard]] std::string name_of(Health health);
-/// The lines of the table: its heading, then one for each answer.
+/// The lines of the table: its heading, one for each answer, and one for each trouble.
 [[nodiscard]] std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers);
-/// A line for each trouble, and one if some node listens beyond its own machine and asks for no key.
+/// A line if some node listens beyond its own machine and asks for no key; otherwise empty.
 [[nodiscard]] std::string warning_of(const std::vector<NodeAnswer>& answers);
 
 }  // namespace anel::command

@@ -8,6 +8,7 @@
 #include "common/try.hpp"
 #include "ring/replicated/nats/nats.hpp"
 #include "ring/replicated/nats/nats_check.hpp"
+#include "ring/replicated/nats/nats_copies.hpp"
 #include "ring/replicated/nats/nats_log.hpp"
 #include "ring/replicated/nats/nats_register.hpp"
 #include "ring/replicated/nats/nats_watch.hpp"
@@ -120,6 +121,10 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
     engine.log =
         std::make_unique<NatsLog>(std::move(for_log), stream_of(address), log_subject_of(address, about.start.id));
     engine.watch = std::make_shared<NatsWatch>(second, address);
+    engine.ask_copies = [second, what = "STREAM.INFO." + stream_of(address)] {
+        const auto info = second->ask(what, nlohmann::json::object(), 1s);
+        return info ? copies_of(info->body) : std::nullopt;
+    };
     return engine;
 }
 

@@ -96,6 +96,7 @@ Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
     const auto listen = [&](Clock::duration time) {
         for (const auto until = Clock::now() + time; Clock::now() < until;) heard_something_.wait_until(lock, until);
     };
+    number_ = number_ >> 1U | (wanted ? 0 : std::uint64_t{1} << 63U);
     listen(listen_first);
     while (true) {
         NodeId node = wanted.value_or(NodeId{0});

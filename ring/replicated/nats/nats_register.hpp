@@ -18,7 +18,7 @@ public:
     NatsRegister(std::shared_ptr<NatsConnection> connection, std::string subject);
 
     /// Takes the id when this node has heard its own claim and no better one. Of two nodes that claim an id in the same
-    /// moment, the one with the lower number keeps it.
+    /// moment, the one with the lower number keeps it. A node that wants its id has a lower number than any that does not.
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
     /// `id_taken`: a node with a lower number has this id, too. One of the two was paused for long.
     [[nodiscard]] Result<void> sign_on(const Registration& own) override;
@@ -44,11 +44,11 @@ private:
 
     std::shared_ptr<NatsConnection> connection_;
     NatsSubscriber subscriber_;
-    const std::uint64_t number_;       ///< random, names this register to others
     Mailbox<std::monostate> changes_;  ///< another node has signed on, or left
     mutable std::mutex mutex_;         ///< guards all but known_
     std::condition_variable heard_something_;
     std::map<NodeId, Heard> heard_;  ///< other nodes
+    std::uint64_t number_;           ///< random, names this register to others
     std::optional<NodeId> self_;
     Registration own_;
     bool has_news_ = false;   ///< to be told at once

@@ -84,13 +84,15 @@ function ringOf(picture) {
     gone: all.filter((id) => !alive.includes(id)),
     holder: holder ? holder.id : null,
     parked: Boolean(holder && holder.status.parked),
+    troubled: talking.some((node) => (node.status.troubles || []).length > 0),
     serving: inRing.some((node) => node.status.taking_pushes),
   };
 }
 function healthOf(ring) {
   if (ring.members.length === 0) return ["bad", "no ring"];
   if (ring.alive.length < ring.expected) return ["warn", ring.alive.length + " of " + ring.expected + " nodes"];
-  return ring.serving ? ["good", "healthy"] : ["warn", "not serving"];
+  if (!ring.serving) return ["warn", "not serving"];
+  return ring.troubled ? ["warn", "degraded"] : ["good", "healthy"];
 }
 
 // ---- the ring -------------------------------------------------------------------------------------------------
@@ -323,7 +325,8 @@ function drawNodes(ring, picture) {
       return row;
     }
     const status = node.status;
-    make(row, "td", {}, status.state + (status.refuses_because ? ", refuses clients: " + status.refuses_because : ""));
+    const state = status.state + (status.refuses_because ? ", refuses clients: " + status.refuses_because : "");
+    make(row, "td", {}, [state, ...(status.troubles || [])].join("; "));
     make(row, "td", {}, status.holder ? (status.parked ? "parked here" : "here") : "");
     for (const text of [number(status.epoch), number(status.round), number(status.durable_round),
       number(status.pending_messages), number(node.acks), number(node.rejects + node.busys), number(status.clients),

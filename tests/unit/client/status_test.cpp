@@ -34,6 +34,16 @@ BOOST_AUTO_TEST_CASE(a_node_that_serves_is_healthy_though_another_is_missing) {
     BOOST_TEST(!is_serving(silent()));
 }
 
+BOOST_AUTO_TEST_CASE(a_trouble_degrades_the_ring_is_told_once_and_takes_no_node_out_of_service) {
+    auto troubled = node("operational", true, {0, 1, 2});
+    (*troubled.status)["troubles"] = json::array({"a copy is missing"});
+    BOOST_TEST((health_of({troubled}) == Health::degraded));
+    BOOST_TEST(is_serving(troubled));
+    const auto table = table_of({troubled, troubled});
+    BOOST_TEST(table.size() == 4U);
+    BOOST_TEST(table.back() == "warning: a:1: a copy is missing");
+}
+
 BOOST_AUTO_TEST_CASE(missing_keys_and_wrong_types_do_no_harm) {
     const std::vector<NodeAnswer> odd{{"a:1", json::object(), {}},
                                       {"b:2", json{{"members", "x"}, {"state", 7}, {"epoch", nullptr}}, {}}};

@@ -1,0 +1,27 @@
+#include "ring/daemon/room.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/statvfs.h>
+
+#include <cerrno>
+
+#include "common/descriptor.hpp"
+
+namespace anel {
+
+bool Room::is_there() const {
+    // A trial that fails holds the last free blocks for a moment, and a server on the same disk may need them.
+    struct statvfs mount {};
+    if (::statvfs(folder_.c_str(), &mount) == 0 && mount.f_bavail * mount.f_frsize < bytes_) return false;
+    const Descriptor trial{::open(folder_.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600)};
+    if (trial.valid() && ::fallocate(trial.get(), FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes_)) == 0) return true;
+    return errno != ENOSPC && errno != EDQUOT;
+}
+
+std::string Room::trouble(const Error& cause) const {
+    return fmt::format("paused, because {} has no room ({}): free {} MiB there, and this node catches up by itself",
+                       folder_, cause.text, (bytes_ + (1U << 20U) - 1) >> 20U);
+}
+
+}  // namespace anel

@@ -1,0 +1,138 @@
+"""What an operator is told about one machine's troubles, and that the cure works. Only root can make the small disks."""
+
+import json
+import os
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+
+from engine import EngineRing, find_server  # noqa: E402
+from common import BINARIES, PATIENCE, PATIENCE_MS, Dealer, enter_namespaces, free_ports, main, push_text, wait_until  # noqa: E402
+from full_disk_test import SmallDisk  # noqa: E402
+
+PATIENT = ["--timeout-ms", str(PATIENCE_MS)]
+
+
+def findings(node):
+    """The lines of the doctor beside this node that are not ok."""
+    told = subprocess.run([os.path.join(BINARIES, "anel"), "doctor", "--json"], env=node.environment,
+                          capture_output=True, text=True, timeout=PATIENCE, check=False).stdout
+    # Whether the test's folder is in memory, or nearly full, is not the ring's matter.
+    return "\n".join(f"{one['what']}: {one['text']}" for one in json.loads(told)["findings"]
+                     if one["level"] != "ok" and one["what"] not in ("volume", "space", "clock"))
+
+
+def ring_with_feeds(**settings):
+    ring = EngineRing(BINARIES, settings=settings)
+    feeds = free_ports(len(ring.nodes))
+    for node, port in zip(ring.nodes, feeds):
+        node.environment["ANEL_FEED_PORT"] = str(port)
+    return ring, [f"127.0.0.1:{port}" for port in feeds]
+
+
+def wait_green(ring):
+    wait_until(lambda: ring.anel("status", *PATIENT).returncode == 0, "anel status is green")
+
+
+class Night(unittest.TestCase):
+    def test_a_machine_with_a_full_disk_pauses_and_says_so_and_catches_up_when_there_is_room(self):
+        """The others bear any silence, so they go on only because the node has left them."""
+        ring, feeds = ring_with_feeds(ANEL_SILENCE_MS="600000")
+        full = ring.nodes[2]
+        with SmallDisk(48) as disk:
+            os.rmdir(ring.data_of(2))
+            os.symlink(disk.folder, ring.data_of(2))
+            full.environment["ANEL_DATA"] = disk.folder
+            with ring:
+                ring.wait_healthy()
+                disk.fill()
+                sent = 0
+                while sent < 40 and ring.status(2)["state"] != "paused":  # it has reserved some space
+                    sent = push_text(ring, 0, os.urandom(250_000).hex())
+                wait_until(lambda: ring.status(2)["state"] == "paused", "the node pauses")
+                sent = push_text(ring, 0, "while it is paused")
+                with Dealer(ring, 2, "late", 1) as client:
+                    self.assertEqual(client.hello()[3], "disk_full")
+                status = ring.anel("status", *PATIENT)
+                self.assertEqual(status.returncode, 1)
+                self.assertRegex(status.stdout, "warning: .*: paused, because .* has no room .*free 16 MiB")
+                wait_until(lambda: "catches up by itself" in findings(full), "the doctor repeats it")
+                alone = ring.anel("read", feeds[2])
+                self.assertEqual(alone.returncode, 4)
+                self.assertIn("cannot know whether there are more messages, because its disk is full", alone.stderr)
+                wait_until(lambda: "while it is paused" in ring.anel("read", feeds[2], feeds[0], "--raw").stdout,
+                           "a reader goes on to another node")
+                disk.clear()
+                ring.wait_healthy()
+                ring.wait_same(sent)
+
+                self.assertEqual(full.stop(), 0)
+                disk.fill()
+                for _ in range(20):
+                    sent = push_text(ring, 0, os.urandom(250_000).hex())
+                before = ring.log_tail(2, 1000).count("has no room")
+                full.start()
+                wait_until(lambda: ring.log_tail(2, 1000).count("has no room") > before, "a start waits for room, too")
+                disk.clear()
+                ring.wait_healthy()
+                ring.wait_same(sent)
+
+    def test_a_missing_copy_of_the_log_is_told_and_without_a_majority_feeds_say_that_they_cannot_know(self):
+        ring, feeds = ring_with_feeds()
+        with ring:
+            ring.wait_healthy()
+            wait_until(lambda: ring.status(0)["copies"] == 3, "all copies are up to date")
+            wait_until(lambda: findings(ring.nodes[1]) == "", "the doctor finds nothing beside a healthy ring")
+            leader = ring.engine.wait_leader("ANEL_orders").id
+            first, second = (ring.engine.servers[(leader + step) % 3] for step in (1, 2))
+            first.kill()
+            told = f"only 2 of 3 copies of the log are up to date, so stop no other server. The server s{first.id} is away"
+            wait_until(lambda: told in findings(ring.nodes[leader]), "the doctor names the server")
+            self.assertEqual(ring.anel("status", *PATIENT).returncode, 1)
+            wait_until(lambda: ring.anel("status", "--healthy", *PATIENT).returncode == 0, "all nodes stay in service")
+            second.kill()
+            wait_until(lambda: "reaches no majority of the servers" in ring.anel("read", feeds[leader]).stderr,
+                       "the feed cannot know")
+            first.start()
+            second.start()
+            wait_green(ring)
+            wait_until(lambda: ring.anel("read", feeds[leader]).returncode == 0, "the feed knows again")
+
+    def test_a_node_that_announces_an_address_which_nobody_reaches_is_told_so(self):
+        ring = EngineRing(BINARIES)
+        lost = ring.nodes[2]
+        lost.environment.update(ANEL_ADVERTISE="192.0.2.1", ANEL_BIND="*")
+        with ring:
+            wait_until(lambda: "other nodes cannot reach this one at 192.0.2.1" in ring.log_tail(2, 1000), "its log")
+            wait_until(lambda: "Here, set ANEL_ADVERTISE" in findings(lost), "its doctor")
+            wait_until(lambda: "node 2 runs, but cannot be reached at 192.0.2.1" in findings(ring.nodes[0]), "another")
+            lost.stop()
+            lost.environment["ANEL_ADVERTISE"] = "127.0.0.1"
+            lost.start()
+            ring.wait_healthy()
+            wait_green(ring)
+
+    def test_of_two_nodes_with_one_id_the_one_that_was_not_given_it_takes_another(self):
+        ring = EngineRing(BINARIES)
+        given, _, free = ring.nodes
+        with ring:
+            ring.wait_healthy()
+            free.stop()
+            del free.environment["ID"]
+            ring.wait_healthy([0, 1])
+            given.pause()
+            wait_until(lambda: [one["node"] for one in ring.status(1)["living"]] == [1], "node 0 counts as dead")
+            free.start()
+            self.assertEqual(wait_until(lambda: ring.status(2), "it answers")["node"], 0)
+            given.resume()
+            ring.wait_healthy()
+            self.assertEqual([ring.status(node)["node"] for node in range(3)], [0, 1, 2])
+
+
+if __name__ == "__main__":
+    find_server()  # from the mirror, which cannot be reached from inside
+    enter_namespaces("--mount", "--net")
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    main()
