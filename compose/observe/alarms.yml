@@ -10,6 +10,14 @@ groups:
         expr: anel_members < anel_nodes_expected
         for: 1m
         annotations: {summary: "the ring of {{ $labels.instance }} lacks a node"}
+      - alert: AnelCopyMissing
+        expr: anel_log_copies < anel_log_copies_wanted
+        for: 1m
+        annotations: {summary: "{{ $labels.instance }} does not see all copies of the log up to date"}
+      - alert: AnelTrouble
+        expr: anel_troubles > 0
+        for: 1m
+        annotations: {summary: "{{ $labels.instance }} has a trouble, which anel status names"}
       - alert: AnelNotAnswering
         expr: up{job="anel"} == 0
         for: 1m

@@ -170,6 +170,9 @@ class Observe(unittest.TestCase):
             'anel_taking_pushes{instance="a"}': "1x5 0x60",
             'anel_members{instance="a"}': "5x5 4x60",
             'anel_nodes_expected{instance="a"}': "5x66",
+            'anel_log_copies{instance="a"}': "3x5 2x60",
+            'anel_log_copies_wanted{instance="a"}': "3x66",
+            'anel_troubles{instance="a"}': "0x5 1x60",
             'up{job="anel",instance="a"}': "1x5 0x60",
             'anel_round{instance="a"}': "1+1x66",
             'anel_durable_round{instance="a"}': "1+1x5 6x60",
@@ -178,6 +181,7 @@ class Observe(unittest.TestCase):
             'anel_rejects_total{instance="a"}': "0x5 1x60",
         }
         sounds = {"AnelRefusesClients": "80s", "AnelNodeGone": "130s", "AnelNotAnswering": "130s",
+                  "AnelCopyMissing": "130s", "AnelTrouble": "130s",
                   "AnelNotDurable": "100s", "AnelDiskFull": "70s", "AnelViewsChange": "70s", "AnelRejects": "70s"}
         named = re.findall(r"alert: (\w+)", read("compose", "observe", "alarms.yml"))
         self.assertEqual(set(named), set(sounds))
