@@ -5,6 +5,7 @@
 A lone message is one append of the engine, and large rounds are appends of 512 KiB. Both the ring and the engine
 compress what they get, so both get the same texts: orders in JSON, and random letters. Zeros show what the engine does at
 best. It is also measured as clients without a ring would use it: five of them, and each waits for the ack of its message.
+At the end the leader of the servers is killed in each turn, to see how soon after the election acks resume.
 """
 
 import json
@@ -15,11 +16,12 @@ import string
 import subprocess
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from engine import EngineRing  # noqa: E402
-from harness import BINARIES  # noqa: E402
+from common import BINARIES, push_text, wait_until  # noqa: E402
 
 TURNS = int(sys.argv[1]) if len(sys.argv) > 1 else 5
 MESSAGE_BYTES = 100
@@ -89,6 +91,20 @@ def one_turn(ring, texts):
     return figures
 
 
+def election(ring):
+    leader = ring.engine.wait_leader("ANEL_orders")
+    leader.kill()
+    begin = time.monotonic()
+    with ThreadPoolExecutor(1) as pool:
+        acked = pool.submit(lambda: push_text(ring, 0, "during the election") and time.monotonic())
+        wait_until(lambda: ring.engine.wait_leader("ANEL_orders") is not leader, "another server leads", 0.05)
+        elected = time.monotonic()
+    leader.start()
+    ring.wait_healthy()
+    time.sleep(5)  # for the server to catch up
+    return {"engine, election, ms": 1000 * (elected - begin), "... then to the next ack, ms": 1000 * (acked.result() - elected)}
+
+
 def main():
     with EngineRing(BINARIES) as ring:
         ring.wait_healthy()
@@ -96,6 +112,8 @@ def main():
                  "letters": write_lines(os.path.join(ring.folder, "letters"), letters)}
         run("engine_append", ring.engine.address + "/speed", 1024, 1)  # makes the stream
         turns = [one_turn(ring, texts) for _ in range(TURNS)]
+        for turn in turns:
+            turn |= election(ring)
     for name in turns[0]:
         values = [turn[name] for turn in turns]
         print(f"{name:40} {statistics.median(values):8.0f}   {' '.join(f'{value:.0f}' for value in values)}")
