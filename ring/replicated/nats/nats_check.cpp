@@ -78,7 +78,8 @@ std::string lack_of_room(const PagesRead& read, const EngineAddress& address) {
     const auto with_room = static_cast<std::size_t>(std::ranges::count_if(
         read.by_name, [](const auto& server) { return server.second.room_bytes >= nats_log_bytes; }));
     if (with_room == read.by_name.size() || with_room + read.silent.size() >= replicas_for(address)) return {};
-    return fmt::format("only {} servers have storage left for a new ledger; {}", with_room, how_to_make_room);
+    return fmt::format("{} of {} servers have storage left for a new ledger; {}", with_room, read.by_name.size(),
+                       how_to_make_room);
 }
 
 }  // namespace
