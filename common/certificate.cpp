@@ -158,6 +158,14 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
             (right == "push" ? rights.push : rights.read) = true;
         }
     }
+    for (const auto& id : rights.ids) {
+        // Ids that are the same up to their first slash leave sessions for others (may_add_session).
+        if (!rights.push || !id.ends_with('*') || id.find('/') != std::string::npos) continue;
+        return malformed(
+            fmt::format("ids '{}': they could take all sessions of the ring; a * is allowed only after a "
+                        "/, as in '{}/*'",
+                        id, name));
+    }
     if (const auto rate = metadata.find("rate"); rate != metadata.end()) {
         const auto& text = rate->second;
         rights.rate = parse_number(text).value_or(0);

@@ -92,7 +92,10 @@ client::Options Ring::client_options(std::uint64_t number, bool all_nodes) const
     options.nodes = all_nodes ? nodes : std::vector{nodes[number % nodes.size()]};
     options.first_node = all_nodes ? number % nodes.size() : 0;
     options.client_id = fmt::format("bench-{}", number);
-    if (const char* key = std::getenv("ANEL_KEY"); key != nullptr && *key != 0) options.key_file = key;
+    if (const char* key = std::getenv("ANEL_KEY"); key != nullptr && *key != 0) {
+        options.key_file = key;
+        options.client_id = fmt::format("bench/{}", number);
+    }
     options.batch_messages = options_.batch;
     options.window_messages = options_.window;
     return options;
