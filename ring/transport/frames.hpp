@@ -45,6 +45,12 @@ inline constexpr std::size_t envelope_bytes_max = 512;
 [[nodiscard]] inline bool is_probe(const Received& received) {
     return received.frames.size() == 2 && received.frames.back().empty();
 }
+/// Whether the sender has named itself. The routing ids that libzmq gives are a zero byte and a number of four bytes.
+[[nodiscard]] inline bool has_chosen_routing_id(const Received& received) {
+    if (received.frames.empty()) return false;
+    const auto id = received.frames.front().text();
+    return id.size() != 5 || id.front() != 0;
+}
 /// The sender and its request. The request is the frame after the routing id, or the frame after an envelope, which
 /// ends with an empty frame. None: the message has another shape.
 [[nodiscard]] std::optional<ClientArrived> request_of(Received&& received);

@@ -8,9 +8,11 @@
 #include <atomic>
 #include <cerrno>
 #include <cstdint>
+#include <cstdlib>
 #include <cstring>
 
 #include "common/assert.hpp"
+#include "common/random_number.hpp"
 #include "common/result.hpp"
 
 namespace anel {
@@ -115,6 +117,8 @@ bool belongs_to(int descriptor, std::uint16_t port) {
 
 Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message_bytes_max, Heartbeat heartbeat,
                    const NodeKeys& keys) {
+    // A ROUTER numbers its peers, from a number that it takes from rand(). Nobody outside should know those numbers.
+    if (type_of(kind) == zmq::socket_type::router) std::srand(static_cast<unsigned>(random_number()));
     zmq::socket_t socket{context, type_of(kind)};
     socket.set(zmq::sockopt::linger, 0);  // libzmq's default waits for ever on close
     const auto added = keys.own.secret.empty() ? 0 : curve_bytes;

@@ -84,6 +84,13 @@ std::optional<PublicPort::Message> PublicPort::receive() {
             cut_connection(descriptor, port());
             continue;
         }
+        // Answers go to whoever has the routing id, whatever its key. So none go to an id that others could know.
+        if (keys_.needed && has_chosen_routing_id(*received)) {
+            refusals().add(&RefusalCounters::wrong_name, peer_address(descriptor),
+                           "a client with a key must not set a routing id");
+            cut_connection(descriptor, port());
+            continue;
+        }
         if (keys_.needed) speakers_[descriptor] = received->key;
         if (is_probe(*received) || bound_->socket.in_message()) continue;
         return Message{request_of(std::move(*received)), client, descriptor};
