@@ -21,7 +21,8 @@ target_link_libraries(anel_ask PUBLIC anel_command PRIVATE anel_client PkgConfig
 
 # `anel doctor` reads the ledger and the settings of a node.
 add_library(anel_doctor STATIC
-  command/doctor/clock.cpp command/doctor/network.cpp command/doctor/running.cpp command/doctor/volume.cpp)
+  command/doctor/clock.cpp command/doctor/keys.cpp command/doctor/network.cpp command/doctor/running.cpp
+  command/doctor/volume.cpp)
 target_link_libraries(anel_doctor PUBLIC anel_command ring_inspect ring_settings PRIVATE anel_ask ring_engines)
 
 # A ring of processes on this machine: `anel up` runs one, and the bench measures one.
@@ -30,7 +31,7 @@ add_library(anel_local_ring STATIC
 target_link_libraries(anel_local_ring PUBLIC anel_command PRIVATE anel_client anel_ask)
 
 add_executable(anel
-  command/backup.cpp command/command_line.cpp command/completion.cpp command/key.cpp
+  command/backup.cpp command/command_line.cpp command/completion.cpp command/key.cpp command/key_change.cpp
   command/main.cpp command/repair.cpp command/rotate.cpp command/send.cpp command/verify.cpp
   command/doctor/command.cpp
   command/export/export.cpp

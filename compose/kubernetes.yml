@@ -5,6 +5,13 @@
 #   kubectl exec anel-0 -- anel send --nodes anel:5000 "hello"
 #   kubectl exec anel-2 -- cat /shared_data/output.txt
 #
+# To serve only clients with a key, make the first one, and give the ring's secret key to all pods. They find it within a
+# minute or two, and serve nobody until then.
+#
+#   (umask 077; kubectl exec anel-0 -- anel key new alice --out - >alice.key_secret)
+#   kubectl exec anel-0 -- cat /shared_data/.anel/server.key_secret |
+#     kubectl create secret generic anel-ring --from-file=server.key_secret=/dev/stdin
+#
 # Put the image of compose/Dockerfile where your cluster finds it, and name it below. Clients of the cluster connect to
 # anel:5000. All pods meet the Pod Security level "restricted".
 
@@ -180,6 +187,9 @@ spec:
             timeoutSeconds: 5
           volumeMounts:
             - {name: data, mountPath: /shared_data}
+            - {name: ring-key, mountPath: /run/secrets/anel_ring, readOnly: true}
+      volumes:
+        - {name: ring-key, secret: {secretName: anel-ring, optional: true, defaultMode: 0440}}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:

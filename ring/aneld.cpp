@@ -25,6 +25,7 @@
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/replicated/engine.hpp"
+#include "ring/replicated/key_follower.hpp"
 #include "ring/replicated/log_ledger.hpp"
 #include "ring/status/lookout.hpp"
 #include "ring/status/status_page.hpp"
@@ -115,7 +116,8 @@ struct Shared {
     std::unique_ptr<NodeRegister> nodes;
     std::shared_ptr<Troubles> troubles = std::make_shared<Troubles>();
     std::shared_ptr<void> watch{};
-    AskCopies ask_copies{};  ///< none on one folder
+    AskCopies ask_copies{};               ///< none on one folder
+    std::unique_ptr<SharedValue> keys{};  ///< none: they are in the data folder
 };
 
 /// The nodes share the data folder.
@@ -154,7 +156,8 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options,
     slow.waits_for("the servers of ANEL_LEDGER to take an entry, and to give out earlier ones");
     auto ledger = ANEL_TRY(LogLedger::open(std::move(engine.log), std::move(copy), engine.start,
                                            {.rotation = options.rotation, .durable = options.durable}));
-    return Shared{std::move(ledger), std::move(engine.nodes), engine.troubles, engine.watch, engine.ask_copies};
+    return Shared{std::move(ledger), std::move(engine.nodes), engine.troubles,
+                  engine.watch,      engine.ask_copies,       std::move(engine.keys)};
 }
 
 /// On several machines the register is not in the folder. So the node notes there where `anel doctor` finds it.
@@ -166,6 +169,17 @@ Result<RegisterFiles> note_in_folder(const Settings& settings, const std::string
     ANEL_TRY(files.take_id(std::nullopt));
     ANEL_TRY(files.sign_on(at));
     return files;
+}
+
+/// The keys of a ring on several machines. A living node that serves nobody cannot be asked why, so this one tells.
+ClientKeys read_ring_keys(KeyFollower& follower, const Shared& shared, NodeId self) {
+    auto keys = follower.read();
+    for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
+        const auto trouble = keys.troubles.find(node.value);
+        const bool tells = trouble != keys.troubles.end() && node != self && shared.nodes->known().contains(node);
+        shared.troubles->set(fmt::format("keys of {}", node.value), tells ? trouble->second : "");
+    }
+    return keys;
 }
 
 /// Batches and bids of several megabytes come and go all the time. glibc would give each back to the system, which then
@@ -212,6 +226,9 @@ Result<Ending> run(Settings settings) {
     const auto self = settings.node.self = ANEL_TRY(nodes->take_id(settings.id));
 
     name_in_log(self);
+    if (slow) slow->waits_for("the ring's keys, from the servers of ANEL_LEDGER");
+    std::unique_ptr<KeyFollower> follower;  // before the ports, so that it ends after them
+    if (shared.keys) follower = ANEL_TRY(KeyFollower::start(*shared.keys, {settings.data, self}));
     if (slow) slow->waits_for("the rest of the log, from the servers of ANEL_LEDGER");
     if (nodes->descriptor() < 0) {
         spdlog::warn(
@@ -239,8 +256,9 @@ Result<Ending> run(Settings settings) {
     const auto key = ANEL_TRY(new_key_pair());
     zmq::context_t context{socket_threads};
     ClientFolder clients{settings.data};
+    const auto read_keys = [&] { return follower ? read_ring_keys(*follower, shared, self) : clients.read(); };
     auto options = transport_options(settings, process.incarnation, key, *own_host);
-    options.client_keys = clients.read();
+    options.client_keys = read_keys();
     options.landmark = landmark;
     const auto transport = ANEL_TRY(Transport::open(context, options));
     std::optional<RegisterFiles> note;
@@ -261,7 +279,7 @@ Result<Ending> run(Settings settings) {
              .now = steady_now,
              .connections = settings.connections / readers_part,
              .bytes_under_way = std::min<std::size_t>(limits::feed_bytes_under_way_max, settings.unread_bytes / 2),
-             .keys = clients.read(),
+             .keys = read_keys(),
              .figures = feed_figures,
              .guard = transport->guard(),
              .doubt = [&]() -> std::string_view {
@@ -288,8 +306,8 @@ Result<Ending> run(Settings settings) {
                    .ledger_thread = ledger_thread ? &*ledger_thread : nullptr,
                    .nodes = *nodes,
                    .transport = *transport,
-                   .keys_descriptor = clients.descriptor(),
-                   .read_keys = [&] { return clients.read(); },
+                   .keys_descriptor = follower ? follower->descriptor() : clients.descriptor(),
+                   .read_keys = read_keys,
                    .tell_feed = tell_feed,
                    .bids = bids,
                    .signals = signals,

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "client/command/commands.hpp"
+#include "client/command/key.hpp"
 #include "client/command/progress_line.hpp"
 #include "client/command/report_json.hpp"
 #include "ring/daemon/settings.hpp"
@@ -67,9 +68,12 @@ int run(const RepairFlags& flags) {
                     report.error().code == ErrorCode::folder_unusable ? exit_usage : exit_cannot);
     }
     if (flags.json) {
-        print_json(report_as_json(*report));
+        auto json = report_as_json(*report);
+        json["keys"] = clients_in(options.folder);
+        print_json(json);
     } else {
         for (const auto& line : describe(*report, options)) fmt::print("{}\n", line);
+        if (flags.adopt && report->ledger_copied) print_restored_keys(options.folder);
     }
     return report->adopted || !report->needs_adoption() ? exit_success : exit_cannot;
 }

@@ -178,6 +178,7 @@ bool Daemon::answer_question(const ClientArrived& arrived) {
 Report Daemon::report() const {
     auto node = parts_.node.status();
     if (node.readiness == Readiness::ready && !serves_keys_) node.readiness = Readiness::no_keys;
+    if (node.readiness == Readiness::ready && parts_.transport.has_stale_keys()) node.readiness = Readiness::no_ledger;
     std::vector<std::string> troubles;
     if (pause_) {
         node.leaving = false;

@@ -168,6 +168,7 @@ private:
     }
 
     ReadResult<FeedAnswer> answer_to(const FeedRequest& request) {
+        if (port_.has_stale_keys()) return read_failure(ReadFault::unreachable, keys_are_stale);
         if (const auto* search = std::get_if<Search>(&request)) {
             ANEL_TRY(check_end_is_known());
             return ANEL_TRY(reader_.find(*search));

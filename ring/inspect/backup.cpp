@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "ring/keys/key_files.hpp"
+#include "ring/keys/shared_key_files.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/output/block_sums.hpp"
@@ -129,6 +129,7 @@ Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView
     }
     ANEL_TRY(copy_output(files, moment, view.folders, output, to, progress));
     ANEL_TRY(copy_keys(files, view.folders, to));
+    ANEL_TRY(copy_shared_keys(files, view.folders, to));
     for (const int folder : {to.journal.get(), to.checkpoint.get(), to.data.get()}) {
         ANEL_TRY(fsync_folder(files, folder, "the copy"));
     }

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "ring/inspect/audit_index.hpp"
-#include "ring/keys/key_files.hpp"
+#include "ring/keys/shared_key_files.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/output/block_sums.hpp"
@@ -114,6 +114,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const Output& output, 
     ANEL_TRY(make_inner_folders(old.files, fresh, unfinished_ledger));
     // Without the keys, the ring would serve every client, even those without a key.
     ANEL_TRY(copy_keys(old.files, old.folders, fresh));
+    if (id == old.file.identity().id) ANEL_TRY(copy_shared_keys(old.files, old.folders, fresh));
     LedgerIdentity identity = old.file.identity();
     if (id == identity.id && ANEL_TRY(follows_log(old.folders))) ANEL_TRY(note_follows_log(old.files, fresh));
     identity.id = id;

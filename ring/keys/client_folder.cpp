@@ -56,6 +56,7 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
     };
     watch(anel, IN_CREATE | IN_MOVE | IN_DELETE | IN_ATTRIB);
     watch(anel / server_secret, IN_CLOSE_WRITE);
+    watch(std::filesystem::path{secret_ring_key}.parent_path(), comes_or_goes);
     watch(anel / status_key_file, IN_CLOSE_WRITE);
     watch(anel / clients_folder, comes_or_goes);
     watch(secret_clients_folder, comes_or_goes);
@@ -82,7 +83,7 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
     };
     if (auto own = own_pair(files, *folders)) keys.own = std::move(*own);
     else missed("clients with keys cannot be served", own.error());
-    if (auto key = status_key(files, *folders)) keys.status_key = std::move(*key);
+    if (auto key = status_key(files, *folders)) keys.status_keys = {*key};
     else missed("anel status needs the key of a client here", key.error());
     // With the clients' folder, nodes that were not given the secrets need keys, too.
     const bool has_secrets = std::ranges::any_of(*key_files, &ClientFile::is_secret);

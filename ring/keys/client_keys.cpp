@@ -25,13 +25,12 @@ Reject addressed_to_sender(const std::optional<ClientRequest>& request) {
                       *request);
 }
 
-std::optional<ClientReply> refusal_unless_status(BytesView request) {
-    constexpr auto why = "this key may only ask for the status";
-    if (is_plain_text(request)) return TextError{RejectCode::wrong_name, why};
+std::optional<ClientReply> refusal_unless_status(BytesView request, RejectCode code, const char* why) {
+    if (is_plain_text(request)) return TextError{code, why};
     const auto read = decode_taken(request);
     if (read && std::holds_alternative<StatusRequest>(*read)) return std::nullopt;
     auto reject = addressed_to_sender(read);
-    reject.code = RejectCode::wrong_name;
+    reject.code = code;
     reject.text = why;
     return reject;
 }
@@ -40,7 +39,7 @@ std::optional<ClientReply> refusal_unless_status(BytesView request) {
 
 const KnownClient* ClientKeys::at_client_port(const std::string& key) const {
     static const KnownClient asks_for_status{".anel/status.key", {.ids = {}, .push = false, .read = false}};
-    if (!key.empty() && key == status_key) return &asks_for_status;
+    if (status_keys.contains(key)) return &asks_for_status;
     const auto client = clients.find(key);
     return client != clients.end() && client->second.rights.push ? &client->second : nullptr;
 }
@@ -51,7 +50,8 @@ const KnownClient* ClientKeys::at_feed(const std::string& key) const {
 }
 
 std::optional<ClientReply> refusal_of_name(const KnownClient& client, BytesView request) {
-    if (!client.rights.push) return refusal_unless_status(request);
+    if (!client.rights.push)
+        return refusal_unless_status(request, RejectCode::wrong_name, "this key may only ask for the status");
     if (is_plain_text(request)) return std::nullopt;
     auto reject = addressed_to_sender(decode_taken(request));
     if (reject.client_id.empty() || client.rights.may_use(reject.client_id)) return std::nullopt;
@@ -59,6 +59,10 @@ std::optional<ClientReply> refusal_of_name(const KnownClient& client, BytesView 
     reject.text =
         fmt::format("the key of {} is for these client ids: {}", client.name, fmt::join(client.rights.ids, ", "));
     return reject;
+}
+
+std::optional<ClientReply> refusal_while_stale(BytesView request) {
+    return refusal_unless_status(request, RejectCode::ledger_away, keys_are_stale);
 }
 
 }  // namespace anel

@@ -1,8 +1,11 @@
 // The clients that have keys, and what each may do. Their files are in `.anel/clients` of the data folder.
 #pragma once
 
+#include <chrono>
+#include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "common/certificate.hpp"
@@ -22,9 +25,13 @@ struct ClientKeys {
     std::optional<KeyPair> own;
     bool certain = true;   ///< false: a change may go unnoticed, so the keys must be read again soon
     bool complete = true;  ///< false: the system could not read all files, so an unknown key may be a good one
-    std::string
-        status_key{};  ///< the public half of the key with which anybody who reads the folder asks for the status
+    /// The public halves of the keys with which anybody who reads a node's folder asks for the status.
+    std::set<std::string> status_keys{};
+    /// On several machines: from then on the ring may have other keys, so nobody is served by these.
+    std::optional<std::chrono::steady_clock::time_point> until{};
+    std::map<std::uint64_t, std::string> troubles{};  ///< on several machines: why a node serves nobody, by its id
 
+    [[nodiscard]] bool are_stale() const { return until && std::chrono::steady_clock::now() >= *until; }
     /// Whose key this is; null: it is not let in at that port.
     [[nodiscard]] const KnownClient* at_client_port(const std::string& key) const;
     [[nodiscard]] const KnownClient* at_feed(const std::string& key) const;
@@ -32,5 +39,9 @@ struct ClientKeys {
 
 /// The answer to a request that this key is not for. None: the request is allowed.
 [[nodiscard]] std::optional<ClientReply> refusal_of_name(const KnownClient& client, BytesView request);
+
+inline constexpr const char* keys_are_stale = "this node cannot learn from the servers which clients have keys now";
+/// The answer to a request while the keys are stale. None: it only asks for the status.
+[[nodiscard]] std::optional<ClientReply> refusal_while_stale(BytesView request);
 
 }  // namespace anel

@@ -14,7 +14,6 @@ namespace anel {
 namespace {
 
 constexpr std::string_view ending = ".key";
-constexpr const char* server_public = "server.key";
 constexpr const char* page_secret = "page.token";
 constexpr std::size_t token_letters = 32;
 
@@ -25,58 +24,22 @@ void give_to_owner(int fd, int folder) {
     if (::fstat(folder, &owner) == 0) static_cast<void>(!::fchown(fd, owner.st_uid, owner.st_gid));
 }
 
-/// False: the name is taken.
-Result<bool> write_key(FileSystem& files, int folder, const std::string& name, std::string_view text) {
-    auto fd = ANEL_TRY(open_unnamed(files, folder, name));
-    if (!name.ends_with(ending) && ::fchmod(fd.get(), 0600) != 0) {
-        return io_failure(fmt::format("keep others from reading {}", name), errno);
-    }
-    give_to_owner(fd.get(), folder);
-    return name_file(files, fd.get(), {as_bytes(text)}, folder, name, "key", name);
-}
-
-/// Empty: there is no such file.
-Result<std::string> read_key(FileSystem& files, int folder, const std::string& name) {
-    const auto fd = ANEL_TRY(open_existing(files, folder, name, O_RDONLY));
-    if (!fd.valid()) return "";
-    std::string text(ANEL_TRY(status_of(fd.get(), name)).bytes, '\0');
-    ANEL_TRY(read_at(fd.get(), std::as_writable_bytes(std::span{text}), 0, name));
-    return text;
-}
-
 Result<void> copy_key(FileSystem& files, int from, int to, const std::string& name) {
-    const auto text = ANEL_TRY(read_key(files, from, name));
-    if (!text.empty()) ANEL_TRY(write_key(files, to, name, text));
+    const auto text = ANEL_TRY(read_key_file(files, from, name));
+    if (!text.empty()) ANEL_TRY(write_key_file(files, to, name, text));
     return {};
 }
 
 /// If another process is first, its key is used.
 Result<void> write_missing_key(FileSystem& files, int folder, const std::string& name, std::string_view text) {
-    if (!ANEL_TRY(is_named(folder, name))) ANEL_TRY(write_key(files, folder, name, text));
+    if (!ANEL_TRY(is_named(folder, name))) ANEL_TRY(write_key_file(files, folder, name, text));
     return {};
 }
 
 std::string new_token() { return fmt::format("{:016x}{:016x}", random_number(), random_number()); }
 
-Result<Descriptor> open_if_there(int parent, const char* folder, const std::string& what) {
-    const int fd = open_at(parent, folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0 && errno != ENOENT) return io_failure("open " + what, errno);
-    return Descriptor{fd};
-}
-
 Result<Descriptor> open_clients(const Folders& folders) {
     return open_if_there(folders.anel.get(), clients_folder, ".anel/clients");
-}
-
-/// The names of the clients that have a file in this folder, in order.
-Result<std::vector<std::string>> names_in(int parent, const char* path, const std::string& what) {
-    const auto folder = ANEL_TRY(open_if_there(parent, path, what));
-    if (!folder.valid()) return {};
-    auto names = ANEL_TRY(list_names(folder.get(), what));
-    std::erase_if(names, [](const std::string& file) { return file.starts_with('.') || !file.ends_with(ending); });
-    for (auto& name : names) name.resize(name.size() - ending.size());
-    std::sort(names.begin(), names.end());
-    return names;
 }
 
 std::string file_of(const std::string& name) { return fmt::format("{}{}", name, ending); }
@@ -111,7 +74,63 @@ Result<Certificate> read_client(const std::filesystem::path& file, bool is_secre
     return read_certificate(file);
 }
 
+/// Reads the files of these clients in `own_folder`, and then those among the secrets.
+Result<std::vector<ClientFile>> with_secret_clients(const std::filesystem::path& own_folder,
+                                                    const std::vector<std::string>& own) {
+    std::vector<ClientFile> files;
+    std::map<std::string, std::string> first_with;  // the path, by the key
+    const auto add = [&](const std::string& name, const std::filesystem::path& folder, bool is_secret) {
+        auto& file = files.emplace_back(ClientFile{name, folder / file_of(name), is_secret});
+        file.rights = read_client(file.path, is_secret).and_then([&](const Certificate& certificate) {
+            file.key = certificate.public_key;
+            return check_metadata(certificate).and_then([&] { return rights_of(certificate, name); });
+        });
+        if (!file.rights || first_with.emplace(file.key, file.path.string()).second) return;
+        file.rights = failure(ErrorCode::malformed, fmt::format("{} has the same key as {}: remove one of them",
+                                                                file.path.string(), first_with[file.key]));
+    };
+    for (const auto& name : own) add(name, own_folder, false);
+    // `/run/secrets` may be another program's, and closed to this user. That must not close the ring.
+    if (std::error_code ignored; !std::filesystem::exists(secret_clients_folder, ignored)) return files;
+    const auto secrets = ANEL_TRY(key_names_in(AT_FDCWD, secret_clients_folder, secret_clients_folder));
+    for (const auto& name : secrets) add(name, secret_clients_folder, true);
+    return files;
+}
+
 }  // namespace
+
+Result<bool> write_key_file(FileSystem& files, int folder, const std::string& name, std::string_view text) {
+    auto fd = ANEL_TRY(open_unnamed(files, folder, name));
+    if (!name.ends_with(ending) && ::fchmod(fd.get(), 0600) != 0) {
+        return io_failure(fmt::format("keep others from reading {}", name), errno);
+    }
+    give_to_owner(fd.get(), folder);
+    return name_file(files, fd.get(), {as_bytes(text)}, folder, name, "key", name);
+}
+
+Result<std::string> read_key_file(FileSystem& files, int folder, const std::string& name) {
+    const auto fd = ANEL_TRY(open_existing(files, folder, name, O_RDONLY));
+    if (!fd.valid()) return "";
+    std::string text(ANEL_TRY(status_of(fd.get(), name)).bytes, '\0');
+    ANEL_TRY(read_at(fd.get(), std::as_writable_bytes(std::span{text}), 0, name));
+    return text;
+}
+
+Result<Descriptor> open_if_there(int parent, const char* folder, const std::string& what) {
+    const int fd = open_at(parent, folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0 && errno != ENOENT) return io_failure("open " + what, errno);
+    return Descriptor{fd};
+}
+
+Result<std::vector<std::string>> key_names_in(int parent, const char* path, const std::string& what) {
+    const auto folder = ANEL_TRY(open_if_there(parent, path, what));
+    if (!folder.valid()) return {};
+    auto names = ANEL_TRY(list_names(folder.get(), what));
+    std::erase_if(names, [](const std::string& file) { return file.starts_with('.') || !file.ends_with(ending); });
+    for (auto& name : names) name.resize(name.size() - ending.size());
+    std::sort(names.begin(), names.end());
+    return names;
+}
 
 Result<Descriptor> make_key_folder(FileSystem& files, const Folders& folders, int parent, const char* name) {
     auto made = make_folder(files, folders, parent, name);
@@ -125,10 +144,16 @@ Result<Folders> open_key_folders(const std::filesystem::path& data) {
     return unusable(fmt::format("there is no ledger in {}", data.string()));
 }
 
+std::filesystem::path server_secret_path(const Folders& folders) {
+    std::error_code ignored;
+    return std::filesystem::exists(secret_ring_key, ignored) ? std::filesystem::path{secret_ring_key}
+                                                             : folders.path / ledger_folder / server_secret;
+}
+
 Result<Certificate> server_certificate(FileSystem& files, const Folders& folders, const Certificate& fresh) {
-    const auto path = folders.path / ledger_folder / server_secret;
+    const auto path = server_secret_path(folders);
     // If only the secret half is gone, a new pair would lock out every client.
-    if (!ANEL_TRY(is_named(folders.anel.get(), server_public)))
+    if (path != secret_ring_key && !ANEL_TRY(is_named(folders.anel.get(), server_public)))
         ANEL_TRY(write_missing_key(files, folders.anel.get(), server_secret, text_of(fresh)));
     auto pair = ANEL_TRY(read_certificate(path));
     if (pair.secret_key.empty()) {
@@ -156,7 +181,7 @@ std::optional<Certificate> read_status_certificate(const std::filesystem::path& 
 Result<std::string> page_token(FileSystem& files, const std::filesystem::path& data) {
     const auto folders = ANEL_TRY(open_key_folders(data));
     ANEL_TRY(write_missing_key(files, folders.anel.get(), page_secret, new_token() + "\n"));
-    auto text = ANEL_TRY(read_key(files, folders.anel.get(), page_secret));
+    auto text = ANEL_TRY(read_key_file(files, folders.anel.get(), page_secret));
     text.resize(std::min(text.find('\n'), text.size()));
     if (text.size() >= token_letters) return text;
     return failure(ErrorCode::malformed, fmt::format("{} is too short: remove it, and start the nodes again",
@@ -166,7 +191,8 @@ Result<std::string> page_token(FileSystem& files, const std::filesystem::path& d
 Result<bool> keys_are_needed(const Folders& folders) {
     if (!ANEL_TRY(open_clients(folders)).valid()) return false;
     // The nodes' key pair is made with the first key of a client, so it shows that there has been one.
-    return !ANEL_TRY(clients_let_in(folders)).empty() || ANEL_TRY(is_named(folders.anel.get(), server_secret));
+    return !ANEL_TRY(clients_let_in(folders)).empty() || ANEL_TRY(is_named(folders.anel.get(), server_secret)) ||
+           ANEL_TRY(is_named(folders.anel.get(), server_public));
 }
 
 Result<void> let_everybody_in(FileSystem& files, const Folders& folders) {
@@ -176,35 +202,19 @@ Result<void> let_everybody_in(FileSystem& files, const Folders& folders) {
 }
 
 Result<std::vector<std::string>> clients_let_in(const Folders& folders) {
-    return names_in(folders.anel.get(), clients_folder, ".anel/clients");
+    return key_names_in(folders.anel.get(), clients_folder, ".anel/clients");
 }
 
 Result<std::vector<ClientFile>> client_files(const Folders& folders) {
-    std::vector<ClientFile> files;
-    std::map<std::string, std::string> first_with;  // the path, by the key
-    const auto add = [&](const std::string& name, const std::filesystem::path& folder, bool is_secret) {
-        auto& file = files.emplace_back(ClientFile{name, folder / file_of(name), is_secret});
-        file.rights = read_client(file.path, is_secret).and_then([&](const Certificate& certificate) {
-            file.key = certificate.public_key;
-            return check_metadata(certificate).and_then([&] { return rights_of(certificate, name); });
-        });
-        if (!file.rights || first_with.emplace(file.key, file.path.string()).second) return;
-        file.rights = failure(ErrorCode::malformed, fmt::format("{} has the same key as {}: remove one of them",
-                                                                file.path.string(), first_with[file.key]));
-    };
-    const auto own = ANEL_TRY(clients_let_in(folders));
-    for (const auto& name : own) add(name, folders.path / ledger_folder / clients_folder, false);
-    // `/run/secrets` may be another program's, and closed to this user. That must not close the ring.
-    if (std::error_code ignored; !std::filesystem::exists(secret_clients_folder, ignored)) return files;
-    const auto secrets = ANEL_TRY(names_in(AT_FDCWD, secret_clients_folder, secret_clients_folder));
-    for (const auto& name : secrets) add(name, secret_clients_folder, true);
-    return files;
+    return with_secret_clients(folders.path / ledger_folder / clients_folder, ANEL_TRY(clients_let_in(folders)));
 }
+
+Result<std::vector<ClientFile>> secret_client_files() { return with_secret_clients({}, {}); }
 
 Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string& name,
                     const Certificate& certificate) {
     const auto folder = ANEL_TRY(make_key_folder(files, folders, folders.anel.get(), clients_folder));
-    return write_key(files, folder.get(), file_of(name), text_of(certificate));
+    return write_key_file(files, folder.get(), file_of(name), text_of(certificate));
 }
 
 Result<bool> shut_out(FileSystem& files, const Folders& folders, const std::string& name) {

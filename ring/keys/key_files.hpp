@@ -11,6 +11,10 @@ namespace anel {
 
 /// In `.anel`. The key pair of the nodes.
 inline constexpr const char* server_secret = "server.key_secret";
+/// A secret of Compose or Kubernetes with that pair. If it is there, it is used instead.
+inline constexpr const char* secret_ring_key = "/run/secrets/anel_ring/server.key_secret";
+/// In `.anel`. The public half of that pair.
+inline constexpr const char* server_public = "server.key";
 /// In `.anel`. A key pair that may ask for the status and nothing else. Whoever reads the folder may use it.
 inline constexpr const char* status_key_file = "status.key";
 /// In `.anel`. Each client that may connect has a file NAME.key there.
@@ -29,6 +33,19 @@ inline constexpr const char* nobody_has_a_key =
 [[nodiscard]] Result<Descriptor> make_key_folder(FileSystem& files, const Folders& folders, int parent,
                                                  const char* name);
 
+/// Makes a durable file that belongs to the owner of its folder. Others may read it only if its name ends in ".key".
+/// False: the name is taken.
+[[nodiscard]] Result<bool> write_key_file(FileSystem& files, int folder, const std::string& name,
+                                          std::string_view text);
+/// Empty: there is no such file.
+[[nodiscard]] Result<std::string> read_key_file(FileSystem& files, int folder, const std::string& name);
+/// An invalid descriptor: there is no such folder. @param what  names it in an error
+[[nodiscard]] Result<Descriptor> open_if_there(int parent, const char* folder, const std::string& what);
+/// The NAME of each file NAME.key in a folder, in order.
+[[nodiscard]] Result<std::vector<std::string>> key_names_in(int parent, const char* path, const std::string& what);
+
+/// Where this machine has the key pair of the nodes, or would have it.
+[[nodiscard]] std::filesystem::path server_secret_path(const Folders& folders);
 /// The key pair that all nodes of a ring show to clients. If there is none yet, `fresh` is stored. If several
 /// processes make one at once, all get the same pair.
 [[nodiscard]] Result<Certificate> server_certificate(FileSystem& files, const Folders& folders,
@@ -60,6 +77,8 @@ struct ClientFile {
 };
 /// Reads the files of these clients, and then those among the secrets. Of several with one key, only the first is used.
 [[nodiscard]] Result<std::vector<ClientFile>> client_files(const Folders& folders);
+/// Only those among the secrets.
+[[nodiscard]] Result<std::vector<ClientFile>> secret_client_files();
 /// False: a client with this name is already let in.
 [[nodiscard]] Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string& name,
                                   const Certificate& certificate);

@@ -69,6 +69,15 @@ Registrations RegisterFiles::living_in(const std::filesystem::path& folder) {
     return nodes ? nodes->look() : Registrations{};
 }
 
+bool RegisterFiles::has_node(const std::filesystem::path& folder) {
+    for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
+        const auto path = folder / ".anel" / "nodes" / std::to_string(node.value);
+        const Descriptor file{::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+        if (file.valid() && is_locked(file.get())) return true;
+    }
+    return false;
+}
+
 Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
     const auto until = std::chrono::steady_clock::now() + lock_wait_max;
     for (NodeId node = wanted.value_or(NodeId{0}); node.value < limits::nodes_max;) {

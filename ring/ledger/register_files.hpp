@@ -34,6 +34,8 @@ public:
     [[nodiscard]] static Result<RegisterFiles> open(const std::filesystem::path& folder);
     /// For a program that is no node. It makes no register where there is none.
     [[nodiscard]] static Registrations living_in(const std::filesystem::path& folder);
+    /// Whether a process has an id there, even if it has not signed on.
+    [[nodiscard]] static bool has_node(const std::filesystem::path& folder);
 
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
     [[nodiscard]] Result<void> sign_on(const Registration& own) override;

@@ -9,3 +9,7 @@ pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
 add_library(ring_replicated STATIC copy_thread.cpp find_start.cpp local_copy.cpp log_entry.cpp log_ledger.cpp round_parts.cpp)
 target_link_libraries(ring_replicated PUBLIC common ring_core ring_engines ring_ledger
                                       PRIVATE ring_inspect PkgConfig::zstd fmt::fmt)
+
+# The keys of such a ring, which the engine keeps beside the log.
+target_sources(ring_replicated PRIVATE key_follower.cpp)
+target_link_libraries(ring_replicated PUBLIC ring_keys PRIVATE spdlog::spdlog Threads::Threads)

@@ -9,6 +9,7 @@
 #include "ring/replicated/engine_address.hpp"
 #include "ring/replicated/log_copies.hpp"
 #include "ring/replicated/replicated_log.hpp"
+#include "ring/replicated/shared_value.hpp"
 #include "ring/replicated/troubles.hpp"
 
 namespace anel {
@@ -33,6 +34,7 @@ struct Engine {
     LogStart start;
     std::unique_ptr<ReplicatedLog> log;
     std::unique_ptr<NodeRegister> nodes;
+    std::unique_ptr<SharedValue> keys;  ///< of clients (ring/keys/key_set.hpp)
     std::shared_ptr<Troubles> troubles;
     std::shared_ptr<void> watch;  ///< keeps looking for troubles for as long as it lives
     AskCopies ask_copies;

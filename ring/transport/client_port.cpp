@@ -3,6 +3,10 @@
 namespace anel {
 
 bool ClientPort::admits(const Message& message) {
+    if (const auto wait = has_stale_keys() ? refusal_while_stale(message.request->frame.bytes()) : std::nullopt) {
+        reply(message.request->connection, *wait);
+        return false;
+    }
     if (message.client == nullptr) return true;
     const auto refusal = refusal_of_name(*message.client, message.request->frame.bytes());
     if (!refusal) return true;

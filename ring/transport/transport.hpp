@@ -58,6 +58,7 @@ public:
 
     /// Whether clients without a key are refused.
     [[nodiscard]] bool keys_needed() const { return clients_.keys_needed(); }
+    [[nodiscard]] bool has_stale_keys() const { return clients_.has_stale_keys(); }
     /// Whether other machines can reach this node, and may push without a key.
     [[nodiscard]] bool is_open() const { return !keys_needed() && listens_on_network(options_.bind_host); }
 

@@ -12,6 +12,7 @@
 #include "common/certificate.hpp"
 #include "ring/core/output_format.hpp"
 #include "ring/daemon/settings.hpp"
+#include "ring/keys/key_set.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
@@ -237,7 +238,9 @@ std::vector<Bytes> outboxes() {
     return {bytes};
 }
 
-void read_key_file(BytesView input) {
+void read_keys(BytesView input) {
+    if (const auto keys = parse_shared_keys(as_text(input)))
+        require(parse_shared_keys(to_text(*keys)) == keys, "the keys of a ring are written as they were read");
     const auto certificate = parse_certificate(as_text(input));
     if (!certificate) return;
     if (const auto rights = rights_of(*certificate, "alice")) static_cast<void>(rights->may_use("alice/tea"));
@@ -245,7 +248,8 @@ void read_key_file(BytesView input) {
 std::vector<Bytes> key_files() {
     const std::string key(40, 'a');
     const auto text = text_of({key, key, {{"ids", "alice, alice/*"}, {"rights", "push, read"}, {"rate", "100000"}}});
-    return inputs({text});
+    const SharedKeys keys{2, {{{key, {"alice", key}}}, {std::string(40, 'b')}}, {{0, {2, key, "a trouble"}}}};
+    return inputs({text, to_text(keys)});
 }
 
 void read_settings(BytesView input) {
@@ -271,7 +275,7 @@ std::vector<Target> file_targets() {
             {"series", read_list_of_files, lists_of_files},
             {"register", read_register, registrations},
             {"outbox", read_outbox, outboxes},
-            {"key", read_key_file, key_files},
+            {"key", read_keys, key_files},
             {"settings", read_settings, settings}};
 }
 

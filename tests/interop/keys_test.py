@@ -189,16 +189,24 @@ class Keys(unittest.TestCase):
             self.assertTrue(all(name.startswith("bob/") for name in node.ids), node.ids)
 
     def test_anel_key_gives_and_takes_away(self):
-        self.assertIn("first key", self.anel("key", "new", "alice", "--ids", "tea, line-*", "--rights", "push"))
+        self.assertIn("first key", self.anel("key", "new", "alice", "--ids", "tea, line/*", "--rights", "push"))
         self.assertNotIn("first key", self.anel("key", "new", "bob"))
         self.assertEqual(self.anel("key", "list"),
-                         "alice: may push as tea, line-*\nbob: may push, read as bob, bob/*\n")
+                         "alice: may push as tea, line/*\nbob: may push, read as bob, bob/*\n")
         self.assertEqual(os.stat(self.path("alice.key_secret")).st_mode & 0o777, 0o600)
         self.anel("key", "remove", "alice")
         self.assertIn("alice has no key", self.anel("key", "remove", "alice", code=2))
         self.assertIn("the ring serves everybody", self.anel("key", "remove", "bob", code=2))
         self.anel("key", "remove", "bob", "--open")
         self.assertIn("serves everybody", self.anel("key", "list"))
+
+    def test_a_new_key_can_be_printed_instead_of_written(self):
+        done = subprocess.run([os.path.join(BINARIES, "anel"), "key", "new", "alice", "--out", "-", "--data", self.data],
+                              cwd=self.folder, capture_output=True, text=True, check=True)
+        self.assertEqual(os.listdir(self.folder), ["data"])
+        pathlib.Path(self.path("printed")).write_text(done.stdout)
+        with Node(self.data) as node:
+            self.send(node, "printed")
 
     def test_no_key_is_made_for_a_folder_that_was_only_guessed(self):
         self.data = ""
@@ -249,6 +257,8 @@ class Keys(unittest.TestCase):
         pathlib.Path(self.path("empty")).write_text("")
         for arguments, why in [(["key", "new", "../alice"], "not a valid client name"),
                                (["key", "new", "bob", "--ids", "a*b"], "ids 'a*b'"),
+                               (["key", "new", "bob", "--ids", "web-*"], "could take all sessions"),
+                               (["key", "new", "bob", "--out", "nowhere/bob"], "print the key with --out -"),
                                (["key", "new", "bob", "--rights", "write"], "rights 'write'"),
                                (["key", "new", "bob", "--ids", '"bob"'], "must not contain quotes"),
                                (["key", "new", "bob", "--rights", "read\r"], "or line ends"),

@@ -292,11 +292,24 @@ class Keys(unittest.TestCase):
             ring.anel_key("remove", "bob", "--open")
             ring.wait_serves_everybody(0)
 
-    def test_a_key_whose_ids_can_take_all_sessions_is_made_with_a_warning(self):
+    def test_the_doctor_is_not_content_with_a_secret_key_that_others_can_read(self):
         with RingWithKeys(nodes=1) as ring:
-            for name, ids, warned in ("a", "a, a/*, a/web-*", False), ("b", "b/*, web-*", True), ("c", "*", True):
-                done = ring.anel("key", "new", name, "--ids", ids, "--data", ring.data, cwd=ring.folder)
-                self.assertEqual((done.returncode, "can take all sessions" in done.stderr), (0, warned), ids)
+            ring.anel_key("new", "alice")
+            secret = os.path.join(ring.data, ".anel", "server.key_secret")
+            for mode, warned in (0o660, True), (0o604, True), (0o600, False):
+                os.chmod(secret, mode)
+                told = ring.anel("doctor", ring.data).stdout
+                self.assertEqual(bool(re.search(f"(?m)^warn +secret key .*chmod 600 {secret}", told)), warned, told)
+
+    def test_a_restore_lists_the_keys_that_it_brings_back(self):
+        with RingWithKeys(nodes=1) as ring:
+            ring.wait_healthy()
+            before, after = (os.path.join(ring.folder, name) for name in ("before", "after"))
+            ring.anel("backup", ring.data, before).check_returncode()
+            ring.anel_key("new", "alice")
+            ring.anel("backup", ring.data, after).check_returncode()
+            self.assertIn("the ring serves everybody", ring.anel("repair", "--adopt", before).stdout)
+            self.assertIn("alice: may push, read as alice", ring.anel("repair", "--adopt", after).stdout)
 
     def test_others_can_write_no_file_and_read_no_secret(self):
         self.addCleanup(os.umask, os.umask(0o022))

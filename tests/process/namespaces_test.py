@@ -87,6 +87,26 @@ class Namespaces(unittest.TestCase):
             wait_until(lambda: "does not let this key in" in ring.send(*alice), "alice is out")
             ring.wait_needs_keys(0)
 
+    def test_the_rings_key_can_be_a_secret_that_is_mounted(self):
+        with RingWithKeys(nodes=1) as ring:
+            ring.wait_healthy()
+            self.assertEqual(ring.nodes[0].stop(), 0)
+            ring.anel_key("new", "alice")
+            own = os.path.join(ring.data, ".anel", "server.key_secret")
+            os.mkdir(secrets := os.path.join(ring.folder, "secrets"))
+            secret = shutil.move(own, secrets)
+            mounted = 'mount -t tmpfs none /run && mount --mkdir --bind --read-only $1 $2 && shift 2 && exec "$@"'
+            with_secret = ["unshare", "--mount", "sh", "-c", mounted, "sh", secrets, "/run/secrets/anel_ring"]
+            ring.nodes[0].command = [*with_secret, ANELD]
+            ring.nodes[0].start()
+            ring.wait_served("alice")
+            for mode, warned in (0o440, False), (0o644, True):
+                os.chmod(secret, mode)
+                told = subprocess.run([*with_secret, os.path.join(ring.binaries, "anel"), "doctor"], check=False,
+                                      env=ring.nodes[0].environment, capture_output=True, text=True).stdout
+                self.assertEqual("secret key" in told, warned, told)
+            self.assertFalse(os.path.exists(own))
+
 
 class ReadOnly(ReadingTest):
     def test_readers_need_neither_a_node_nor_the_right_to_write(self):

@@ -28,6 +28,9 @@ using Findings = std::vector<Finding>;
 /// file there and removes it at once.
 [[nodiscard]] Findings check_volume(const Settings& settings);
 
+/// Checks that this machine has the ring's secret key, if it needs one, and that others cannot read it.
+[[nodiscard]] Findings check_secret_key(const std::string& data);
+
 /// Binds each of this node's ports for a moment, unless a node of this folder has it. Asks all nodes that live on the
 /// folder, connects to their cluster ports, and asks the nodes at `clients` (host:port) with `access`.
 [[nodiscard]] Findings check_network(const Settings& settings, const std::vector<std::string>& clients,

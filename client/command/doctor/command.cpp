@@ -61,6 +61,7 @@ int run(const DoctorOptions& options) {
     if (!access) return fail("doctor", access.error().text, exit_usage);
     const auto before = moment_now();
     auto findings = doctor::check_volume(*settings);
+    for (auto& one : doctor::check_secret_key(settings->data)) findings.push_back(std::move(one));
     for (auto& one : doctor::check_network(*settings, *clients, *access, options.timeout_ms)) {
         findings.push_back(std::move(one));
     }

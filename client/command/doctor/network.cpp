@@ -56,7 +56,8 @@ Finding judge_living(const std::string& what, const Registration& at, const Node
     if (!answer.status && is_elsewhere) return {Level::ok, what, at.nodes, "can be reached"};
     if (!answer.status && answer.problem != no_answer) return {Level::fail, what, at.clients, answer.problem};
     if (!answer.status) {
-        return {Level::fail, what, at.clients, "it is running, but does not answer there: it is paused, or very busy"};
+        return {Level::fail, what, at.clients,
+                "it is running, but does not answer there: it is paused, or very busy, or lacks the ring's secret key"};
     }
     if (const auto why = field_of(*answer.status, "refuses_because"); why != "-") {
         return {Level::warn, what, at.nodes,
@@ -132,12 +133,6 @@ std::optional<Finding> judge_keys(const std::string& data, const std::string& li
     if (usable < std::ssize(*clients)) {
         return Finding{Level::warn, "client keys", data,
                        fmt::format("only {} of {} can be used; anel key list says why", usable, clients->size())};
-    }
-    if (usable > 0 && is_named(folders->anel.get(), "server.key").value_or(false) &&
-        !is_named(folders->anel.get(), server_secret).value_or(true)) {
-        return Finding{
-            Level::fail, "client keys", data,
-            fmt::format(".anel/{} is missing, so a node that starts serves nobody: put it back", server_secret)};
     }
     if (usable > 0) {
         return Finding{Level::ok, "client keys", data,

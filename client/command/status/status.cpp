@@ -15,7 +15,7 @@
 #include "client/command/status/ask_nodes.hpp"
 #include "client/options.hpp"
 #include "common/lines.hpp"
-#include "ring/keys/key_files.hpp"
+#include "ring/keys/shared_key_files.hpp"
 
 namespace anel::command {
 namespace {
@@ -153,6 +153,16 @@ int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& ans
                 std::max(exit_usage, exit_code_of(health_of(answers))));
 }
 
+/// A node without the ring's secret key cannot answer, and perhaps no other one was asked. The folder knows, too.
+std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::string& data) {
+    auto lines = warning_of(answers);
+    if (std::ranges::all_of(answers, is_serving)) return lines;
+    for (const auto& trouble : key_troubles_in(data)) {
+        if (lines.find(trouble) == std::string::npos) lines += fmt::format("warning: {}\n", trouble);
+    }
+    return lines;
+}
+
 int run(const StatusOptions& options) {
     const auto nodes = client::parse_nodes(options.nodes);
     if (!nodes) return fail("status", "--nodes: " + nodes.error().text, exit_usage);
@@ -165,7 +175,9 @@ int run(const StatusOptions& options) {
     if (options.page) return print_pages(options, answers);
     const auto health = health_of(answers);
     if (options.json) print_json(answers_as_json(answers, health));
-    else fmt::print("{}\n{}ring: {}\n", fmt::join(table_of(answers), "\n"), warning_of(answers), name_of(health));
+    else
+        fmt::print("{}\n{}ring: {}\n", fmt::join(table_of(answers), "\n"), warnings_of(answers, options.data),
+                   name_of(health));
     if (options.healthy && std::ranges::all_of(answers, is_serving)) return exit_success;
     return exit_code_of(health);
 }

@@ -16,6 +16,7 @@ inline constexpr auto how_to_make_room =
     "a ledger reserves 4 GiB on each of its servers: free their disks, or raise max_file_store or the account's limit";
 
 [[nodiscard]] inline std::string stream_of(const EngineAddress& address) { return "ANEL_" + address.name; }
+[[nodiscard]] inline std::string keys_stream_of(const EngineAddress& address) { return "ANELKEYS_" + address.name; }
 [[nodiscard]] inline std::string log_subject_of(const EngineAddress& address, LedgerId id) {
     return fmt::format("anel.{}.{:016x}", address.name, id.value);
 }

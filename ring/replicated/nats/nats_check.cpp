@@ -131,7 +131,8 @@ Result<void> check_connection(NatsConnection& connection, const EngineAddress& a
     const auto stream = stream_of(address);
     ANEL_TRY(connection.try_subjects(
         {register_subject_of(address), "$JS.API.STREAM.INFO." + stream, "$JS.API.STREAM.MSG.GET." + stream,
-         "$JS.API.CONSUMER.CREATE." + stream, "$JS.FC." + stream + ".none.none"},
+         "$JS.API.CONSUMER.CREATE." + stream, "$JS.FC." + stream + ".none.none",
+         "$JS.API.STREAM.MSG.GET." + keys_stream_of(address)},
         {register_subject_of(address), new_inbox(), new_inbox() + ".*"}));
     if (connection.payload_bytes_max() >= payload_bytes_least) return {};
     return wrong_ledger(fmt::format("the servers' max_payload is {} bytes; allowed: {} or more",

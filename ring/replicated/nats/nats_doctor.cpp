@@ -45,6 +45,7 @@ Result<void> try_append(NatsConnection& connection, const EngineAddress& address
 /// Whether this account could make the stream and write to it.
 Result<void> try_new_stream(NatsConnection& connection, const EngineAddress& address) {
     ANEL_TRY(connection.try_subjects({"$JS.API.STREAM.CREATE." + stream_of(address), log_subject_of(address, {})}, {}));
+    ANEL_TRY(connection.try_subjects({"$JS.API.STREAM.CREATE." + keys_stream_of(address)}, {}));
     const auto account = connection.ask("INFO");
     const auto room = account ? room_of_account(*account, replicas_for(address)) : std::nullopt;
     if (!room || *room >= nats_log_bytes) return {};

@@ -11,6 +11,7 @@
 #include "ring/replicated/nats/nats_copies.hpp"
 #include "ring/replicated/nats/nats_log.hpp"
 #include "ring/replicated/nats/nats_register.hpp"
+#include "ring/replicated/nats/nats_value.hpp"
 #include "ring/replicated/nats/nats_watch.hpp"
 
 namespace anel {
@@ -120,6 +121,7 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
     engine.nodes = std::make_unique<NatsRegister>(second, register_subject_of(address));
     engine.log =
         std::make_unique<NatsLog>(std::move(for_log), stream_of(address), log_subject_of(address, about.start.id));
+    engine.keys = std::make_unique<NatsValue>(second, address, about.start.id);
     engine.watch = std::make_shared<NatsWatch>(second, address);
     engine.ask_copies = [second, what = "STREAM.INFO." + stream_of(address)] {
         const auto info = second->ask(what, nlohmann::json::object(), 1s);

@@ -35,6 +35,7 @@ public:
     /// @return why the port is closed. The next call tries again.
     [[nodiscard]] Result<void> clients_are(const ClientKeys& keys);
     [[nodiscard]] bool keys_needed() const { return keys_.needed; }
+    [[nodiscard]] bool has_stale_keys() const { return keys_.are_stale(); }
     [[nodiscard]] std::uint16_t port() const { return at_.port; }
 
     /// Begins a cycle of the loop.

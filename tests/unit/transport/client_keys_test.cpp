@@ -24,7 +24,7 @@ Reject reject_of(const std::optional<ClientReply>& reply) {
 BOOST_AUTO_TEST_CASE(the_key_for_the_status_can_neither_push_nor_read_nor_find_the_other_nodes) {
     BOOST_TEST(ClientKeys{}.at_client_port("") == nullptr);
     ClientKeys keys;
-    keys.status_key = "its key";
+    keys.status_keys = {"its key"};
     BOOST_TEST(keys.at_feed("its key") == nullptr);
     const auto* asker = keys.at_client_port("its key");
     BOOST_REQUIRE(asker != nullptr);

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <boost/test/unit_test.hpp>
+#include <cstdlib>
 #include <functional>
 #include <random>
 #include <thread>
@@ -363,6 +364,45 @@ BOOST_AUTO_TEST_CASE(a_port_that_needs_keys_and_has_no_key_pair_is_closed_until_
     alice.raw().connect(tcp_address("127.0.0.1", zero.client_port));
     alice.raw().send(zmq::str_buffer("hello"), zmq::send_flags::none);
     BOOST_TEST(until({&zero}, [&] { return !zero.clients.empty(); }));
+}
+
+BOOST_AUTO_TEST_CASE(with_keys_a_client_that_sets_a_routing_id_is_not_heard) {
+    auto zero = make(0, 10);
+    const auto key = *new_key_pair();
+    const ClientKeys keys{.needed = true, .clients = {{key.shown, {"alice", {}}}}, .own = *new_key_pair()};
+    testing::wait_until([&] { return zero.transport->clients_are(keys).has_value(); });
+    auto alice = open_socket(context, SocketKind::control_peer, 1000, {0ms, 0ms}, {key, keys.own->shown});
+    alice.raw().set(zmq::sockopt::routing_id, "alice");
+    alice.raw().connect(tcp_address("127.0.0.1", zero.client_port));
+    alice.raw().send(zmq::str_buffer("hello"), zmq::send_flags::none);
+    const auto refused = [&] { return zero.transport->refusals().counters().wrong_name; };
+    BOOST_REQUIRE(until({&zero}, [&] { return refused() > 0 || !zero.clients.empty(); }));
+    BOOST_TEST(zero.clients.empty());
+}
+
+BOOST_AUTO_TEST_CASE(the_routing_ids_that_a_port_gives_differ_from_start_to_start) {
+    const auto first_id = [&] {
+        std::srand(1);  // as each process begins
+        auto zero = make(0, 10);
+        auto dealer = client(context, zmq::socket_type::dealer, zero.client_port);
+        dealer.send(zmq::str_buffer("hello"), zmq::send_flags::none);
+        BOOST_REQUIRE(until({&zero}, [&] { return !zero.clients.empty(); }));
+        return zero.clients.front().connection.routing_id;
+    };
+    BOOST_TEST((first_id() != first_id()));
+}
+
+BOOST_AUTO_TEST_CASE(a_port_whose_keys_are_stale_takes_nothing_but_questions_for_the_status) {
+    auto zero = make(0, 10);
+    BOOST_REQUIRE(zero.transport->clients_are({.clients = {}, .own = {}, .until = std::chrono::steady_clock::now()}));
+    auto dealer = client(context, zmq::socket_type::dealer, zero.client_port);
+    dealer.send(zmq::str_buffer("hello"), zmq::send_flags::none);
+    dealer.send(zmq::buffer(encode(StatusRequest{})), zmq::send_flags::none);
+    BOOST_REQUIRE(until({&zero}, [&] { return !zero.clients.empty(); }));
+    BOOST_REQUIRE(zero.clients.front().frame.text() != "hello");
+    zmq::message_t answer;
+    BOOST_REQUIRE(dealer.recv(answer));
+    BOOST_TEST(answer.to_string().starts_with("ERR ledger_away"));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,0 +1,33 @@
+// A shared value as a stream of NATS JetStream that keeps only the last message of its subject.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "common/ids.hpp"
+#include "ring/replicated/nats/nats_connection.hpp"
+#include "ring/replicated/shared_value.hpp"
+
+namespace anel {
+
+/// The keys of a ledger. The stream is made whenever it is found missing: the folders know what it had.
+class NatsValue final : public SharedValue {
+public:
+    NatsValue(std::shared_ptr<NatsConnection> connection, const EngineAddress& address, LedgerId ledger);
+
+    [[nodiscard]] Result<Seen> read() override;
+    [[nodiscard]] Result<bool> replace(std::uint64_t position, const std::string& text) override;
+    [[nodiscard]] std::size_t bytes_max() override;
+
+private:
+    /// @param answer  one that says no, or none
+    [[nodiscard]] tl::unexpected<Error> failed(const std::optional<JetStreamAnswer>& answer) const;
+
+    std::shared_ptr<NatsConnection> connection_;
+    std::string stream_;
+    std::string subjects_;  ///< of the stream: another ledger may have had its name before
+    std::string subject_;
+    std::uint64_t replicas_;
+};
+
+}  // namespace anel
