@@ -35,7 +35,8 @@ enum class Farewell {
 ///
 /// It connects to one node at a time, says hello, and pushes in batches. Messages that are not acked are sent again.
 /// When the node is silent, gone, or cannot serve it, the client goes to the next one. It retries for ever; use the
-/// deadline of flush() or close() to give up. The ledger has the messages in the order of their pushes.
+/// deadline of flush() or close() to give up. The ledger has the messages in the order of their pushes. The client stays
+/// with the ring of the first node that answers, and passes over nodes of any other.
 class Client {
 public:
     /// Starts a client. The error says what is wrong with the options or the outbox file, or that the process has run
@@ -76,7 +77,8 @@ public:
     [[nodiscard]] bool flush(std::chrono::milliseconds deadline);
     /// Flushes, says `bye` if `farewell` asks for it, and ends the thread. Messages that are left are treated as in the
     /// destructor. When the thread has ended, another client may use the outbox file.
-    /// @return whether each message was Durable or Refused before the deadline (and the bye is durable).
+    /// @return whether each message was Durable or Refused before the deadline (and the bye is durable), and no
+    /// message was Lost.
     bool close(std::chrono::milliseconds deadline, Farewell farewell = Farewell::keep);
 
     /// The client id of the options or of the outbox file, or the generated one.

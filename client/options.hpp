@@ -46,6 +46,13 @@ struct Options {
     /// Called on the client's own thread with each run of messages whose outcome is known. This is the cheap way to
     /// follow many messages.
     std::function<void(const Settled&)> on_settled{};
+    /// Called once on the client's own thread if the ring has lost messages that it had acked to this client or to its
+    /// outbox file. Messages in flight are Unknown then, and later ones are sent as usual. Without this function the
+    /// client prints a line on standard error.
+    std::function<void(const Lost&)> on_lost{};
+    /// An outbox file stays with its ring, and passes over nodes of any other. This makes it forget that ring, and
+    /// continue in the first one that answers. Set it only for the one start at which the ring is meant to change.
+    bool new_ring = false;
 };
 
 /// Checks the options as far as that is possible without a node.

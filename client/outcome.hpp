@@ -40,6 +40,15 @@ struct Unknown {
 /// The outcome of a message. It is reported exactly once.
 using Outcome = std::variant<Durable, Refused, Unknown>;
 
+/// Messages that were acked to this client are no longer in the ledger, because a backup or a snapshot was restored.
+/// Their sequences will be given to other messages.
+struct Lost {
+    std::optional<Sequence> first;  ///< messages below this sequence are still there; none: the ring cannot tell
+    Sequence last;                  ///< of the last message that was acked, which is gone
+    std::string text;               ///< one line for people
+    friend bool operator==(const Lost&, const Lost&) = default;
+};
+
 /// The number of a message in one Client object, in the order of its pushes, from 1. It is not the client sequence of
 /// the protocol, which is known only after a node has reported the state of the session.
 using Ordinal = Strong<struct OrdinalTag>;

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <csignal>
+#include <cstdio>
 #include <system_error>
 
 #include "client/clock.hpp"
@@ -359,7 +360,7 @@ void Client::Shell::perform(const Action& action) {
             [&](const KeepSession& session) {
                 keep([&](OutboxFile& outbox) {
                     ++written_;
-                    return outbox.begin_session(session.instance, session.birth, session.acked);
+                    return outbox.begin_session(session.instance, session.birth, session.acked, session.place);
                 });
                 sync_outbox();
                 end_if_outbox_failed();
@@ -372,10 +373,13 @@ void Client::Shell::perform(const Action& action) {
                 sync_outbox();
                 end_if_outbox_failed();
             },
-            [&](const ForgetKept& forget) { keep([&](OutboxFile& outbox) { return outbox.forget(forget.last); }); },
+            [&](const ForgetKept& forget) {
+                keep([&](OutboxFile& outbox) { return outbox.forget(forget.last, forget.place); });
+            },
             [&](const ReplaceKept&) { keep([&](OutboxFile& outbox) { return outbox.replace(session_.outbox()); }); },
             [&](const SetAside& aside) { keep([&](OutboxFile& outbox) { return outbox.set_aside(aside.payloads); }); },
             [&](const Settled& run) { settled(run); },
+            [&](const Lost& lost) { deliver_loss(lost); },
             [&](const Ended& end) {
                 if (outbox_ && end.why.empty()) outbox_->remove();
                 const std::lock_guard lock{mutex_};
@@ -462,6 +466,17 @@ void Client::Shell::settled(const Settled& run) {
     ANEL_ASSERT(undelivered_ > 0);
     --undelivered_;
     changed_.notify_all();
+}
+
+void Client::Shell::deliver_loss(const Lost& lost) {
+    {
+        const std::lock_guard lock{mutex_};
+        any_unknown_ = true;
+    }
+    const auto begun = now();
+    if (options_.on_lost) options_.on_lost(lost);
+    else std::fputs(fmt::format("anel: client '{}': {}\n", options_.client_id, lost.text).c_str(), stderr);
+    in_callbacks_ += now() - begun;
 }
 
 void Client::Shell::deliver(const Settled& run) {

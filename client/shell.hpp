@@ -64,6 +64,7 @@ private:
     void connect();
     void settled(const Settled& run);
     void deliver(const Settled& run);
+    void deliver_loss(const Lost& lost);
     tl::expected<Taken, Refused> add(Timestamp timestamp, std::span<const std::string_view> payloads);
     template <class Write>
     void keep(Write write);
@@ -105,7 +106,7 @@ private:
     bool stopping_ = false;
     bool ended_ = false;
     bool bye_durable_ = false;
-    bool any_unknown_ = false;                ///< the outcome of some message was Unknown
+    bool any_unknown_ = false;                ///< the outcome of some message was Unknown, or it was Lost
     std::atomic<std::thread::id> thread_id_;  ///< set while it runs; close() changes `thread_` itself
     std::once_flag joined_;
     std::thread thread_;

@@ -13,6 +13,7 @@ namespace anel {
 namespace {
 
 constexpr auto protocol = client_protocol_version;
+constexpr std::uint32_t hello_fields_max = 5;  ///< the last one is the cursor
 
 struct RejectName {
     RejectCode code;
@@ -25,6 +26,8 @@ constexpr std::array reject_names{
     RejectName{RejectCode::conflict, "conflict", true},
     RejectName{RejectCode::session_retired, "session_retired", true},
     RejectName{RejectCode::wrong_name, "wrong_name", true},
+    RejectName{RejectCode::other_ledger, "other_ledger", true},
+    RejectName{RejectCode::other_history, "other_history", true},
     RejectName{RejectCode::gap, "gap", false},
     RejectName{RejectCode::hello_first, "hello_first", false},
     RejectName{RejectCode::no_ring, "no_ring", false},
@@ -82,17 +85,23 @@ private:
     }
 
     Result<ClientRequest> read_hello(std::uint32_t fields) {
-        if (fields != 3 && fields != 4) {
-            return bad(
-                fmt::format("hello has 3 or 4 fields: client id, instance, sent, birth; this one has {}", fields));
+        if (fields < 3 || fields > hello_fields_max) {
+            return bad(fmt::format("hello has 3 to 5 fields: client id, instance, sent, birth, cursor; this one has {}",
+                                   fields));
         }
         ANEL_TRY(read_sender());
         const auto sent = reader_.number();
         if (!sent) return reader_.wrong("sent", "a whole number, 0 or more");
-        const auto birth = fields == 4 ? reader_.number() : std::uint64_t{0};
+        const auto birth = fields > 3 ? reader_.number() : std::uint64_t{0};
         if (!birth) return reader_.wrong("the birth", "a whole number, 0 or more");
+        std::optional<Cursor> place{std::in_place};
+        if (fields == hello_fields_max) {
+            const auto text = reader_.text();
+            place = text ? parse_cursor(*text) : std::nullopt;
+            if (!place || place->ledger == LedgerId{}) return bad("the cursor must be a string ledger:sequence:hash");
+        }
         if (!reader_.done()) return trailing();
-        return HelloRequest{std::string{client_id_}, instance_, ClientSequence{*sent}, Round{*birth}};
+        return HelloRequest{std::string{client_id_}, instance_, ClientSequence{*sent}, Round{*birth}, *place};
     }
 
     Result<ClientRequest> read_bye(std::uint32_t fields) {
@@ -193,6 +202,9 @@ public:
         if (numbers % 2 != 0 || !runs_fit(reply.runs, reply.last)) {
             return failure(ErrorCode::malformed, "the node sent an 'ack' whose runs cannot be read");
         }
+        const auto hash = parse_hash(reader_.text().value_or("none"));
+        if (!hash) return failure(ErrorCode::malformed, "the node sent an 'ack' whose hash cannot be read");
+        reply.hash = *hash;
         return finish(std::move(reply));
     }
     Result<std::optional<ClientReply>> reject() {
@@ -270,8 +282,17 @@ std::optional<ClientRequest> decode_taken(BytesView frame) {
     return std::move(*read);
 }
 
+std::optional<HelloRequest> decode_hello_with_place(BytesView frame) {
+    // No other request has as many fields.
+    if (is_plain_text(frame) || MsgpackReader{frame}.array() != 2 + hello_fields_max) return std::nullopt;
+    auto request = decode_taken(frame);
+    if (!request || !std::holds_alternative<HelloRequest>(*request)) return std::nullopt;
+    return std::get<HelloRequest>(std::move(*request));
+}
+
 Bytes encode(const HelloRequest& request) {
-    const auto& [client_id, instance, sent, birth] = request;
+    const auto& [client_id, instance, sent, birth, place] = request;
+    if (place.ledger != LedgerId{}) return message(protocol, "hello", client_id, instance, sent, birth, to_text(place));
     return birth.value != 0 ? message(protocol, "hello", client_id, instance, sent, birth)
                             : message(protocol, "hello", client_id, instance, sent);
 }
@@ -329,7 +350,9 @@ Bytes encode(const ClientReply& reply) {
                 return message(protocol, "welcome", client_id, last, node, terms);
             },
             [](const Ack& ack) {
-                return message(protocol, "ack", ack.client_id, ack.last, ack.sequence, ack.round, ack.runs);
+                // The hash is text, because not every language has numbers of 64 bits.
+                return message(protocol, "ack", ack.client_id, ack.last, ack.sequence, ack.round, ack.runs,
+                               hash_text(ack.hash));
             },
             [](const Busy& busy) { return message(protocol, "busy", busy.client_id, busy.first, busy.retry_after_ms); },
             [](const Reject& reject) {
@@ -356,7 +379,7 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     }
     ReplyReader fields{reader};
     const auto is = [&](std::string_view name, std::uint32_t count) { return *kind == name && *elements == count + 2; };
-    if (is("ack", 5)) return fields.ack();
+    if (is("ack", 6)) return fields.ack();
     if (is("welcome", 4)) return fields.welcome();
     if (is("busy", 3)) return fields.read(&Busy::client_id, &Busy::first, &Busy::retry_after_ms);
     if (is("reject", 4)) return fields.reject();

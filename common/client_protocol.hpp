@@ -13,6 +13,7 @@
 #include "common/ids.hpp"
 #include "common/limits.hpp"
 #include "common/msgpack/field_reader.hpp"
+#include "common/reading/cursor.hpp"
 #include "common/result.hpp"
 #include "common/sequence_runs.hpp"
 
@@ -27,6 +28,7 @@ struct HelloRequest {
     Instance instance;
     ClientSequence sent;  ///< the highest client sequence that this instance ever pushed, or 0
     Round birth{};        ///< of the session to continue, as its welcome said; 0 if any session will do
+    Cursor place{};       ///< after the last message that was acked to this client; without a ledger it shows none
     friend bool operator==(const HelloRequest&, const HelloRequest&) = default;
 };
 
@@ -100,6 +102,9 @@ struct BadRequest {
 /// here; MessageReader::try_next() does that.
 [[nodiscard]] std::optional<ClientRequest> decode_taken(BytesView frame);
 
+/// The request, if it is a hello that shows a place. For any other frame this reads only the first bytes.
+[[nodiscard]] std::optional<HelloRequest> decode_hello_with_place(BytesView frame);
+
 [[nodiscard]] Bytes encode(const HelloRequest& request);
 [[nodiscard]] Bytes encode(const ByeRequest& request);
 [[nodiscard]] Bytes encode(const StatusRequest& request);
@@ -130,7 +135,9 @@ enum class RejectCode {
     malformed,
     conflict,
     session_retired,
-    wrong_name,  ///< the client's key does not allow this client id
+    wrong_name,     ///< the client's key does not allow this client id
+    other_ledger,   ///< the place that the hello shows is in the ledger of another ring
+    other_history,  ///< this ledger does not contain that place: an older state was restored
     // try again, or another node
     gap,
     hello_first,
@@ -159,7 +166,8 @@ struct Ack {
     ClientSequence last;
     Sequence sequence;  ///< ledger sequence of `last`
     Round round;
-    SequenceRuns runs{};  ///< of the last messages up to `last`; none if the node knows only the sequence of `last`
+    SequenceRuns runs{};     ///< of the last messages up to `last`; none if the node knows only the sequence of `last`
+    std::uint64_t hash = 0;  ///< of `round`. With the ledger and `sequence` it is the cursor after `last`
     friend bool operator==(const Ack&, const Ack&) = default;
 };
 struct Busy {
@@ -170,7 +178,7 @@ struct Busy {
 };
 struct Reject {
     std::string client_id;
-    ClientSequence sequence;
+    ClientSequence sequence;  ///< with `other_history` a ledger sequence: the first that is gone, if that is known
     RejectCode code = RejectCode::malformed;
     std::string text;
     friend bool operator==(const Reject&, const Reject&) = default;

@@ -270,6 +270,10 @@ Result<Ending> run(Settings settings) {
     const auto history = ANEL_TRY(ledger->read(Round{}));
     until_loop.reset();
     slow.reset();
+    std::optional<LedgerThread> ledger_thread;
+    if (settings.node.remote_ledger) ledger_thread.emplace(*ledger, answers);
+    CursorsAhead::AskLog ask_log;
+    if (ledger_thread) ask_log = [&](auto found) { ledger_thread->ask(FindLastRound{std::move(found)}); };
     std::unique_ptr<OutputFeed> output_feed;
     if (settings.feed_port != 0) {
         output_feed = ANEL_TRY(OutputFeed::start(
@@ -279,6 +283,7 @@ Result<Ending> run(Settings settings) {
              .now = steady_now,
              .connections = settings.connections / readers_part,
              .bytes_under_way = std::min<std::size_t>(limits::feed_bytes_under_way_max, settings.unread_bytes / 2),
+             .ask_log = ask_log,
              .keys = read_keys(),
              .figures = feed_figures,
              .guard = transport->guard(),
@@ -294,16 +299,16 @@ Result<Ending> run(Settings settings) {
     const auto at = transport->registration();
     spdlog::info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", ANEL_VERSION,
                  process.incarnation.value, at.clients, at.nodes, settings.data, history.tip.round.value);
-    std::optional<LedgerThread> ledger_thread;
-    if (settings.node.remote_ledger) ledger_thread.emplace(*ledger, answers);
     std::optional<Lookout> lookout;
     if (ask_copies) lookout.emplace(Lookout::Parts{self, ask_copies, report_requests, context, key, outlook});
+    PlaceChecks places{settings.data, ledger->id(), ledger_thread ? &*ledger_thread : nullptr};
     const auto tell_feed = [&](const ClientKeys& keys) {
         if (output_feed) output_feed->clients_are(keys);
     };
     Daemon daemon{{.node = node,
                    .ledger = *ledger,
                    .ledger_thread = ledger_thread ? &*ledger_thread : nullptr,
+                   .places = places,
                    .nodes = *nodes,
                    .transport = *transport,
                    .keys_descriptor = follower ? follower->descriptor() : clients.descriptor(),

@@ -44,6 +44,7 @@ struct SendOptions {
     std::size_t first_node = 0;
     std::string outbox;
     double retry_for_s = 30;
+    bool new_ring = false;
     bool split_at_nul = false;
     bool sequences = false;
     bool json = false;
@@ -215,6 +216,15 @@ nlohmann::json failed_as_json(const std::vector<Failed>& list) {
     return out;
 }
 
+nlohmann::json lost_as_json(const std::vector<client::Lost>& list) {
+    auto out = nlohmann::json::array();
+    for (const auto& one : list) {
+        const auto first = one.first ? nlohmann::json(one.first->value) : nlohmann::json();
+        out.push_back({{"first_sequence", first}, {"last_sequence", one.last.value}, {"why", one.text}});
+    }
+    return out;
+}
+
 void print_list(const char* what, const std::vector<Failed>& list) {
     for (std::size_t index = 0; index < std::min(list.size(), listed_max); ++index) {
         const auto& one = list[index];
@@ -244,6 +254,13 @@ void print_advice(const SendOptions& options, const Client& client, const Tally:
     advise(any_begins_with("session_retired"),
            fmt::format("the ring has forgotten client id '{}', which was idle for too long. Send again",
                        client.client_id()));
+    advise(any_begins_with("other_ledger"),
+           options.outbox.empty()
+               ? "check --nodes, and that your ring runs: anel status"
+               : fmt::format("check --nodes, and that your ring runs. If the outbox is meant to continue in the other "
+                             "ring, run once: anel send --outbox {} --new-ring --nodes {}",
+                             options.outbox, options.nodes));
+    advise(!result.lost.empty(), "anel read shows which messages the ring still has; send the others again");
     advise(any_begins_with("too_many_sessions"), "wait, or raise ANEL_SESSIONS on all nodes");
     advise(any_begins_with("no_ring") || any_begins_with("shutting_down"),
            "anel status and anel doctor show why the nodes cannot form a ring");
@@ -273,6 +290,7 @@ int report(const SendOptions& options, const Client& client, const Tally::Result
                                      {"refused", failed_as_json(result.refused)},
                                      {"unknown", failed_as_json(result.unknown)},
                                      {"kept", failed_as_json(result.kept)},
+                                     {"lost", lost_as_json(result.lost)},
                                      {"seconds", seconds}};
         print_json_line(summary);
     } else {
@@ -286,7 +304,7 @@ int report(const SendOptions& options, const Client& client, const Tally::Result
         print_list("kept", result.kept);
         print_advice(options, client, result);
     }
-    if (!result.unknown.empty() || !result.kept.empty()) return exit_unknown;
+    if (!result.unknown.empty() || !result.kept.empty() || !result.lost.empty()) return exit_unknown;
     return result.refused.empty() ? exit_success : exit_refused;
 }
 
@@ -311,6 +329,7 @@ int run(const SendOptions& options) {
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     wanted.when_full = client::WhenFull::refuse;
     if (!options.outbox.empty()) wanted.outbox_file = options.outbox;
+    wanted.new_ring = options.new_ring;
     std::unique_ptr<Tally> tally;
     std::unique_ptr<SequenceLines> lines;
     std::mutex starting;  // outcomes wait until the tally has been made
@@ -319,6 +338,12 @@ int run(const SendOptions& options) {
         const std::lock_guard wait{starting};
         tally->settled(settled);
         if (lines) lines->settled(settled);
+    };
+    wanted.on_lost = [&](const client::Lost& lost) {
+        const std::lock_guard wait{starting};
+        tally->lost(lost);
+        // At once, because the input may never end.
+        std::fputs(fmt::format("lost: {}\n", lost.text).c_str(), stderr);
     };
     catch_signals();
     const auto begun = steady_clock::now();
@@ -361,6 +386,8 @@ Command send_command() {
                 "Keep each message in this file until it is acked; the next run sends what is left, exactly once "
                 "unless the machine crashed or lost power",
                 "FILE");
+    command.add("--new-ring", &options->new_ring, "Let the outbox forget its ring, and continue in another one").needs =
+        "--outbox";
     command.add("--retry-for", &options->retry_for_s, "Give up after waiting this long for an ack", "SECONDS")
         .show_default = true;
     command.add("--json", &options->json, "Print the summary as one JSON object");
@@ -372,7 +399,8 @@ Command send_command() {
         .excludes = {"--json", "--quiet"};
     command.footer =
         "Exit code: 0 all durable, 1 some were refused, or the input was not read to its end (as after Ctrl-C),\n"
-        "2 usage, 3 some have an unknown outcome or are kept in the outbox (they are listed).\n\n"
+        "2 usage, 3 some have an unknown outcome or are kept in the outbox (they are listed), or the ring has lost\n"
+        "messages that it had acked, because a backup or a snapshot was restored.\n\n"
         "Examples:\n  anel send \"hello, ring\"\n"
         "  n=$(anel send --sequences hello)\n"
         "  find . -print0 | anel send -z -\n"

@@ -37,6 +37,7 @@ public:
         std::vector<Failed> refused;
         std::vector<Failed> unknown;
         std::vector<Failed> kept;  ///< the outbox keeps them for the next run
+        std::vector<client::Lost> lost;
     };
 
     explicit Tally(std::uint64_t restored) : texts_(restored, "(from the outbox)") { result_.restored = restored; }
@@ -54,6 +55,10 @@ public:
     void not_taken(std::string_view text, const Refused& refused) {
         const std::lock_guard lock{mutex_};
         result_.refused.push_back({0, std::string{text}, reason_of(refused)});
+    }
+    void lost(const client::Lost& messages) {
+        const std::lock_guard lock{mutex_};
+        result_.lost.push_back(messages);
     }
     void settled(const Settled& run) {
         const std::lock_guard lock{mutex_};

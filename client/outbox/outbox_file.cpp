@@ -65,6 +65,12 @@ std::string record_of(char kind, std::uint64_t number, std::string_view text = {
     return record;
 }
 
+std::string place_record(const Cursor& place) {
+    if (place.ledger == LedgerId{}) return {};
+    const std::array<std::uint64_t, 2> rest{place.ledger.value, place.hash};
+    return record_of(kind_place, place.sequence.value, {reinterpret_cast<const char*>(rest.data()), sizeof rest});
+}
+
 /// The birth comes last: if that record is torn, the messages have no numbers.
 std::string session_records(std::string_view client_id, Instance instance, Round birth, ClientSequence acked) {
     return record_of(kind_identity, instance.value, client_id) + record_of(kind_acked, acked.value) +
@@ -181,6 +187,10 @@ bool OutboxFile::read_record(const OutboxRecord& record) {
             numbered_ = true;
             return true;
         case kind_message: kept_.messages.push_back({static_cast<Timestamp>(number), std::string{text}}); return true;
+        case kind_place:
+            if (text.size() != 2 * sizeof number) return false;
+            kept_.place = {{number_of(text)}, {number}, number_of(text.substr(sizeof number))};
+            return true;
         case kind_pushed:
             if (!numbered_ || number < kept_.acked.value) return false;
             kept_.sent = number - kept_.acked.value;
@@ -221,12 +231,15 @@ Result<void> OutboxFile::add(Timestamp timestamp, std::span<const std::string_vi
     return append(added_);
 }
 
-Result<void> OutboxFile::begin_session(Instance instance, Round birth, ClientSequence acked) {
-    return append(session_records(client_id_, instance, birth, acked));
+Result<void> OutboxFile::begin_session(Instance instance, Round birth, ClientSequence acked, const Cursor& place) {
+    return append(session_records(client_id_, instance, birth, acked) + place_record(place));
 }
 
 Result<void> OutboxFile::note_pushed(ClientSequence last) { return append(record_of(kind_pushed, last.value)); }
-Result<void> OutboxFile::forget(ClientSequence last) { return append(record_of(kind_acked, last.value)); }
+Result<void> OutboxFile::forget(ClientSequence last, const Cursor& place) {
+    // The place comes first: a message must not be forgotten while nothing would show its loss.
+    return append(place_record(place) + record_of(kind_acked, last.value));
+}
 Result<void> OutboxFile::take_numbers_back() { return append(record_of(kind_identity, 0, client_id_)); }
 
 bool OutboxFile::is_bloated(std::size_t messages, std::size_t bytes) const {
@@ -235,7 +248,8 @@ bool OutboxFile::is_bloated(std::size_t messages, std::size_t bytes) const {
 
 Result<void> OutboxFile::replace(const KeptOutbox& outbox) {
     failed_at_bytes_ = file_bytes_;
-    auto records = session_records(client_id_, outbox.instance, outbox.birth, outbox.acked);
+    auto records =
+        session_records(client_id_, outbox.instance, outbox.birth, outbox.acked) + place_record(outbox.place);
     for (const auto& [timestamp, payload] : outbox.messages) {
         put_record(records, kind_message, static_cast<std::uint64_t>(timestamp), payload);
     }

@@ -37,11 +37,13 @@ public:
     [[nodiscard]] Result<void> add(Timestamp timestamp, std::span<const std::string_view> payloads);
     /// The messages, including later ones, get the client sequences that follow `acked` in this session. None of them
     /// was pushed yet.
-    [[nodiscard]] Result<void> begin_session(Instance instance, Round birth, ClientSequence acked);
+    [[nodiscard]] Result<void> begin_session(Instance instance, Round birth, ClientSequence acked,
+                                             const Cursor& place = {});
     /// Client sequences up to here may have been pushed from now on.
     [[nodiscard]] Result<void> note_pushed(ClientSequence last);
     /// The outcome of the messages up to here is known.
-    [[nodiscard]] Result<void> forget(ClientSequence last);
+    /// @param place  after the last message that was acked; without a ledger, the file keeps the one that it has
+    [[nodiscard]] Result<void> forget(ClientSequence last, const Cursor& place = {});
     /// The messages have no client sequences any more.
     [[nodiscard]] Result<void> take_numbers_back();
     /// When this returns, all that was written before is on the disk.

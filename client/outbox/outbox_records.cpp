@@ -37,6 +37,7 @@ bool may_begin_record(std::string_view bytes) {
     const auto payload = bytes.substr(head_bytes);
     switch (payload.front()) {
         case kind_message:
+        case kind_place:
         case kind_identity: return get<std::uint32_t>(bytes) > sizeof(std::uint64_t);
         case kind_acked:
         case kind_pushed:

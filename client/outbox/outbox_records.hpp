@@ -17,6 +17,8 @@ inline constexpr char kind_acked = 'A';  ///< client sequence (8 bytes): the out
 inline constexpr char kind_birth = 'W';
 inline constexpr char kind_message = 'M';  ///< timestamp (8 bytes), payload
 inline constexpr char kind_pushed = 'P';   ///< client sequence (8 bytes): messages up to here may have been pushed
+/// Ledger sequence (8 bytes), ledger (8), hash (8): the cursor after the last message that was acked.
+inline constexpr char kind_place = 'C';
 
 /// The size of a record without its text: length, checksum, kind and number.
 inline constexpr std::size_t bare_record_bytes = 4 + 8 + 1 + 8;

@@ -44,6 +44,8 @@ Session::Session(Options options, std::function<Instance()> fresh_instance, cons
     ANEL_ASSERT(options_.batch_messages <= limits::batch_messages_max);
     ANEL_ASSERT(kept.sent <= kept.messages.size());
     node_limits_.message_bytes = options_.message_bytes;  // until a welcome reports the limit of the node
+    if (!options_.new_ring) place_ = kept.place;
+    ledger_ = place_.ledger;
     std::size_t taken = 0;
     for (const auto& [timestamp, payload] : kept.messages) {
         add(timestamp, payload);
@@ -146,7 +148,8 @@ void Session::settle_acked(ClientSequence last, const Ack& ack, Actions& actions
         outbox_.pop_front();
     }
     acked_ = last;
-    actions.emplace_back(ForgetKept{acked_});
+    place_ = {ledger_, ack.sequence, ack.hash};
+    actions.emplace_back(ForgetKept{acked_, place_});
 }
 
 /// The index of the batch that has this client sequence.
@@ -235,7 +238,7 @@ void Session::settle_unknown(const std::string& why, Actions& actions) {
     for (; has_numbered(); outbox_.pop_front()) settle(outbox_.front(), Unknown{why}, actions);
     send_next_from(0);
     acked_ = assigned_;
-    actions.emplace_back(ForgetKept{acked_});
+    actions.emplace_back(ForgetKept{acked_, place_});
 }
 
 /// Ends the session, and settles all messages that are left.
@@ -275,7 +278,7 @@ std::string Session::trouble() const { return last_refusal_ ? text_of(*last_refu
 
 KeptOutbox Session::outbox() const {
     ANEL_ASSERT(state_ != LinkState::ended);
-    KeptOutbox kept{.instance = instance_, .birth = birth_, .acked = acked_};
+    KeptOutbox kept{.instance = instance_, .birth = birth_, .acked = acked_, .place = place_};
     const auto add = [&](Timestamp timestamp, std::string_view payload) {
         kept.messages.push_back({timestamp, std::string{payload}});
     };

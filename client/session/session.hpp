@@ -32,6 +32,7 @@ struct KeptOutbox {
     Instance instance{};  ///< the one under which they were pushed
     Round birth{};        ///< of that session; 0 if unknown
     ClientSequence acked{};
+    Cursor place{};  ///< after the last message that was acked, under any instance
 };
 
 // --- inputs --------------------------------------------------------------------------------------
@@ -67,6 +68,7 @@ struct KeepSession {
     Instance instance;
     Round birth;
     ClientSequence acked;
+    Cursor place{};
 };
 /// Tells the outbox, before a batch goes out for the first time: client sequences up to here may have been pushed.
 struct KeepSent {
@@ -75,6 +77,7 @@ struct KeepSent {
 /// The outcome of all messages up to here is known: forget them.
 struct ForgetKept {
     ClientSequence last;
+    Cursor place{};
 };
 /// A message in the middle was refused. What the outbox keeps is replaced by Session::outbox().
 struct ReplaceKept {};
@@ -87,7 +90,7 @@ struct Ended {
     std::string why;
 };
 using Action = std::variant<OpenLink, CloseLink, SendFrame, KeepUnsent, KeepSession, KeepSent, ForgetKept, ReplaceKept,
-                            SetAside, Settled, Ended>;
+                            SetAside, Settled, Lost, Ended>;
 using Actions = std::vector<Action>;
 
 /// The state of the link to the current node.
@@ -116,6 +119,7 @@ enum class Numbering {
 ///    outbox.
 /// 3. A process gives no client sequences under an instance that an earlier process used.
 /// 4. The outcome of each message is reported exactly once.
+/// 5. Nothing is pushed to a ledger that does not contain `place_`, unless the user was told what is lost.
 ///
 /// For example, a program that pushed up to 9 as instance A crashes when 7 is acked, and is started again with its
 /// outbox. The session says hello as A, sends 8 and 9 once more, and waits for their acks. They are written once,
@@ -236,6 +240,7 @@ private:
     void learn_nodes(const std::vector<std::string>& living);
     void lose_session(const Reject& reject, Instant now, Actions& actions);
     void leave_session(const Refused& refusal, Instant now, Actions& actions);
+    void lose_history(const Lost& lost, Instant now, Actions& actions);
     void renew_instance(Instant now, Actions& actions);
     void leave_node(const Refused& refusal, Instant now, Actions& actions);
     void on_refused_batch(const Reject& reject, Instant now, Actions& actions);
@@ -248,7 +253,10 @@ private:
     LinkState state_ = LinkState::waiting;
     std::vector<std::string> nodes_;  ///< configured and learned nodes, in the order in which they are tried
     std::size_t node_ = 0;            ///< index in `nodes_`
-    LedgerId ledger_{};               ///< the ledger of the last node; 0 until a node has reported it
+    LedgerId ledger_{};               ///< the ledger of the last node of this ring; 0 until one is known
+    Cursor place_;                    ///< after the last message that was acked; each hello shows it
+    /// What failures_in_row_ was when a node first said that it lacks `place_`. A welcome resets it.
+    std::optional<std::size_t> lost_at_;
     /// How many links in a row have failed. An ack resets it, and so does a welcome while no message is waiting.
     std::size_t failures_in_row_ = 0;
     std::size_t hellos_in_row_ = 0;   ///< hellos on this link since the last ack

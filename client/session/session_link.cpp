@@ -125,7 +125,7 @@ void Session::greet(Instant now, Actions& actions) {
     state_ = LinkState::greeting;
     ++hellos_in_row_;
     expect_answer(now);
-    const HelloRequest hello{options_.client_id, instance_, sent_, birth_to_name()};
+    const HelloRequest hello{options_.client_id, instance_, sent_, birth_to_name(), place_};
     actions.emplace_back(SendFrame{Blob::of(encode(hello))});
 }
 

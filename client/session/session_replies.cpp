@@ -50,20 +50,20 @@ void Session::learn_nodes(const std::vector<std::string>& living) {
     if (node_ == nodes_.size()) nodes_.push_back(present);
 }
 
-/// A learned address may lead to the node of another ring. For example, the client reaches its node through a tunnel,
-/// and that node calls itself 127.0.0.1:5000. On the client's machine that is a ring of its own. What the client sends
-/// must not go there.
+/// Any address may lead to the node of another ring, and what the client sends must not go there. For example, a node
+/// of ours has stopped, and a stranger has taken its port. Or the client reaches its node through a tunnel, and that
+/// node calls itself 127.0.0.1:5000, which on the client's machine is a ring of its own.
 void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
-    const auto& named = options_.nodes;
-    const bool is_named = std::find(named.begin(), named.end(), node()) != named.end();
-    if (is_named || ring.ledger == ledger_) {
-        ledger_ = ring.ledger;
-        learn_nodes(ring.nodes);
+    if (place_.ledger == LedgerId{}) place_.ledger = ring.ledger;
+    if (!are_related(ring.ledger, place_.ledger)) {
+        leave_node({std::string{name_of(RejectCode::other_ledger)},
+                    fmt::format("{} is a node of another ring: it has ledger {:016x}, and this client {:016x}", node(),
+                                ring.ledger.value, place_.ledger.value)},
+                   now, actions);
         return;
     }
-    nodes_ = named;
-    node_ = named.size() - 1;  // the next one is the first
-    fail_over("a learned address leads to another ring", now, actions);
+    ledger_ = ring.ledger;
+    learn_nodes(ring.nodes);
 }
 
 void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
@@ -77,19 +77,23 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         return;
     }
     birth_ = welcome.birth;
+    place_.ledger = ledger_;  // it may be a descendant, which contains the place too
     if (sent_.value == 0) {
         // The session is new, or was taken over from another instance. Our numbers follow those that it has.
         acked_ = welcome.last;
         assigned_ = welcome.last;
-        actions.emplace_back(KeepSession{instance_, birth_, acked_});
+        actions.emplace_back(KeepSession{instance_, birth_, acked_, place_});
     } else if (welcome.last > assigned_ && numbering_ != Numbering::inherited) {
         leave_session({"conflict", "another process pushes under this client id and instance"}, now, actions);
         return;
     } else if (welcome.last < acked_) {
-        fail_over(fmt::format("the node has messages up to {}, but {} was acked", welcome.last.value, acked_.value),
-                  now, actions);
+        // The node could not check the place, because its index is damaged there.
+        const auto text = fmt::format("the last {} messages that were acked to this client are no longer in the ledger",
+                                      acked_.value - welcome.last.value);
+        lose_history({std::nullopt, place_.sequence, text}, now, actions);
         return;
     }
+    lost_at_.reset();
     // A welcome is not an ack: what it calls written need not be durable yet. So the last message that is written is
     // sent again, in a batch of its own. Its ack covers all before it.
     //
@@ -184,6 +188,24 @@ void Session::leave_session(const Refused& refusal, Instant now, Actions& action
     end(text, refusal, actions);
 }
 
+/// This node lacks messages that were acked. It may be an old copy beside the true ring, so every other node is asked
+/// first. Then the user is told, and the client continues as a new instance: no number of the old one is used again,
+/// so no new message can be taken for a repeat of a lost one.
+void Session::lose_history(const Lost& lost, Instant now, Actions& actions) {
+    const Refused refusal{std::string{name_of(RejectCode::other_history)}, lost.text};
+    if (!lost_at_) lost_at_ = failures_in_row_;
+    if (failures_in_row_ + 1 < *lost_at_ + nodes_.size()) {
+        leave_node(refusal, now, actions);
+        return;
+    }
+    actions.emplace_back(lost);  // before the outbox forgets the place, so that a crash cannot keep it secret
+    place_ = {.ledger = ledger_};
+    lost_at_.reset();
+    last_refusal_.reset();
+    settle_unknown(text_of(refusal), actions);
+    renew_instance(now, actions);
+}
+
 /// Continues as a new instance, with the messages that have no numbers. It opens a new link, so that no late answer to
 /// the old instance can be mistaken for an answer to the new one.
 void Session::renew_instance(Instant now, Actions& actions) {
@@ -210,6 +232,12 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
             return;
         case RejectCode::conflict: lose_session(reject, now, actions); return;
         case RejectCode::wrong_name: end(text_of(refusal_of(reject)), refusal_of(reject), actions); return;
+        case RejectCode::other_history: {
+            const auto first =
+                reject.sequence.value == 0 ? std::nullopt : std::optional{Sequence{reject.sequence.value}};
+            lose_history({first, place_.sequence, reject.text}, now, actions);
+            return;
+        }
         case RejectCode::gap:
         case RejectCode::hello_first:
             // With a sequence, this answers a batch sent before the hello, and the answer to the hello is still to
@@ -219,6 +247,7 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
             else greet(now, actions);
             return;
         case RejectCode::busy:  // only for plain text; a push gets a Busy
+        case RejectCode::other_ledger:
         case RejectCode::no_ring:
         case RejectCode::too_many_sessions:
         case RejectCode::shutting_down:

@@ -9,27 +9,11 @@
 
 #include "common/format.hpp"
 #include "common/ids.hpp"
+#include "common/reading/cursor.hpp"
 #include "common/reading/round_text.hpp"
 #include "common/result.hpp"
 
 namespace anel {
-
-/// The place after a message, in one history of one ledger.
-///
-/// For example, a reader has read up to sequence 50. Then a snapshot that ends with 30 is restored, and clients write
-/// 31 to 60 anew. The ledger's name is the same, and so is the number 50. But its round has another hash now.
-struct Cursor {
-    LedgerId ledger{};       ///< 0: any
-    Sequence sequence{};     ///< of the last message before this place; 0: none
-    std::uint64_t hash = 0;  ///< of the round of that message, and by that of all earlier rounds; 0: any
-    friend bool operator==(const Cursor&, const Cursor&) = default;
-};
-/// 16 hexadecimal digits, or none for 0.
-[[nodiscard]] std::string hash_text(std::uint64_t hash);
-[[nodiscard]] std::optional<std::uint64_t> parse_hash(std::string_view text);
-/// `ledger:sequence:hash`. The sequence is decimal, and the others are as hash_text() writes them.
-[[nodiscard]] std::string to_text(const Cursor& cursor);
-[[nodiscard]] std::optional<Cursor> parse_cursor(std::string_view text);
 
 /// Which messages a reader looks for, other than by their sequences.
 struct Search {

@@ -107,7 +107,9 @@ struct CaughtUp {
     History history;
 };
 /// The round is decided, and output.txt has its text.
-struct RoundWritten {};
+struct RoundWritten {
+    std::uint64_t hash = 0;  ///< of its record
+};
 enum class DecideRefusal { fenced, disk_full };
 struct RoundRefused {
     DecideRefusal why = DecideRefusal::fenced;

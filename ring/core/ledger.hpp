@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "common/ids.hpp"
@@ -34,7 +35,15 @@ struct Session {
     Round round;               ///< the last round that changed it
     WallTime wall_us = 0;      ///< of that round; says how long the session was idle
     ClientSequence inherited;  ///< client sequences up to here belong to messages of earlier instances
-    friend bool operator==(const Session&, const Session&) = default;
+    /// Of the record of `round`. No record can contain its own hash, so note_hash() fills this in once the record is made,
+    /// and it does not count when sessions are compared.
+    std::uint64_t hash = 0;
+    friend bool operator==(const Session& one, const Session& other) {
+        const auto recorded = [](const Session& of) {
+            return std::tie(of.instance, of.birth, of.last, of.sequence, of.round, of.wall_us, of.inherited);
+        };
+        return recorded(one) == recorded(other);
+    }
 };
 
 /// How a round changed one session. Applying it twice is the same as applying it once.
@@ -44,6 +53,13 @@ struct SessionChange {
     SequenceRuns runs;  ///< the ledger sequences of its messages in the round, which end with `session->last`
     friend bool operator==(const SessionChange&, const SessionChange&) = default;
 };
+
+/// Tells the sessions that a round has changed the hash of its record. Their acks pass it on.
+inline void note_hash(std::vector<SessionChange>& changes, std::uint64_t hash) {
+    for (auto& change : changes) {
+        if (change.session) change.session->hash = hash;
+    }
+}
 
 /// A round as it is decided. The ledger adds its place in the output, checksums, and the hash of the record before.
 struct RoundRecord {
@@ -149,6 +165,8 @@ public:
     /// `fenced`: another node was first, or the round is decided and its text found no room after all. Then the next
     /// grant writes it.
     [[nodiscard]] virtual Result<void> commit(SegmentNumber segment, RoundRecord&& record) = 0;
+    /// The hash of the record of the last commit(), if that has succeeded; 0 if this ledger keeps no hashes.
+    [[nodiscard]] virtual std::uint64_t committed_hash() const { return 0; }
 
     /// Begins to make every round up to `round` durable. The owner of the ledger hears when that is done.
     /// @param is_idle  the caller has nothing else to do, so the ledger may do a short sync before it returns

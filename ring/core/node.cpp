@@ -222,8 +222,8 @@ private:
         membership_.ask_to_join();
         membership_.caught_up();
     }
-    void handle(const RoundWritten&) {
-        token_handler_.round_written();
+    void handle(const RoundWritten& written) {
+        token_handler_.round_written(written.hash);
         work_waits_ = clients_.has_work();
     }
     void handle(const RoundRefused& refused) { token_handler_.round_refused(refused.why); }

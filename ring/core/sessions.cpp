@@ -47,6 +47,7 @@ void SessionTable::end(Entry entry, const std::optional<Session>& heir) {
         entry.second.last = heir->inherited;
         entry.second.sequence = heir->sequence;
         entry.second.round = heir->round;
+        entry.second.hash = heir->hash;
     }
     ended_.push_back(std::move(entry));
 }

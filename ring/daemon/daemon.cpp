@@ -45,6 +45,7 @@ void Daemon::run_cycle() {
     parts_.transport.wait(time_until(until, steady_now()),
                           {{parts_.signals.descriptor(), &ready_.signals},
                            {parts_.answers.descriptor(), &ready_.answers},
+                           {parts_.places.verdicts().descriptor(), &ready_.places},
                            {parts_.report_requests.descriptor(), &ready_.report_requests},
                            {parts_.nodes.descriptor(), &ready_.nodes},
                            {parts_.keys_descriptor, &ready_.keys},
@@ -67,6 +68,7 @@ void Daemon::run_cycle() {
     for (auto& input : arrived_) {
         if (!is_from_stranger(input)) step(std::move(input));
     }
+    if (ready_.places) take_verdicts();
     take_clients();
     // Only now, because one of the inputs above may be what the time-out waited for.
     if (const auto wakeup = parts_.node.next_wakeup(); wakeup && *wakeup <= steady_now()) step(Ticked{});
@@ -148,13 +150,22 @@ void Daemon::take_clients() {
         bytes += arrived->frame.size();
         if (answer_question(*arrived)) continue;
         if (pause_) refuse_while_paused(*arrived);
-        else step(std::move(*arrived));
+        else if (!parts_.places.takes(*arrived)) step(std::move(*arrived));
     }
     // All clients that asked in this cycle get one text: writing it takes as long as accepting a batch of messages.
     if (status_asked_.empty()) return;
     const auto text = texts_.status(report());
     for (const auto& client : std::exchange(status_asked_, {})) {
         parts_.transport.perform(ReplyClient{client, StatusReply{text}});
+    }
+}
+
+void Daemon::take_verdicts() {
+    for (auto& verdict : parts_.places.verdicts().take()) {
+        auto* hello = std::get_if<ClientArrived>(&verdict);
+        if (hello == nullptr) parts_.transport.perform(std::get<ReplyClient>(verdict));
+        else if (pause_) refuse_while_paused(*hello);
+        else step(std::move(*hello));
     }
 }
 
@@ -187,6 +198,7 @@ Report Daemon::report() const {
     }
     if (!keys_trouble_.empty()) troubles.push_back("clients cannot be served here: " + keys_trouble_);
     return {std::move(node),
+            parts_.ledger.id(),
             observer_.counters(),
             observer_.histograms(),
             parts_.node.held_token().value_or(observer_.token()),

@@ -14,6 +14,7 @@
 #include "ring/core/token/placed_bids.hpp"
 #include "ring/daemon/ledger_calls.hpp"
 #include "ring/daemon/observer.hpp"
+#include "ring/daemon/place_checks.hpp"
 #include "ring/daemon/room.hpp"
 #include "ring/daemon/signals.hpp"
 #include "ring/transport/mailbox.hpp"
@@ -24,6 +25,7 @@ namespace anel {
 /// The state of a running node for people and other programs, taken between two steps.
 struct Report {
     NodeStatus node;
+    LedgerId ledger;
     RingCounters ring;
     RingHistograms histograms;
     TokenSeen token;
@@ -47,6 +49,7 @@ public:
         Node& node;
         Ledger& ledger;
         LedgerThread* ledger_thread;  ///< none: the ledger answers at once
+        PlaceChecks& places;
         NodeRegister& nodes;
         Transport& transport;
         int keys_descriptor;                    ///< readable when the keys of clients may have changed
@@ -74,6 +77,7 @@ private:
     struct Ready {
         bool signals = false;
         bool answers = false;
+        bool places = false;
         bool report_requests = false;
         bool nodes = false;
         bool keys = false;
@@ -82,6 +86,8 @@ private:
     /// One cycle of the loop: waits, takes inputs from the ledger, the ring and the clients, and then starts the sync.
     void run_cycle();
     void take_clients();
+    /// Gives the core the hellos whose places the ledger contains, and refuses the others.
+    void take_verdicts();
     /// Whether a message comes from anything but a living node of this folder.
     [[nodiscard]] bool is_from_stranger(const Input& input);
     void read_register();

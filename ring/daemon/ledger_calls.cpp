@@ -31,6 +31,11 @@ LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
                               ledger_.sync(sync.segment, sync.round, sync.is_idle);
                               return std::nullopt;
                           },
+                          [&](FindLastRound& find) -> Outcome {
+                              const auto state = ANEL_TRY(ledger_.segment_state({}));
+                              find.found->set_value(state.decided);
+                              return std::nullopt;
+                          },
                           [&](Snapshot& snapshot) -> Outcome {
                               ledger_.checkpoint(std::move(snapshot));
                               return std::nullopt;
@@ -55,7 +60,7 @@ LedgerCalls::Outcome LedgerCalls::grant(const AskGrant& action) {
 
 LedgerCalls::Outcome LedgerCalls::decide(DecideRound& action) {
     const auto done = ledger_.commit(action.segment, std::move(action.record));
-    if (done) return RoundWritten{};
+    if (done) return RoundWritten{ledger_.committed_hash()};
     // NOLINTNEXTLINE(bugprone-use-after-move): nothing was written, so the record is unchanged
     if (done.error().code == ErrorCode::output_full) return OutputFull{std::move(action.record)};
     return refuse_round("a round was refused", done.error());

@@ -3,6 +3,8 @@
 
 #include <condition_variable>
 #include <deque>
+#include <future>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -21,9 +23,13 @@ struct SyncRounds {
     Round round;
     bool is_idle = false;
 };
-/// What a loop asks the ledger for: an action of the core, a sync of the rounds of its cycle, or a checkpoint.
-using LedgerAction =
-    std::variant<AskGrant, CatchUp, DecideRound, RotateSegment, ReadSegmentState, LookForRoom, SyncRounds, Snapshot>;
+/// Asks a remote ledger for its last round, for a thread that is not the loop.
+struct FindLastRound {
+    std::shared_ptr<std::promise<Round>> found;
+};
+/// What the ledger is asked for: an action of the core, a sync of the rounds of a cycle, a checkpoint, or its end.
+using LedgerAction = std::variant<AskGrant, CatchUp, DecideRound, RotateSegment, ReadSegmentState, LookForRoom,
+                                  SyncRounds, Snapshot, FindLastRound>;
 
 class LedgerCalls {
 public:

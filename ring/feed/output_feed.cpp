@@ -58,6 +58,7 @@ public:
     Feeder(zmq::context_t& context, const FeedOptions& options)
         : options_{options},
           reader_{options.folder},
+          ahead_{options.ask_log},
           port_{context,
                 options.at,
                 {SocketKind::feed_port, limits::feed_frame_bytes_max, options.guard, options.connections,
@@ -175,6 +176,9 @@ private:
         }
         const auto& [cursor, bytes] = std::get<FeedRead>(request);
         auto portion = ANEL_TRY(reader_.read(cursor, bytes));
+        if (cursor.sequence > portion.end && ahead_.is_lost(cursor, reader_.last_round(), options_.now())) {
+            return tl::unexpected{ends_before(cursor, portion.end)};
+        }
         if (portion.rounds.empty()) ANEL_TRY(check_end_is_known());
         shorten(portion, bytes);
         if (!portion.rounds.empty()) ++options_.figures.answers;
@@ -205,6 +209,7 @@ private:
     FeedOptions options_;
     Mailbox<ClientKeys> news_;
     FolderReader reader_;
+    CursorsAhead ahead_;
     WaitingReaders readers_;
     PublicPort port_;
     std::string trouble_;  ///< why the port is closed; empty: it is open

@@ -13,6 +13,7 @@
 
 #include "common/instant.hpp"
 #include "common/result.hpp"
+#include "ring/feed/cursors_ahead.hpp"
 #include "ring/feed/feed_figures.hpp"
 #include "ring/keys/client_keys.hpp"
 #include "ring/transport/address.hpp"
@@ -21,14 +22,15 @@
 namespace anel {
 
 struct FeedOptions {
-    std::filesystem::path folder;  ///< the folder of output.txt
-    Endpoint at;                   ///< where to listen, as listening_hosts takes it
-    std::function<Instant()> now;  ///< called on the feed's thread
-    std::size_t connections;       ///< limit of the port
-    std::size_t bytes_under_way;   ///< limit of the output in flight to all readers
-    ClientKeys keys;               ///< until the first call of clients_are()
-    FeedFigures& figures;          ///< must outlive the feed
-    Guard& guard;                  ///< the same
+    std::filesystem::path folder;    ///< the folder of output.txt
+    Endpoint at;                     ///< where to listen, as listening_hosts takes it
+    std::function<Instant()> now;    ///< called on the feed's thread
+    std::size_t connections;         ///< limit of the port
+    std::size_t bytes_under_way;     ///< limit of the output in flight to all readers
+    CursorsAhead::AskLog ask_log{};  ///< empty if the folder is the ledger itself
+    ClientKeys keys;                 ///< until the first call of clients_are()
+    FeedFigures& figures;            ///< must outlive the feed
+    Guard& guard;                    ///< the same
     /// Why the folder may lack messages for more than a moment; empty: it does not. Called on the feed's thread.
     std::function<std::string_view()> doubt;
 };

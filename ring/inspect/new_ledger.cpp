@@ -117,6 +117,10 @@ Result<std::string> replace_ledger(const LedgerView& old, const Output& output, 
     if (id == old.file.identity().id) ANEL_TRY(copy_shared_keys(old.files, old.folders, fresh));
     LedgerIdentity identity = old.file.identity();
     if (id == identity.id && ANEL_TRY(follows_log(old.folders))) ANEL_TRY(note_follows_log(old.files, fresh));
+    if (id != identity.id) {
+        std::shift_right(identity.ancestors.begin(), identity.ancestors.end(), 1);
+        identity.ancestors.front() = {identity.id, end.at.sequence};
+    }
     identity.id = id;
     identity.output = output.identity();
     identity.adopted_bytes = identity.base_offset = size;

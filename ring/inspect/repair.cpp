@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "common/random_number.hpp"
+#include "common/reading/cursor.hpp"
 #include "ring/core/sessions.hpp"
 #include "ring/inspect/audit_output.hpp"
 #include "ring/inspect/new_ledger.hpp"
@@ -249,7 +250,7 @@ private:
         if (report_.after && (report_.restored() || report_.appended_at)) {
             end_.unnumbered_bytes = report_.after->end - report_.after->begin;
         }
-        const auto id = options_.keep_id ? view_.file.identity().id : LedgerId{random_number()};
+        const auto id = options_.keep_id ? view_.id() : descendant_of(view_.id(), random_number());
         report_.old_ledger = ANEL_TRY(replace_ledger(view_, *output_, end_, id));
         return {};
     }

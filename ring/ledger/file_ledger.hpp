@@ -47,6 +47,7 @@ public:
     [[nodiscard]] Result<SegmentNumber> rotate(SegmentNumber current, Round last,
                                                std::optional<WallTime> new_output) override;
     [[nodiscard]] Result<void> commit(SegmentNumber segment, RoundRecord&& record) override;
+    [[nodiscard]] std::uint64_t committed_hash() const override { return position_after(written_.header, {}).hash; }
     void sync(SegmentNumber segment, Round round, bool is_idle) override;
     void checkpoint(Snapshot snapshot) override;
     [[nodiscard]] bool has_room(std::size_t bytes) override;

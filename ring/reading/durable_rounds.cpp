@@ -56,7 +56,7 @@ Result<void> DurableRounds::follow_journal() {
             return fenced("segment {} was trimmed meanwhile", segment.number().value);
         }
         // Read in this order, because a round is decided before it is durable.
-        const std::uint64_t durable = segment.durable();
+        const std::uint64_t durable = reach_ == Reach::durable ? segment.durable() : UINT64_MAX;
         const std::uint64_t decided = ANEL_TRY(segment.slots());
         const std::uint64_t slots = next || segment.from_earlier_boot() ? decided : std::min(durable, decided);
         ANEL_TRY(take_slots(segment, slots));

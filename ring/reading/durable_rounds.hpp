@@ -13,10 +13,14 @@
 
 namespace anel {
 
+/// How far a reader reads. Only one that gives no messages away may go beyond what is durable.
+enum class Reach { durable, decided };
+
 class DurableRounds {
 public:
     /// @param files  outlives this
-    DurableRounds(FileSystem& files, OpenedLedger opened) : opened_{std::move(opened)}, view_{opened_.view(files)} {}
+    DurableRounds(FileSystem& files, OpenedLedger opened, Reach reach = Reach::durable)
+        : opened_{std::move(opened)}, view_{opened_.view(files)}, reach_{reach} {}
     DurableRounds(const DurableRounds&) = delete;
     DurableRounds& operator=(const DurableRounds&) = delete;
     ~DurableRounds() = default;
@@ -60,6 +64,7 @@ private:
 
     OpenedLedger opened_;
     LedgerView view_;
+    Reach reach_;
     /// The newest segment. After a restart of the machine all since the checkpoint, until a node has made a new one.
     std::vector<std::unique_ptr<Segment>> segments_;
     std::deque<IndexEntry> recent_;  ///< from the journal, up to the last durable round

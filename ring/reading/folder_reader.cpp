@@ -9,13 +9,24 @@
 #include "ring/reading/search.hpp"
 
 namespace anel {
+namespace {
+
+constexpr auto was_restored = "a backup or a snapshot was restored";
+
+}  // namespace
+
+ReadError ends_before(const Cursor& cursor, Sequence end) {
+    return {ReadFault::other_history,
+            fmt::format("{}: the ledger ends with {}, and no longer has {} that the reader was given", was_restored,
+                        end.value, sequences_text(end.next(), cursor.sequence))};
+}
 
 ReadResult<void> FolderReader::look() {
     if (!rounds_ || rounds_->is_stale()) {
         rounds_.reset();
         loaded_.clear();
         latest_.reset();
-        rounds_.emplace(files_, ANEL_TRY(open_to_look(files_, folder_)));
+        rounds_.emplace(files_, ANEL_TRY(open_to_look(files_, folder_)), reach_);
     }
     auto looked = rounds_->look();
     if (!looked) {
@@ -98,20 +109,24 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
     const LedgerId ledger = rounds_->ledger().file.identity().id;
     const auto at = cursor.sequence.value;
     if (cursor.ledger != LedgerId{} && cursor.ledger != ledger) {
+        std::string why = "it is another ring";
+        if (are_related(cursor.ledger, ledger)) why = "anel repair --adopt began one of them";
+        if (const auto left = identity().left(cursor.ledger)) {
+            why = fmt::format("anel repair --adopt began it, and the two have the same messages up to {}", left->value);
+        }
         return read_failure(ReadFault::other_ledger,
                             fmt::format("the reader is at sequence {} of ledger {:016x}, but this is ledger {:016x}, "
-                                        "which ends with {}: it is another ring, or anel repair --adopt began it",
-                                        at, cursor.ledger.value, ledger.value, end().value));
+                                        "which ends with {}: {}",
+                                        at, cursor.ledger.value, ledger.value, end().value, why));
     }
     const auto entry = at > 0 && cursor.sequence <= end() ? ANEL_TRY(round_of(cursor.sequence)) : std::nullopt;
     const Cursor found{ledger, cursor.sequence, entry ? entry->hash : cursor.hash};
     if (cursor.hash == 0 || (entry && entry->hash == cursor.hash)) return found;
-    constexpr auto restored = "a backup or a snapshot was restored";
     if (entry) {
         return read_failure(ReadFault::other_history,
                             fmt::format("{}: sequence {}, where the reader is, and perhaps earlier ones are other "
                                         "messages now; the ledger ends with {}",
-                                        restored, at, end().value));
+                                        was_restored, at, end().value));
     }
     if (cursor.sequence <= end()) {
         return read_failure(ReadFault::damaged,
@@ -121,9 +136,7 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
                             cursor.sequence.next());
     }
     if (ANEL_TRY(follows_log(rounds_->ledger().folders))) return found;  // the other machines may be ahead
-    return read_failure(ReadFault::other_history,
-                        fmt::format("{}: the ledger ends with {}, and no longer has {} that the reader was given",
-                                    restored, end().value, sequences_text(end().next(), cursor.sequence)));
+    return tl::unexpected{ends_before(cursor, end())};
 }
 
 const OutputFile& FolderReader::file_of(Sequence sequence) const {

@@ -10,10 +10,14 @@
 
 namespace anel {
 
+/// The error for a cursor with a hash that lies beyond the true end of the ledger.
+[[nodiscard]] ReadError ends_before(const Cursor& cursor, Sequence end);
+
 /// For one thread. It opens the folder at the first call, and again if the folder was restored or adopted.
 class FolderReader {
 public:
-    explicit FolderReader(std::filesystem::path folder) : folder_{std::move(folder)} {}
+    explicit FolderReader(std::filesystem::path folder, Reach reach = Reach::durable)
+        : folder_{std::move(folder)}, reach_{reach} {}
 
     /// Takes in what has become durable.
     [[nodiscard]] ReadResult<void> look();
@@ -24,6 +28,7 @@ public:
     [[nodiscard]] ReadResult<Portion> read(const Cursor& cursor, std::size_t bytes);
 
     // As of the last look, which must have succeeded:
+    [[nodiscard]] const LedgerIdentity& identity() const { return rounds_->ledger().file.identity(); }
     [[nodiscard]] Sequence end() const { return rounds_->last_sequence(); }
     [[nodiscard]] Round last_round() const { return rounds_->last_round(); }
     /// Whether no decided round was waiting for its sync. Then the next news is a write to output.txt.
@@ -47,6 +52,7 @@ private:
     [[nodiscard]] Result<Sequence> find_by_offset(std::uint64_t offset);
 
     std::filesystem::path folder_;
+    Reach reach_;
     FileSystem files_;
     std::optional<DurableRounds> rounds_;  ///< none: the folder is not open
     std::vector<IndexEntry> entries_;

@@ -219,6 +219,8 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             const bool begins_file = options_.rotation.begins_file(copy_.fill(), record);
             own_ = LoggedRound{{}, std::exchange(record, {}), begins_file};
             parts.emplace(*own_, copy_.end(), entry(LogEntry::Kind::part), log_->entry_bytes_max());
+            committed_hash_ = position_after(own_->header, {}).hash;
+            note_hash(own_->record.changes, committed_hash_);
             went_on = ANEL_TRY(try_append(lock, parts->count(), [&](std::size_t at) { return parts->entry(at); }));
         } else if (!parts->fits(log_->entry_bytes_max())) {
             // It cannot be cut anew in this epoch: a part that is still under way would be joined with the new ones.

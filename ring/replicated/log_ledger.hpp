@@ -43,6 +43,7 @@ public:
         return current;
     }
     [[nodiscard]] Result<void> commit(SegmentNumber segment, RoundRecord&& record) override;
+    [[nodiscard]] std::uint64_t committed_hash() const override { return committed_hash_; }
     /// A decided round is durable.
     void sync(SegmentNumber, Round, bool) override {}
     /// Each machine makes its own checkpoints.
@@ -90,7 +91,8 @@ private:
     std::uint64_t writer_ = 0;    ///< its random number
     Bytes pieces_;                ///< of a round whose last part has not come
     std::uint32_t next_part_ = 0;
-    std::optional<LoggedRound> own_;  ///< the round that this node appends; it need not be decoded when it is there
+    std::uint64_t committed_hash_ = 0;  ///< only the caller of commit() uses it
+    std::optional<LoggedRound> own_;    ///< the round that this node appends; it need not be decoded when it is there
     std::chrono::steady_clock::time_point next_barrier_;
     std::optional<Error> error_;
     bool stopped_ = false;

@@ -76,8 +76,12 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
     const auto& node = report.node;
     const auto& config = process.settings.node;
     auto members = nlohmann::ordered_json::array();
+    auto incarnations = nlohmann::ordered_json::array();
     if (node.view) {
-        for (const auto& member : node.view->members) members.push_back(member.id.value);
+        for (const auto& member : node.view->members) {
+            members.push_back(member.id.value);
+            incarnations.push_back(fmt::format("{:016x}", member.incarnation.value));
+        }
     }
     const auto why = refuses_because(node.readiness);
     nlohmann::ordered_json json{
@@ -91,6 +95,8 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"epoch", node.tip.epoch.value},
         {"coordinator", nullptr},
         {"members", members},
+        {"incarnations", incarnations},
+        {"ledger", hash_text(report.ledger.value)},
         {"nodes_expected", process.settings.nodes_expected},
         {"segment", node.tip.segment.value},
         {"round", node.tip.round.value},

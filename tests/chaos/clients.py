@@ -171,7 +171,7 @@ class WireClient(Client):
             assert kind == "reject", kind
             self.hear_reject(connection, *fields)
 
-    def hear_ack(self, last, sequence, ledger_round, _runs):
+    def hear_ack(self, last, sequence, ledger_round, _runs, _hash):
         assert last <= self.sent, f"{self.client_id}: ack of {last}, {self.sent} were sent"
         ack = (last, sequence, ledger_round)
         if last > self.acked:

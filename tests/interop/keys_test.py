@@ -81,7 +81,7 @@ class Node(threading.Thread):
                 self.ids.append(name)
                 return "welcome", name, 0, 0, {"birth": 1}
             case "push", name, _instance, first, messages:
-                return "ack", name, first + len(messages) - 1, len(messages), 1, []
+                return "ack", name, first + len(messages) - 1, len(messages), 1, [], HASH
             case "bye", name, _instance:
                 return "bye", name
             case "find", *_:

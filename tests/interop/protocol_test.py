@@ -21,11 +21,13 @@ class Interop(SharedRing):
             self.assertEqual(welcome[:4], ["welcome", "python-batch", 0, 0])
             self.assertEqual(set(welcome[4]), {"max_message_bytes", "max_batch_bytes", "window_bytes", "birth"})
             client.push(1, [[3, "str payload"], [2, b"bin payload"], [1, "third"]])
-            kind, client_id, last, sequence, round_number, runs = client.receive_ack(3)
+            kind, client_id, last, sequence, round_number, runs, digest = client.receive_ack(3)
             self.assertEqual((kind, client_id, last), ("ack", "python-batch", 3))
             self.assertGreaterEqual(sequence, 3)
             self.assertGreaterEqual(round_number, 1)
             self.assertEqual(runs, [sequence - 2, 3])
+        read = self.ring.anel("read", self.ring.data, "--sequence", str(sequence), "--json", "--show-cursor")
+        self.assertRegex(read.stdout, f'"[0-9a-f]{{16}}:{sequence}:{digest}"')
         mine = [one for one in self.ring.output().messages if one in (b"str payload", b"bin payload", b"third")]
         self.assertEqual(mine, [b"str payload", b"bin payload", b"third"])  # its own order, whatever the timestamps
 
@@ -34,7 +36,8 @@ class Interop(SharedRing):
         with Dealer(self.ring, 1, "python-resend", 12) as client:
             client.hello()
             client.push(1, batch)
-            repeated = [*client.receive_ack(100)[:-1], []]  # the ack of a repeat has no runs
+            *fields, _, digest = client.receive_ack(100)
+            repeated = [*fields, [], digest]  # the ack of a repeat has no runs
             client.push(1, batch)
             self.assertEqual(client.receive_ack(100), repeated)
         with Dealer(self.ring, 3, "python-resend", 12) as client:

@@ -145,9 +145,9 @@ class Wire(unittest.TestCase):
         self.assertEqual(wire.decode(msgpack.packb([1, "news", {"a": 1.5}])), wire.Other("news"))
         self.assertEqual(wire.decode(msgpack.packb([1, "reject", b"\xff".decode(errors="surrogateescape"), 0, "x", ""],
                                                    unicode_errors="surrogateescape")).client_id, "\udcff")
-        for bad in ([1, "ack", "tea", 1, 2], [1, "ack", "tea", -1, 1, 1, []], [1, "ack", 5, 1, 1, 1, []],
+        for bad in ([1, "ack", "tea", 1, 2], [1, "ack", "tea", -1, 1, 1, [], ""], [1, "ack", 5, 1, 1, 1, [], ""],
                     [2, "news"], 5, [],
-                    *([1, "ack", "tea", 2, 9, 1, runs] for runs in ([9], [9, 0], [7, 3], ["9", 1], 9)),
+                    *([1, "ack", "tea", 2, 9, 1, runs, ""] for runs in ([9], [9, 0], [7, 3], ["9", 1], 9)),
                     [1], [1, "welcome", "tea", 0, 2, {"window_bytes": "all"}],
                     [1, "welcome", "tea", 0, 2, {"birth": -1}], [True, "bye", "tea"], {"a": 1}):
             with self.subTest(bad), self.assertRaises(wire.Unreadable):

@@ -110,11 +110,12 @@ class FailingOver(unittest.TestCase):
         world.begin()
         world.step(Disconnected("gone"))
         world.step(Connected())
-        world.ledger = 6
+        world.ledger = 2**64 - 1
         world.welcome()
         world.tick(0.4)
         self.assertEqual(world.opened, [0, 1, 0])
-        world.begin()  # the node that was named is believed: somebody has begun a new ledger
+        world.ledger = 5
+        world.begin()
         self.assertIs(world.session.state, State.PUSHING)
 
     def test_the_client_pauses_before_it_tries_again_when_all_nodes_fail(self):

@@ -27,7 +27,7 @@ ARROWS = {
     "ring/inspect": [*LEDGER, "ring/keys", "ring/reading"],
     "ring/feed": [*LEDGER, "ring/keys", "ring/reading", "ring/transport"],
     "ring/replicated": [*LEDGER, "ring/keys", "ring/reading", "ring/inspect", "ring/transport"],
-    "ring/daemon": ["ring/core", "ring/keys", "ring/transport", "ring/replicated"],
+    "ring/daemon": [*LEDGER, "ring/keys", "ring/reading", "ring/transport", "ring/replicated"],
     "ring": [],
     "client": [],  # the library, which people build into their programs
     "client/command": ["client", "ring"],

@@ -1,5 +1,5 @@
 # Real nodes and commands on loopback. Each file says in its first line what it shows.
-foreach(name addresses clients configuration doctor exact export gaps keys life outside periods read restart send
+foreach(name addresses clients configuration doctor exact export gaps keys life outside periods places read restart send
              sequences terminal)
   anel_test(${name} SANITIZED)
 endforeach()

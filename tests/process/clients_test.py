@@ -97,7 +97,8 @@ class Clients(unittest.TestCase):
             with Dealer(ring, 2, "patient", 9) as client:
                 self.assertEqual(client.hello(sent=2)[:3], ["welcome", "patient", 2])
                 client.push(1, [[1, "one"], [1, "two"]])
-                self.assertEqual(client.receive_ack(2)[2:4], acked[2:4])
+                again = client.receive_ack(2)
+                self.assertEqual((again[2:4], again[-1]), (acked[2:4], acked[-1]))
                 client.push(3, [[1, "three"]])
                 client.receive_ack(3)
             messages = [text for text in ring.output().messages if not text.startswith(b"x")]

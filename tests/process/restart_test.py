@@ -61,7 +61,7 @@ class Restart(unittest.TestCase):
             for first, messages in batches:
                 client.push(first, messages)
                 ack = client.receive_ack(first + len(messages) - 1)
-            return ack[:-1]
+            return ack[:5] + ack[6:]  # without the runs
 
     def test_messages_that_are_all_sent_again_get_the_same_ack_and_are_written_once(self):
         messages = [[number, b"message %d" % number] for number in range(1, 51)]

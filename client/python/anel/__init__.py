@@ -3,7 +3,9 @@
 from .client import Client
 from .messages import Message
 from .options import Options
-from .outcome import Closed, Durable, Error, Refused, Unknown, Unreadable
+from .outcome import Closed, Durable, Error, Lost, Refused, Unknown, Unreadable
 from .reader import Reader
 
-__all__ = ["Client", "Closed", "Durable", "Error", "Message", "Options", "Reader", "Refused", "Unknown", "Unreadable"]
+__all__ = [
+    "Client", "Closed", "Durable", "Error", "Lost", "Message", "Options", "Reader", "Refused", "Unknown", "Unreadable"
+]

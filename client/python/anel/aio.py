@@ -84,7 +84,7 @@ class Client(Shell):
     async def flush(self) -> None:
         """Waits until the outcome of all earlier pushes is known. Other tasks may keep pushing.
 
-        @raise Error: the first outcome since the last flush that was not Durable.
+        @raise Error: the first outcome since the last flush that was not Durable, or Lost.
         """
         check_process(self._process)
         errors = self._errors
@@ -96,7 +96,7 @@ class Client(Shell):
 
         Messages without an outcome after `timeout` seconds are given up. Those that were sent are Unknown, the others
         are Closed. A push that is called after this call raises Closed.
-        @raise Error: the first outcome since the last flush that was not Durable.
+        @raise Error: the first outcome since the last flush that was not Durable, or Lost.
         """
         check_process(self._process)
         errors = self._errors

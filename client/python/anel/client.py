@@ -117,7 +117,7 @@ class Client(Shell):
     def flush(self, timeout: float | None = None) -> None:
         """Waits until the outcome of all messages is known.
 
-        @raise Error: the first outcome since the last flush that was not Durable.
+        @raise Error: the first outcome since the last flush that was not Durable, or Lost.
         @raise TimeoutError: some messages have no outcome after `timeout` seconds. The client keeps trying.
         """
         check_process(self._process)
@@ -132,7 +132,7 @@ class Client(Shell):
 
         Messages without an outcome after `timeout` seconds are given up. Those that were sent are Unknown, the others
         are Closed.
-        @raise Error: the first outcome since the last flush that was not Durable.
+        @raise Error: the first outcome since the last flush that was not Durable, or Lost.
         """
         check_process(self._process)
         self._refuse_own_thread()

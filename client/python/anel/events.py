@@ -8,6 +8,7 @@ from typing import NamedTuple, Union
 from . import wire
 from .options import Address
 from .outbox import Settled
+from .outcome import Lost
 
 
 # --- events ---------------------------------------------------------------------------------------
@@ -65,7 +66,7 @@ class Ended(NamedTuple):
     """The `bye` is durable, or the session cannot continue. Nothing follows."""
 
 
-Action = Union[OpenLink, CloseLink, Send, Settled, Ended]
+Action = Union[OpenLink, CloseLink, Send, Settled, Lost, Ended]
 
 
 class State(Enum):

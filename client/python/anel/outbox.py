@@ -197,10 +197,14 @@ class Outbox:
         assert place is not None
         return self.refuse(place, outcome)
 
+    def settle_sent(self, outcome: Outcome) -> list[Settled]:
+        """Removes the messages that have client sequences."""
+        return self._remove(0, self.numbered, repeat(outcome))
+
     def settle_all(self, sent: Outcome, unsent: Outcome) -> list[Settled]:
         if self.open.messages:
             self.seal()
-        settled = self._remove(0, self.numbered, repeat(sent))
+        settled = self.settle_sent(sent)
         return settled + self._remove(0, len(self.batches), repeat(unsent))
 
     def _remove(self, place: int, count: int, outcomes: Iterator[Outcome]) -> list[Settled]:

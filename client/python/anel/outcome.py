@@ -64,4 +64,20 @@ class Unknown(Error):
     """The message was sent, and nobody can say whether it is in the ledger or will be."""
 
 
+class Lost(Error):
+    """Messages that were acked to this client are no longer in the ledger: a backup or a snapshot was restored.
+
+    `last` is the sequence of the last message that was acked, which is gone. Messages below the sequence `first` are
+    still there; it is None if the ring cannot tell. The lost sequences will be given to other messages.
+    """
+
+    def __init__(self, code: str, text: str, first: int | None = None, last: int = 0) -> None:
+        super().__init__(code, text)
+        self.first = first
+        self.last = last
+
+    def again(self) -> Error:
+        return Lost(self.code, self.text, self.first, self.last)
+
+
 Outcome = Union[Durable, Error]

@@ -13,7 +13,7 @@ from .events import Abandon, Action, CloseLink, Connected, Disconnected, Ended, 
 from .events import Send, State, Tick
 from .options import Address, Options, Timing, parse_address
 from .outbox import Batch, Outbox
-from .outcome import Closed, Durable, Error, Refused, Unknown
+from .outcome import Closed, Durable, Error, Lost, Refused, Unknown
 
 PAUSE_DOUBLINGS_MAX = 2
 HELLOS_IN_ROW_MAX = 3
@@ -24,6 +24,7 @@ ADVICE = {  # what people can do about refusals that are not final
     "disk_full": "make room on the disk of the data folder",
     "ledger_away": "check the servers that ANEL_LEDGER names on the nodes",
     "no_ring": "anel status and anel doctor say why the node cannot reach the others",
+    "other_ledger": "check the addresses, and that your ring runs; only a new client goes to another ring",
     "too_many_sessions": "wait, or raise ANEL_SESSIONS on all nodes",
 }
 
@@ -58,7 +59,9 @@ class Session:
         self._named = list(nodes)
         self._nodes = list(nodes)  # named and learned nodes, in the order in which they are tried
         self._place = options.first_node % len(nodes)  # in that list
-        self._ledger = 0  # the ledger of the last node; 0 until a node has reported it
+        self._ledger = 0  # the ledger of the last node of this ring; 0 until a node has reported it
+        self._known = wire.Place()  # after the last message that was acked
+        self._lost_at: int | None = None  # what _failures_in_row was when a node first said that it lacks that place
         self.state = State.WAITING
         self.outbox = Outbox()
         self.limits = wire.Limits()  # those of the present node
@@ -258,7 +261,8 @@ class Session:
         self._said_hello = True
         self._hellos_in_row += 1
         self._expect_answer(now)
-        self._actions.append(Send(wire.hello(self.client_id, self.instance, self.outbox.sent, self._birth_to_name())))
+        hello = wire.hello(self.client_id, self.instance, self.outbox.sent, self._birth_to_name(), self._known)
+        self._actions.append(Send(hello))
 
     def _birth_to_name(self) -> int:
         """What was pushed may be written in that session. In another one it would be written a second time."""
@@ -365,18 +369,20 @@ class Session:
             self._place = self._nodes.index(present)
 
     def _on_nodes(self, ring: wire.Nodes, now: float) -> None:
-        """A learned address may lead to a node of another ring, where this client's messages must not go.
+        """Any address may lead to a node of another ring, where this client's messages must not go.
 
-        For example, the client reaches its node through a tunnel, and that node calls itself 127.0.0.1:5000. On the
-        client's machine that is a ring of its own.
+        For example, a node of ours has stopped, and a stranger has taken its port. Or the client reaches its node
+        through a tunnel, and that node calls itself 127.0.0.1:5000, which on the client's machine is a ring of its own.
         """
-        if self.node in self._named or ring.ledger == self._ledger:
+        if not self._known.ledger:
+            self._known = wire.Place(ring.ledger)
+        if self._known.is_related(ring.ledger):
             self._ledger = ring.ledger
             self._learn_nodes(ring.nodes)
             return
-        self._nodes = list(self._named)
-        self._place = len(self._nodes) - 1  # the next one is the first
-        self._fail_over("a learned address leads to another ring", now)
+        ledgers = f"it has ledger {ring.ledger:016x}, and this client {self._known.ledger:016x}"
+        text = f"{self.node} is a node of another ring: {ledgers}; {ADVICE['other_ledger']}"
+        self._fail_over(text, now, "other_ledger")
 
     def _on_welcome(self, welcome: wire.Welcome, now: float) -> None:
         self._set_limits(welcome.limits)
@@ -386,6 +392,7 @@ class Session:
             self._lose_session(wire.Reject(self.client_id, 0, "session_retired", text), now)
             return
         self._birth = welcome.birth
+        self._known = self._known._replace(ledger=self._ledger)  # it may be a descendant, which contains the place too
         if outbox.sent == 0:
             # The session is new, or was taken over from another instance. Our numbers follow those that it has.
             outbox.acked = outbox.assigned = welcome.last
@@ -393,9 +400,11 @@ class Session:
             text = f"the session has messages up to {welcome.last}, this client sent no more than {outbox.assigned}"
             self._end(Unknown("conflict", text), Refused("conflict", text))
             return
-        elif welcome.last < outbox.acked:
-            self._fail_over(f"the node has messages up to {welcome.last}, but {outbox.acked} was acked", now)
+        elif welcome.last < outbox.acked:  # the node could not check the place, because its index is damaged there
+            gone = outbox.acked - welcome.last
+            self._lose_history(f"the last {gone} messages that were acked are no longer in the ledger", None, now)
             return
+        self._lost_at = None
         # A welcome is not an ack. The last message that is written is sent again, in a batch of its own, and its ack
         # covers all before it. For example, 1 to 9 were sent, and the welcome says 6: 6 goes out again, alone, and 7 to
         # 9 follow.
@@ -418,6 +427,7 @@ class Session:
             return
         outcomes = (Durable(sequence, ack.round) for sequence in ack.sequences_after(self.outbox.acked))
         self._actions += self.outbox.settle_acked(ack.last, outcomes)
+        self._known = wire.Place(self._ledger, ack.sequence, ack.hash)
         self._failures_in_row = 0
         self._hellos_in_row = 0
         self._final_refusals = 0
@@ -450,6 +460,8 @@ class Session:
             self._end(self.refusal, self.refusal)  # the ring has decided the bye, or needs none
         elif code in ("conflict", "session_retired"):
             self._lose_session(reject, now)
+        elif code == "other_history":
+            self._lose_history(text, reject.sequence or None, now)
         elif code == "wrong_name":
             self._end(Unknown(code, text), Refused(code, text))
         elif code in ("gap", "hello_first"):
@@ -471,14 +483,34 @@ class Session:
             # Another instance said its first hello in the same round, and won. Its process may be dead.
             self._fail_over(reject.text, now, reject.code)
         elif reject.code == "session_retired" and self.outbox.numbered == 0:
-            self.instance = self._new_instance()
-            self.outbox.renew()
-            self._birth = 0
-            # It gets a new link, so that a late answer to the old session cannot reach the new one.
-            self._actions.append(CloseLink("a new session begins"))
-            self._open_link(now)
+            self._renew_instance(now)
         else:
             self._end(Unknown(reject.code, reject.text), Refused(reject.code, reject.text))
+
+    def _lose_history(self, text: str, first: int | None, now: float) -> None:
+        """This node lacks messages that were acked. It may be an old copy beside the true ring, so all are asked first.
+
+        Then the user is told, and a new instance begins, so that no new message is taken for a repeat of a lost one.
+        """
+        code = "other_history"
+        if self._lost_at is None:
+            self._lost_at = self._failures_in_row
+        if self._failures_in_row + 1 < self._lost_at + len(self._nodes):
+            self._fail_over(text, now, code)
+            return
+        self._actions.append(Lost(code, text, first, self._known.sequence))
+        self._known, self._lost_at = wire.Place(self._ledger), None
+        self._no_trouble()
+        self._actions += self.outbox.settle_sent(Unknown(code, text))
+        self._renew_instance(now)
+
+    def _renew_instance(self, now: float) -> None:
+        self.instance = self._new_instance()
+        self.outbox.renew()
+        self._birth = 0
+        # It gets a new link, so that a late answer to the old session cannot reach the new one.
+        self._actions.append(CloseLink("a new session begins"))
+        self._open_link(now)
 
     def _on_refused_batch(self, reject: wire.Reject, now: float) -> None:
         """The refusal is final for one message. Halves its batch until it is found, so that the others survive."""

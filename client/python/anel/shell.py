@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import os
 import secrets
 import warnings
@@ -18,7 +19,7 @@ from .key import KeyFile, read_key
 from .link import Link
 from .options import Address, Options, check_client_id, parse_nodes
 from .outbox import Settled
-from .outcome import Durable, Error
+from .outcome import Durable, Error, Lost
 from .resolver import Resolver
 from .session import Session
 
@@ -81,6 +82,7 @@ class Shell:
         self._fresh: Fresh = deque()
         self._pending = 0  # messages that the session has and whose futures are not done
         self._errors: list[Error] = []  # the first error since the last flush; at most one
+        self._losses: list[Lost] = []
         self._link = Link(zmq.Context.instance(), options.timing, self._key)
         self._watched: list[int] = []  # descriptors of the link
         self._resolver = Resolver(self._wake)
@@ -94,8 +96,13 @@ class Shell:
 
     @property
     def instance(self) -> int:
-        """The current instance. It changes when the session was retired."""
+        """The current instance. It changes when the session was retired, or messages were lost."""
         return self._session.instance
+
+    @property
+    def losses(self) -> list[Lost]:
+        """One entry for each time that the ring has lost messages which it had acked to this client."""
+        return list(self._losses)
 
     @property
     def unsettled(self) -> int:
@@ -177,6 +184,10 @@ class Shell:
                 self._note(action.outcomes[0])
                 self._pending -= len(action.tokens)
                 self._changed_now()
+            case Lost():
+                self._losses.append(action)
+                self._errors[:] = [action.again()]  # it matters more than the outcome of one message
+                logging.getLogger("anel").warning("anel: client '%s': %s", self.client_id, action.text)
             case OpenLink(node):
                 self._wanted = node
                 self._connect()

@@ -30,6 +30,21 @@ class Limits(NamedTuple):
     window_bytes: int = 8 * 1024 * 1024
 
 
+class Place(NamedTuple):
+    """The cursor after the last message that was acked to a client. Each hello shows it, once it has a ledger."""
+
+    ledger: int = 0
+    sequence: int = 0
+    hash: str = ""
+
+    def is_related(self, ledger: int) -> bool:
+        """Whether that ledger is of the same ring. `anel repair --adopt` keeps the upper half of the id."""
+        return self.ledger >> 32 == ledger >> 32
+
+    def __str__(self) -> str:
+        return f"{self.ledger:016x}:{self.sequence}:{self.hash}"
+
+
 class Welcome(NamedTuple):
     client_id: str
     last: int
@@ -44,6 +59,7 @@ class Ack(NamedTuple):
     sequence: int
     round: int
     runs: Sequence[int] = ()  # first sequence, count, first sequence, count, ... of the last messages up to `last`
+    hash: str = ""  # of the round
 
     def sequences_after(self, acked: int) -> Iterator[int | None]:
         """The ledger sequence of each message after `acked`, up to `last`; None where this ack does not tell it."""
@@ -88,9 +104,10 @@ class Unreadable(ValueError):
     """A frame that no node of this version sends."""
 
 
-def hello(client_id: str, instance: int, sent: int, birth: int = 0) -> bytes:
+def hello(client_id: str, instance: int, sent: int, birth: int = 0, place: Place = Place()) -> bytes:
     """birth: of the session to continue; 0 if the client has pushed nothing, and may begin in any session."""
-    return _pack([VERSION, "hello", client_id, instance, sent, *([birth] if birth else [])])
+    more = [birth, str(place)] if place.ledger else [birth] if birth else []
+    return _pack([VERSION, "hello", client_id, instance, sent, *more])
 
 
 def bye(client_id: str, instance: int) -> bytes:
@@ -129,8 +146,10 @@ def decode(frame: bytes) -> Reply:
 
 def _reply(kind: str, fields: list[Any]) -> Reply:
     match kind, fields:
-        case "ack", [str(client_id), last, sequence, number, list(runs)] if _are_integers(last, sequence, number):
-            return Ack(client_id, last, sequence, number, _runs(runs, last))
+        case "ack", [str(client_id), last, sequence, number, list(runs), str(digest)] if _are_integers(
+            last, sequence, number
+        ):
+            return Ack(client_id, last, sequence, number, _runs(runs, last), digest)
         case "welcome", [str() as client_id, last, node, dict() as told] if _are_integers(last, node):
             return Welcome(client_id, last, node, _limits(told), _birth(told))
         case "busy", [str() as client_id, first, retry_after_ms] if _are_integers(first, retry_after_ms):

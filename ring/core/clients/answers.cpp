@@ -11,6 +11,10 @@ std::string refusal_text::another_instance(const Session& session) {
     return fmt::format("another instance has this client id; its next client sequence is {}", session.last.value + 1);
 }
 
+Ack ack_of(const std::string& client_id, const Session& session, SequenceRuns runs) {
+    return {client_id, session.last, session.sequence, session.round, std::move(runs), session.hash};
+}
+
 void Answers::reply(const Connection& connection, ClientReply answer) {
     if (connection == own_connection()) own_replies_.push_back(std::move(answer));
     else context_.act(ReplyClient{connection, std::move(answer)});
@@ -46,7 +50,7 @@ void Answers::owe(NodeClient& client, Round round, ClientReply answer) {
 void Answers::owe_ack(NodeClient& client, const Session& session, SequenceRuns runs) {
     if (session.last <= session.inherited || client.ack_owed_for >= session.round) return;
     client.ack_owed_for = session.round;
-    owe(client, session.round, Ack{client.client_id, session.last, session.sequence, session.round, std::move(runs)});
+    owe(client, session.round, ack_of(client.client_id, session, std::move(runs)));
 }
 
 void Answers::durable_raised() {

@@ -25,6 +25,9 @@ constexpr auto no_space = "no space is left for the ledger; nothing was written"
 [[nodiscard]] std::string another_instance(const Session& session);
 }  // namespace refusal_text
 
+/// The ack for all that a session has written.
+[[nodiscard]] Ack ack_of(const std::string& client_id, const Session& session, SequenceRuns runs = {});
+
 class Answers {
 public:
     explicit Answers(Context& context) : context_{context} {}

@@ -31,8 +31,7 @@ void Pushes::arrived(const ClientArrived& arrived, const PushRequest& push, cons
     if (session && push.first > session->inherited && push.last() <= session->last) {
         // All of it is written, so it is acked again, at once if it is durable.
         if (context_.durable >= session->round) {
-            answers_.reply(client->connection,
-                           Ack{client->client_id, session->last, session->sequence, session->round});
+            answers_.reply(client->connection, ack_of(client->client_id, *session));
         } else {
             answers_.owe_ack(*client, *session);
         }
@@ -106,7 +105,7 @@ void Pushes::refuse_after_end(NodeClient& client, const Session& ended) {
     if (client.end_owed_for > context_.durable) return;  // or each repeat would take memory while the disk is slow
     client.end_owed_for = context_.tip.round;
     if (ended.last > ended.inherited) {  // an ack that was sent before may have gone to an older connection
-        answers_.owe(client, context_.tip.round, Ack{client.client_id, ended.last, ended.sequence, ended.round});
+        answers_.owe(client, context_.tip.round, ack_of(client.client_id, ended));
     }
     answers_.owe(
         client, context_.tip.round,

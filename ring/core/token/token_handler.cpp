@@ -10,9 +10,9 @@ namespace {
 /// After this many rounds in a row that held nothing but the copies of one other member, the token goes to rest there.
 constexpr unsigned hand_over_after = 3;
 /// A token that is kept goes round when its results have this weight (weight_of()). A member may be told all of them in
-/// one control message. The largest result of weight 1 has at most 180 bytes beside its client id.
+/// one control message. The largest result of weight 1 has at most 189 bytes beside its client id.
 constexpr std::size_t kept_weight_max = 256;
-static_assert(kept_weight_max * (limits::client_id_bytes_max + 180) < limits::control_bytes_max);
+static_assert(kept_weight_max * (limits::client_id_bytes_max + 189) < limits::control_bytes_max);
 /// It also goes round after this many rounds, so that no member's status is far behind. One message waits for that lap.
 constexpr std::uint64_t kept_rounds_max = 1024;
 
@@ -270,8 +270,9 @@ void TokenHandler::round_refused(DecideRefusal why) {
     finish_round(std::move(closed));
 }
 
-void TokenHandler::round_written() {
+void TokenHandler::round_written(std::uint64_t hash) {
     if (!takes_answer()) return;
+    note_hash(result_->changes, hash);
     apply_round(*result_);
     undurable_.emplace_back(result_->round, bidders_);
     context_.act(MakeDurable{segment_, result_->round});

@@ -68,7 +68,7 @@ public:
 
     // What the ledger answers. An answer that comes after the end of its epoch changes nothing: this node reads in the
     // next epoch what was decided.
-    void round_written();
+    void round_written(std::uint64_t hash = 0);
     void round_refused(DecideRefusal why);
     /// The ledger says that this round begins a new file of the output.
     void output_full(RoundRecord record);

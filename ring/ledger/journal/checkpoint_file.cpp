@@ -16,7 +16,7 @@ namespace anel {
 namespace {
 
 constexpr std::array<char, 8> checkpoint_magic{'A', 'N', 'E', 'L', 'C', 'H', 'K', '\n'};
-constexpr std::uint32_t checkpoint_version = 2;
+constexpr std::uint32_t checkpoint_version = 3;
 
 struct CheckpointHeader {
     std::array<char, 8> magic = checkpoint_magic;

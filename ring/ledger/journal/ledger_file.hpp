@@ -1,22 +1,39 @@
 // `.anel/ledger`: what never changes in the life of a ledger, and the number of its newest segment.
 #pragma once
 
+#include <algorithm>
+#include <array>
+#include <optional>
+
 #include "ring/core/config.hpp"
 #include "ring/ledger/disk/folder.hpp"
 #include "ring/ledger/disk/mapped_page.hpp"
 
 namespace anel {
 
+/// A ledger that `anel repair --adopt` has continued.
+struct Ancestor {
+    LedgerId id;    ///< 0: there is none
+    Sequence left;  ///< its last message that the next ledger took over
+};
+
 /// It has the same layout in the file as in memory.
 struct LedgerIdentity {
     LedgerId id;
     OutputFormat format = OutputFormat::classic;
     std::uint32_t unused = 0;
-    FileIdentity output;                 ///< output.txt, when the ledger was made
-    FileIdentity file;                   ///< `.anel/ledger` itself: a copy is another file
-    std::uint64_t adopted_bytes = 0;     ///< text that was in output.txt before the ledger was made
-    std::uint64_t base_offset = 0;       ///< where the first round begins: after that text and a line feed
-    std::uint64_t unnumbered_bytes = 0;  ///< the part of the adopted text that no round wrote, so it has no sequences
+    FileIdentity output;                   ///< output.txt, when the ledger was made
+    FileIdentity file;                     ///< `.anel/ledger` itself: a copy is another file
+    std::uint64_t adopted_bytes = 0;       ///< text that was in output.txt before the ledger was made
+    std::uint64_t base_offset = 0;         ///< where the first round begins: after that text and a line feed
+    std::uint64_t unnumbered_bytes = 0;    ///< the part of the adopted text that no round wrote, so it has no sequences
+    std::array<Ancestor, 16> ancestors{};  ///< the parent first. Older ones are forgotten
+
+    /// The last message that this ledger has of that one; none: it is no ancestor that is remembered.
+    [[nodiscard]] std::optional<Sequence> left(LedgerId ancestor) const {
+        const auto found = std::ranges::find(ancestors, ancestor, &Ancestor::id);
+        return found == ancestors.end() ? std::nullopt : std::optional{found->left};
+    }
 };
 
 /// The file, open and mapped. The first word of its first page is the number of the newest segment.

@@ -2,6 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <array>
+#include <cstddef>
+#include <cstring>
+
 #include "common/assert.hpp"
 #include "common/limits.hpp"
 #include "ring/core/xxh3.hpp"
@@ -16,8 +20,21 @@ constexpr std::size_t crc_begins = offsetof(RecordHeader, length);
 
 // A session has the same layout on disk as in memory. If its fields are reordered, this does not compile.
 constexpr Session in_order{
-    .instance = {}, .birth = {}, .last = {}, .sequence = {}, .round = {}, .wall_us = 0, .inherited = {}};
-static_assert(sizeof in_order == 7 * sizeof(std::uint64_t));
+    .instance = {}, .birth = {}, .last = {}, .sequence = {}, .round = {}, .wall_us = 0, .inherited = {}, .hash = 0};
+static_assert(sizeof in_order == 8 * sizeof(std::uint64_t));
+/// What a record has of a session: all but the hash, which is that of the record itself.
+using RecordedSession = std::array<std::byte, offsetof(Session, hash)>;
+
+RecordedSession recorded_part(const Session& session) {
+    RecordedSession recorded{};
+    std::memcpy(recorded.data(), &session, recorded.size());
+    return recorded;
+}
+Session session_of(const RecordedSession& recorded) {
+    Session session;
+    std::memcpy(static_cast<void*>(&session), recorded.data(), recorded.size());
+    return session;
+}
 
 std::uint64_t body_hash(BytesView changes, std::string_view text) {
     return XXH3_64bits_withSeed(text.data(), text.size(), XXH3_64bits(changes.data(), changes.size()));
@@ -34,7 +51,7 @@ void encode_changes(const std::vector<SessionChange>& changes, Bytes& into) {
         ANEL_ASSERT(change.client_id.size() <= 255);
         writer.short_text(change.client_id);
         writer.number(static_cast<std::uint8_t>(change.session ? 1 : 0));
-        if (change.session) writer.number(*change.session);
+        if (change.session) writer.number(recorded_part(*change.session));
         writer.number(static_cast<std::uint32_t>(change.runs.size()));
         const auto runs = std::as_bytes(std::span{change.runs});
         into.insert(into.end(), runs.begin(), runs.end());
@@ -52,7 +69,7 @@ std::optional<std::vector<SessionChange>> decode_changes(BytesView bytes) {
         change.client_id = reader.short_text();
         const auto kept = reader.number<std::uint8_t>();
         if (kept > 1) return std::nullopt;
-        if (kept == 1) change.session = reader.number<Session>();
+        if (kept == 1) change.session = session_of(reader.number<RecordedSession>());
         const auto runs = reader.number<std::uint32_t>();
         if (runs > reader.left() / (2 * sizeof(std::uint64_t))) return std::nullopt;
         change.runs.resize(runs);
@@ -148,6 +165,7 @@ tl::expected<Record, std::string> decode_record(const RecordHeader& header, Byte
     }
     auto decoded = decode_changes(changes);
     if (!decoded) return tl::unexpected<std::string>{"its session changes cannot be read"};
+    note_hash(*decoded, hash_of(header));
     return Record{.header = header, .changes = std::move(*decoded), .text = as_text(text)};
 }
 

@@ -12,7 +12,7 @@
 
 namespace anel {
 
-inline constexpr std::uint64_t ring_protocol_version = 6;
+inline constexpr std::uint64_t ring_protocol_version = 7;
 
 // --- control port: one frame each ----------------------------------------------------------------
 

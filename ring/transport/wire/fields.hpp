@@ -42,7 +42,7 @@ template <> inline constexpr Shape shape_of<OpenRound>{5, {}};
 template <> inline constexpr Shape shape_of<ClosedRound>{6, {}};
 template <> inline constexpr Shape shape_of<RoundResult>{8, {}};
 template <> inline constexpr Shape shape_of<SessionChange>{3, {}};
-template <> inline constexpr Shape shape_of<Session>{7, {}};
+template <> inline constexpr Shape shape_of<Session>{8, {}};
 template <> inline constexpr Shape shape_of<SequenceRun>{2, {}};
 // clang-format on
 

@@ -272,6 +272,8 @@ void Client::on(const Reject& reject) {
         case RejectCode::too_large:
         case RejectCode::malformed:
         case RejectCode::wrong_name:
+        case RejectCode::other_ledger:
+        case RejectCode::other_history:
             throw Violation{
                 fmt::format("{}: a good request was refused: {} {}", id_, name_of(reject.code), reject.text)};
         case RejectCode::conflict:

@@ -170,6 +170,7 @@ private:
     void perform(const KeepSession& one) { BOOST_REQUIRE(outbox_->begin_session(one.instance, one.birth, one.acked)); }
     void perform(const KeepSent& sent) { BOOST_REQUIRE(outbox_->note_pushed(sent.last)); }
     void perform(const ForgetKept& forget) { BOOST_REQUIRE(outbox_->forget(forget.last)); }
+    void perform(const Lost& lost) { BOOST_FAIL(lost.text); }
     void perform(const ReplaceKept&) { BOOST_REQUIRE(outbox_->replace(session_->outbox())); }
     void perform(const SetAside& aside) { BOOST_REQUIRE(outbox_->set_aside(aside.payloads)); }
     void perform(const Settled& run) {

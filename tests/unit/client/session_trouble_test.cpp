@@ -77,11 +77,12 @@ BOOST_AUTO_TEST_CASE(a_learned_address_that_leads_to_another_ring_is_left) {
     world.begin();
     world.step(Disconnected{"gone"});
     world.step(Connected{});
-    world.ledger = LedgerId{6};
+    world.ledger = LedgerId{UINT64_MAX};
     world.welcome(0);
     world.tick(400ms);
     BOOST_TEST((world.opened == std::vector<std::size_t>{0, 1, 0}));
-    world.begin();  // the node that was named is believed: somebody has begun a new ledger
+    world.ledger = LedgerId{5};
+    world.begin();
     BOOST_TEST((world.session.state() == LinkState::pushing));
 }
 

@@ -74,8 +74,8 @@ public:
         tick();
     }
     void reply(ClientReply one) { step(Replied{std::move(one)}); }
-    /// Message N has the ledger sequence 100 + N.
-    void ack(std::uint64_t last) { reply(Ack{"tea", {last}, {100 + last}, {9}, {{{101}, last}}}); }
+    /// Message N has the ledger sequence 100 + N, and its round the hash 200 + N.
+    void ack(std::uint64_t last) { reply(Ack{"tea", {last}, {100 + last}, {9}, {{{101}, last}}, 200 + last}); }
     void reject(std::uint64_t sequence, RejectCode code) { reply(Reject{"tea", {sequence}, code, "why"}); }
     void busy(std::uint64_t first, std::uint64_t ms) { reply(Busy{"tea", {first}, ms}); }
     void welcome(std::uint64_t last, limits::ClientLimits limits = {}) {
@@ -102,7 +102,8 @@ public:
     Session session;
     Instant now{std::chrono::seconds{1000}};
     std::vector<std::size_t> opened;
-    std::vector<HelloRequest> hellos;
+    std::vector<HelloRequest> hellos;  ///< without their places
+    Cursor shown;                      ///< the place in the last of them
     std::vector<SentPush> pushes;
     std::vector<ClientSequence> noted;  ///< as perhaps pushed
     std::vector<ClientSequence> forgotten;
@@ -111,6 +112,7 @@ public:
     std::vector<std::string> ended;
     std::vector<KeepSession> sessions;  ///< that the outbox was told of
     std::vector<SetAside> aside;
+    std::vector<Lost> lost;
     Round birth{3};                   ///< what welcomes tell
     LedgerId ledger{5};               ///< the same
     std::vector<std::string> living;  ///< the same
@@ -122,7 +124,10 @@ private:
     void sent(const Blob& frame) {
         const auto request = decode_request(frame.bytes(), any);
         BOOST_REQUIRE(request);
-        if (const auto* hello = std::get_if<HelloRequest>(&*request)) hellos.push_back(*hello);
+        if (const auto* hello = std::get_if<HelloRequest>(&*request)) {
+            hellos.push_back({hello->client_id, hello->instance, hello->sent, hello->birth});
+            shown = hello->place;
+        }
         if (std::holds_alternative<ByeRequest>(*request)) ++byes;
         if (const auto* push = std::get_if<PushRequest>(&*request)) {
             BOOST_TEST(push->client_id == "tea");
@@ -162,7 +167,7 @@ private:
                             BOOST_TEST(outcomes.emplace(at, one.outcome_of({at})).second, "settled twice: " << at);
                         }
                     },
-                    [&](const Ended& one) { ended.push_back(one.why); }},
+                    [&](const Lost& one) { lost.push_back(one); }, [&](const Ended& one) { ended.push_back(one.why); }},
                 action);
         }
     }

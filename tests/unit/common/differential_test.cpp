@@ -52,8 +52,8 @@ void check_same(const ClientRequest& request, const msgpack::object& object) {
     const auto kind = run_of(fields[1]);
     const auto size = object.via.array.size;
     if (const auto* hello = std::get_if<HelloRequest>(&request)) {
-        BOOST_REQUIRE(kind == "hello" && (size == 5 || size == 6) && run_of(fields[2]) == hello->client_id);
-        BOOST_REQUIRE_EQUAL(size == 6 ? bits_of(fields[5]) : 0, hello->birth.value);
+        BOOST_REQUIRE(kind == "hello" && size >= 5 && size <= 7 && run_of(fields[2]) == hello->client_id);
+        BOOST_REQUIRE_EQUAL(size >= 6 ? bits_of(fields[5]) : 0, hello->birth.value);
         BOOST_REQUIRE_EQUAL(bits_of(fields[3]), hello->instance.value);
         BOOST_REQUIRE_EQUAL(bits_of(fields[4]), hello->sent.value);
     } else if (const auto* bye = std::get_if<ByeRequest>(&request)) {

@@ -15,10 +15,10 @@ namespace {
 
 constexpr limits::ClientLimits defaults;
 constexpr RejectCode all_codes[]{
-    RejectCode::too_large,     RejectCode::malformed,   RejectCode::conflict,    RejectCode::session_retired,
-    RejectCode::gap,           RejectCode::hello_first, RejectCode::no_ring,     RejectCode::too_many_sessions,
-    RejectCode::shutting_down, RejectCode::disk_full,   RejectCode::ledger_away, RejectCode::busy,
-    RejectCode::wrong_name};
+    RejectCode::too_large,     RejectCode::malformed,    RejectCode::conflict,     RejectCode::session_retired,
+    RejectCode::gap,           RejectCode::hello_first,  RejectCode::no_ring,      RejectCode::too_many_sessions,
+    RejectCode::shutting_down, RejectCode::disk_full,    RejectCode::ledger_away,  RejectCode::busy,
+    RejectCode::wrong_name,    RejectCode::other_ledger, RejectCode::other_history};
 
 template <class Request>
 void check_request(const Request& request) {
@@ -44,6 +44,7 @@ BOOST_AUTO_TEST_CASE(every_request_comes_back_as_it_was) {
         const auto id = dice.bytes(1 + dice.roll(64));
         check_request(HelloRequest{id, {not_zero(dice)}, {dice.number()}});
         check_request(HelloRequest{id, {not_zero(dice)}, {dice.number()}, {dice.number()}});
+        check_request(HelloRequest{id, {1}, {}, {}, {{not_zero(dice)}, {dice.number() / 2}, dice.number()}});
         check_request(ByeRequest{id, {not_zero(dice)}});
     }
 }
@@ -104,7 +105,7 @@ BOOST_AUTO_TEST_CASE(every_reply_comes_back_as_it_was) {
         const auto text = dice.bytes(dice.roll(300));
         check_reply(Welcome{id, {dice.number()}, {dice.number()}, {dice.number(), dice.number(), dice.number()}});
         check_reply(Welcome{id, {dice.number()}, {dice.number()}, {}, {dice.number()}});
-        check_reply(Ack{id, {dice.number()}, {dice.number()}, {dice.number()}});
+        check_reply(Ack{id, {dice.number()}, {dice.number()}, {dice.number()}, {}, dice.number()});
         check_reply(Ack{id, {UINT64_MAX}, {9}, {9}, {{{dice.number() | 1U}, 1 + dice.roll(70'000)}, {{9}, 1}}});
         check_reply(Busy{id, {dice.number()}, dice.number()});
         check_reply(Reject{id, {dice.number()}, all_codes[dice.roll(std::size(all_codes))], text});
@@ -121,7 +122,7 @@ BOOST_AUTO_TEST_CASE(plain_answers_are_lines_of_text) {
     BOOST_TEST(is_plain_text(encode(ClientReply{TextOk{{42}}})));
 }
 
-BOOST_AUTO_TEST_CASE(reject_codes_have_names_of_their_own_and_five_are_final) {
+BOOST_AUTO_TEST_CASE(reject_codes_have_names_of_their_own_and_seven_are_final) {
     std::set<std::string_view> names;
     std::size_t final_codes = 0;
     for (const auto code : all_codes) {
@@ -130,7 +131,7 @@ BOOST_AUTO_TEST_CASE(reject_codes_have_names_of_their_own_and_five_are_final) {
         final_codes += is_final(code);
     }
     BOOST_TEST(names.size() == std::size(all_codes));
-    BOOST_TEST(final_codes == 5U);
+    BOOST_TEST(final_codes == 7U);
     BOOST_TEST(is_final(RejectCode::too_large));
     BOOST_TEST(is_final(RejectCode::malformed));
     BOOST_TEST(is_final(RejectCode::conflict));

@@ -1,0 +1,140 @@
+"""Clients and outboxes show what they last knew. They stay with their ring, and are told once what a restore has taken."""
+
+import json
+import os
+import pathlib
+import shutil
+import sys
+import unittest
+
+from common import BINARIES, PATIENCE, REPOSITORY, Dealer, Ring, main, push_text, wait_until
+
+sys.path.insert(0, os.path.join(REPOSITORY, "client", "python"))
+
+import anel  # noqa: E402
+
+
+class Places(unittest.TestCase):
+    def setUp(self):
+        self.ring = self.enterContext(Ring(BINARIES, nodes=1))
+        self.ring.wait_healthy()
+        self.outbox = os.path.join(self.ring.folder, "outbox")
+
+    def must(self, *arguments):
+        done = self.ring.anel(*arguments)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def send(self, *arguments):
+        """Through the outbox. @return the exit code, and the first and last sequence of each loss"""
+        done = self.ring.anel("send", "--outbox", self.outbox, "--json", *arguments)
+        lost = json.loads(done.stdout)["lost"]
+        self.assertEqual(done.stderr.count("lost: "), len(lost), done.stderr)
+        return done.returncode, [(one["first_sequence"], one["last_sequence"]) for one in lost]
+
+    def backup(self, name):
+        self.must("backup", self.ring.data, os.path.join(self.ring.folder, name))
+
+    def restore(self, name):
+        self.ring.stop()
+        shutil.rmtree(self.ring.data)
+        shutil.copytree(os.path.join(self.ring.folder, name), self.ring.data)
+        self.must("repair", "--adopt", self.ring.data)
+        self.ring.start()
+
+    def snapshot(self):
+        """@return a function that brings back the same files with their old bytes, as a snapshot of the disk does."""
+        def files():
+            return [path for path in pathlib.Path(self.ring.data).rglob("*") if path.is_file()]
+
+        self.ring.stop()
+        kept = {path: (pathlib.Path(self.ring.folder, f"kept.{at}"), path.read_bytes()) for at, path in enumerate(files())}
+        for path, (same_file, _) in kept.items():
+            os.link(path, same_file)
+        self.ring.start()
+
+        def put_back():
+            self.ring.stop()
+            for path in files():
+                path.unlink()
+            for path, (same_file, old_bytes) in kept.items():
+                same_file.write_bytes(old_bytes)
+                same_file.rename(path)
+            self.ring.start()
+        return put_back
+
+    def test_an_outbox_is_told_once_of_a_snapshot_although_the_ledger_has_grown_past_its_place(self):
+        self.assertEqual(self.send("kept"), (0, []))
+        put_back = self.snapshot()
+        self.assertEqual(self.send("gone"), (0, []))
+        put_back()
+        self.must("send", "other", "other")
+        self.assertEqual(self.send("new 1"), (3, [(None, 2)]))
+        self.assertEqual(self.send("new 2"), (0, []))
+        self.assertEqual(self.ring.output().messages, [b"kept", b"other", b"other", b"new 1", b"new 2"])
+
+    def test_an_outbox_follows_adoptions_over_generations_and_to_a_second_child_of_one_backup(self):
+        self.assertEqual(self.send("1"), (0, []))
+        self.backup("monday")
+        self.restore("monday")
+        self.assertEqual(self.send("2"), (0, []))  # nothing of its own was lost
+        self.backup("tuesday")
+        self.assertEqual(self.send("gone 3", "gone 4"), (0, []))
+        self.restore("tuesday")
+        self.must("send", "other", "other", "other")
+        self.backup("wednesday")
+        self.restore("wednesday")
+        self.assertEqual(self.send("6"), (3, [(3, 4)]))
+        self.restore("monday")
+        self.assertEqual(self.send("last"), (3, [(None, 6)]))
+        self.assertEqual(self.ring.output().messages, [b"1", b"last"])
+
+    def test_an_outbox_passes_over_another_ring_until_it_is_told_to_go_there(self):
+        self.assertEqual(self.send("ours 1"), (0, []))
+        with Ring(BINARIES, nodes=1) as theirs:
+            theirs.wait_healthy()
+            both = f"{theirs.addresses()},{self.ring.addresses()}"
+            self.assertEqual(self.send("--nodes", both, "ours 2"), (0, []))
+            status = self.ring.anel("status", "--nodes", both)
+            self.assertEqual((status.returncode, status.stdout.count("two rings")), (1, 1), status.stdout)
+            refused = theirs.anel("send", "--outbox", self.outbox, "--retry-for", "1", "moved")
+            self.assertEqual((refused.returncode, theirs.output().messages), (3, []), refused.stderr)
+            self.assertEqual(self.send("--nodes", theirs.addresses(), "--new-ring"), (0, []))
+            self.assertEqual(self.send("--nodes", both, "stays"), (0, []))
+            self.assertEqual(theirs.output().messages, [b"moved", b"stays"])
+        self.assertEqual(self.ring.output().messages, [b"ours 1", b"ours 2"])
+
+    def test_a_python_client_is_told_before_a_sequence_is_acked_to_it_again(self):
+        with anel.Client(self.ring.addresses()) as client, self.assertLogs("anel") as logs:
+            client.send("kept", timeout=PATIENCE)
+            put_back = self.snapshot()
+            self.assertEqual(client.send("gone", timeout=PATIENCE).sequence, 2)
+            put_back()
+            wait_until(lambda: client.losses, "the client is told, although it has nothing to send")
+            self.assertEqual(client.send("new", timeout=PATIENCE).sequence, 2)
+            with self.assertRaises(anel.Lost) as raised:
+                client.flush()
+        self.assertEqual((raised.exception.first, raised.exception.last, len(logs.output)), (None, 2, 1))
+
+    def test_the_hash_of_an_ack_survives_a_checkpoint_and_a_node_refuses_any_other_place(self):
+        with Dealer(self.ring, 0, "tea", 7) as client:
+            birth = client.hello()[4]["birth"]
+            client.push(1, [[1, "one"]])
+            digest = client.receive_ack(1)[-1]
+        self.backup("copy")
+        self.restore("copy")  # the new ledger has the session from its checkpoint
+        push_text(self.ring, 0, "two")
+        ledger = self.ring.status(0)["ledger"]
+        foreign = f"{int(ledger, 16) ^ 1 << 63:016x}"
+        with Dealer(self.ring, 0, "tea", 7) as client:
+            for place, code in ((f"{foreign}:1:{digest}", "other_ledger"), (f"{ledger}:2:{digest}", "other_history"),
+                                (f"{ledger}:3:", "other_history"), ("no cursor", "malformed")):
+                client.send("hello", "tea", 7, 1, birth, place)
+                self.assertEqual(client.receive()[3], code, place)
+            client.send("hello", "tea", 7, 1, birth, f"{ledger}:1:{digest}")
+            self.assertEqual(client.receive()[:3], ["welcome", "tea", 1])
+            client.push(1, [[1, "one"]])
+            self.assertEqual(client.receive_ack(1)[-1], digest)
+
+
+if __name__ == "__main__":
+    main()
