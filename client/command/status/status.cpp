@@ -42,7 +42,9 @@ nlohmann::json answers_as_json(const std::vector<NodeAnswer>& answers, Health he
         else one["problem"] = answer.problem;
         nodes.push_back(std::move(one));
     }
-    return {{"ring", name_of(health)}, {"nodes", nodes}};
+    nlohmann::json json{{"ring", name_of(health)}, {"nodes", nodes}};
+    if (const auto line = two_rings_of(answers); !line.empty()) json["two_rings"] = line.substr(0, line.size() - 1);
+    return json;
 }
 
 std::string variable(const char* name) {
@@ -71,11 +73,12 @@ public:
             print_line(table[node + 1], is_serving(answers[node]) ? nullptr : answers[node].status ? yellow : red);
         }
         for (auto line = answers.size() + 1; line < table.size(); ++line) print_line(table[line], yellow);
-        print_line(fmt::format("ring: {}   {} messages/s   {:%H:%M:%S} UTC", name_of(health), next_rate(answers),
-                               fmt::gmtime(time)),
-                   health == Health::healthy    ? green
-                   : health == Health::degraded ? yellow
-                                                : red);
+        print_line(
+            fmt::format("ring: {}{}   {} messages/s   {:%H:%M:%S} UTC", name_of(health),
+                        two_rings_of(answers).empty() ? "" : " (two rings)", next_rate(answers), fmt::gmtime(time)),
+            health == Health::healthy    ? green
+            : health == Health::degraded ? yellow
+                                         : red);
         if (!terminal_) fmt::print("\n");
         else if (table.size() + 1 < lines_) fmt::print("\x1b[J");  // clears the rest of a longer frame
         lines_ = table.size() + 1;
@@ -176,9 +179,10 @@ int run(const StatusOptions& options) {
     const auto health = health_of(answers);
     if (options.json) print_json(answers_as_json(answers, health));
     else
-        fmt::print("{}\n{}ring: {}\n", fmt::join(table_of(answers), "\n"), warnings_of(answers, options.data),
-                   name_of(health));
-    if (options.healthy && std::ranges::all_of(answers, is_serving)) return exit_success;
+        fmt::print("{}\n{}ring: {}\n", fmt::join(table_of(answers), "\n"),
+                   two_rings_of(answers) + warnings_of(answers, options.data), name_of(health));
+    if (options.healthy && std::ranges::all_of(answers, is_serving) && two_rings_of(answers).empty())
+        return exit_success;
     return exit_code_of(health);
 }
 
@@ -201,7 +205,7 @@ Command status_command() {
     command.add("--timeout-ms", &options->timeout_ms, "How long to wait for an answer", "MS").show_default = true;
     command.footer =
         "A ring with keys answers whoever can read its data folder, or has a key that may push.\n"
-        "Exit code: 0 healthy, 1 degraded, 2 usage, 3 no ring, 4 no node answered; with --watch 0.\n"
+        "Exit code: 0 healthy, 1 degraded or two rings, 2 usage, 3 no ring, 4 no node answered; with --watch 0.\n"
         "Colours are for terminals; NO_COLOR=1 turns them off.\n\n"
         "Examples:\n  anel status --nodes 127.0.0.1:5000,127.0.0.1:5001\n  anel status --watch";
     return command;

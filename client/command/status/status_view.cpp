@@ -31,6 +31,30 @@ std::size_t size_of(const nlohmann::json& status, const char* key) {
 
 bool is_operational(const nlohmann::json& status) { return field_of(status, "state") == "operational"; }
 
+/// Whether a node is in a view that does not have the other process. Two rings may well have the same ids and epochs.
+bool is_without(const nlohmann::json& status, const nlohmann::json& other) {
+    if (!is_operational(status) || size_of(status, "incarnations") == 0) return false;
+    const auto& members = status.at("incarnations");
+    return std::find(members.begin(), members.end(), nlohmann::json(field_of(other, "incarnation"))) == members.end();
+}
+
+std::string difference_of(const NodeAnswer& one, const NodeAnswer& other) {
+    if (!one.status || !other.status) return {};
+    const auto ledger = field_of(*one.status, "ledger");
+    if (const auto second = field_of(*other.status, "ledger"); second != ledger) {
+        return fmt::format(
+            "two rings: {} has ledger {} in {}, and {} has ledger {} in {}; leave out the address that is not of your "
+            "ring, or give that node the right ANEL_DATA or ANEL_LEDGER\n",
+            one.address, ledger, field_of(*one.status, "data"), other.address, second, field_of(*other.status, "data"));
+    }
+    // While a node joins, one of the two has the other in its view already.
+    if (!is_without(*one.status, *other.status) || !is_without(*other.status, *one.status)) return {};
+    return fmt::format(
+        "two rings: {} and {} both write ledger {}, each without the other; if that stays so, one runs on a copy: stop "
+        "its nodes, and keep its folder, which may have messages of its own\n",
+        one.address, other.address, ledger);
+}
+
 }  // namespace
 
 bool is_serving(const NodeAnswer& answer) {
@@ -46,10 +70,19 @@ std::vector<std::string> troubles_of(const NodeAnswer& answer) {
     return lines;
 }
 
+std::string two_rings_of(const std::vector<NodeAnswer>& answers) {
+    for (auto one = answers.begin(); one != answers.end(); ++one) {
+        for (auto other = one + 1; other != answers.end(); ++other) {
+            if (auto difference = difference_of(*one, *other); !difference.empty()) return difference;
+        }
+    }
+    return {};
+}
+
 Health health_of(const std::vector<NodeAnswer>& answers) {
     bool answered = false;
     bool ring = false;
-    bool complete = true;
+    bool complete = two_rings_of(answers).empty();
     for (const auto& answer : answers) {
         if (!is_serving(answer)) complete = false;
         if (!answer.status) continue;

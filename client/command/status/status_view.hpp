@@ -16,7 +16,7 @@ struct NodeAnswer {
 
 enum class Health {
     healthy,    ///< every asked node takes pushes, and its view has as many members as it expects
-    degraded,   ///< the ring works, but a node is missing or has a trouble
+    degraded,   ///< the ring works, but a node is missing, is of another ring, or has a trouble
     no_ring,    ///< nodes answer, but none is in a view
     no_answer,  ///< no node answers
 };
@@ -27,6 +27,8 @@ enum class Health {
 [[nodiscard]] bool is_serving(const NodeAnswer& answer);
 /// What the node says is wrong, each with its cure. It may take messages all the same.
 [[nodiscard]] std::vector<std::string> troubles_of(const NodeAnswer& answer);
+/// A line that names two nodes which are not of one ring, and says what to do; empty if there are none.
+[[nodiscard]] std::string two_rings_of(const std::vector<NodeAnswer>& answers);
 [[nodiscard]] Health health_of(const std::vector<NodeAnswer>& answers);
 [[nodiscard]] int exit_code_of(Health health);
 [[nodiscard]] std::string name_of(Health health);

@@ -28,6 +28,19 @@ BOOST_AUTO_TEST_CASE(the_health_of_the_ring_is_read_from_its_nodes) {
     BOOST_TEST((health_of({silent(), silent()}) == Health::no_answer));
 }
 
+BOOST_AUTO_TEST_CASE(nodes_of_two_ledgers_or_of_two_rings_of_one_ledger_are_not_one_healthy_ring) {
+    const auto member = [](const char* ledger, const char* own, const std::vector<std::string>& view) {
+        auto answer = node("operational", true, {0, 1, 2});
+        answer.status->update({{"ledger", ledger}, {"incarnation", own}, {"incarnations", view}});
+        return answer;
+    };
+    const auto ours = member("1", "a", {"a", "b", "c"});
+    BOOST_TEST((health_of({ours, member("1", "b", {"a", "b", "c"})}) == Health::healthy));
+    BOOST_TEST((health_of({ours, member("1", "new", {"a", "b", "new"})}) == Health::healthy));
+    BOOST_TEST((health_of({ours, member("1", "y", {"x", "y", "z"})}) == Health::degraded));
+    BOOST_TEST(two_rings_of({ours, silent(), member("2", "b", {"a", "b", "c"})}).starts_with("two rings"));
+}
+
 BOOST_AUTO_TEST_CASE(a_node_that_serves_is_healthy_though_another_is_missing) {
     BOOST_TEST(is_serving(node("operational", true, {0, 1})));
     BOOST_TEST(!is_serving(node("operational", false, {0, 1})));
