@@ -58,6 +58,11 @@ struct Context {
         return now.steady + std::min<Duration>(left, std::chrono::minutes{1});
     }
 
+    /// As in History. A checkpoint is named after its round, so on a quiet ring it needs a round with nothing in it.
+    bool has_many_segments = false;
+    /// A round has to be decided even if no client has anything for it.
+    [[nodiscard]] bool round_is_due() const { return file_is_due() || (has_many_segments && !look_for_room_at); }
+
     LedgerWait ledger_wait{};
     /// This node has waited for a remote ledger for longer than an engine needs to elect a leader. So it may be cut off
     /// from the ledger alone, or the disk of its folder hangs, and the others should continue without it.

@@ -116,6 +116,8 @@ struct History {
     std::optional<Snapshot> snapshot;
     std::vector<RoundResult> rounds;
     Tip tip;
+    /// The journal keeps so many segments that a checkpoint is due. Each epoch leaves one, even without any round.
+    bool has_many_segments = false;
 };
 
 /// An epoch. It is granted to one candidate only.
@@ -145,6 +147,10 @@ public:
 
     /// Everything that was decided after the round `applied`, which is 0 for a node that starts.
     [[nodiscard]] virtual Result<History> read(Round applied) = 0;
+
+    /// Checks that the ledger still has the last round that this node has applied (S7). `modified_externally`. A ledger
+    /// that takes in every round itself needs no such call.
+    [[nodiscard]] virtual Result<void> check_contains(const Tip& /*known*/) { return {}; }
 
     /// Gives this node, a candidate, a new epoch. Seals the newest segment, so that the last epoch can decide nothing
     /// more, makes everything in it durable, writes to output.txt what the last holder may have left unwritten, and

@@ -274,6 +274,7 @@ private:
             if (result.round <= context_.tip.round) continue;
             clients_.apply_round(result);
         }
+        context_.has_many_segments = history.has_many_segments;
         context_.tip.segment = history.tip.segment;
         context_.tip.epoch = std::max(context_.tip.epoch, history.tip.epoch);
     }

@@ -300,6 +300,10 @@ void Daemon::perform(const SignOff&) { parts_.nodes.sign_off(); }
 
 void Daemon::ask_ledger(LedgerAction action) {
     if (parts_.ledger_thread != nullptr) return parts_.ledger_thread->ask(std::move(action));
+    // No node takes part in an epoch without one of these two.
+    if (std::holds_alternative<AskGrant>(action) || std::holds_alternative<CatchUp>(action)) {
+        if (const auto same = parts_.ledger.check_contains(parts_.node.status().tip); !same) return end(same.error());
+    }
     auto answer = ledger_.perform(std::move(action));
     if (!answer) return end(answer.error());
     if (*answer) pending_.push_back(std::move(**answer));

@@ -20,6 +20,7 @@ add_library(ring_ledger STATIC
   journal/segment.cpp
   journal/sync_thread.cpp
   bid_files.cpp
+  check_contains.cpp
   check_start.cpp
   checkpoint_thread.cpp
   file_ledger.cpp

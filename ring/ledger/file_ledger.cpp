@@ -38,6 +38,7 @@ Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes
         if (view().is_trimmed(segment.number()).value_or(false)) {
             return fenced("the segment is sealed and trimmed");  // this node was paused
         }
+        if (find_kept_journal(view())) return was_put_back(name);  // the journal is whole without it
         return modified_externally("{} was removed while the ring ran: {}", name, remedy::put_back(folders_.path));
     }
     if (status.bytes < bytes) {

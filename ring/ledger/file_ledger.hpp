@@ -35,6 +35,9 @@ struct LedgerOptions {
 
 class FileLedger final : public Ledger {
 public:
+    /// After this many new segments a checkpoint is due, however little is in them.
+    static constexpr std::uint64_t many_segments = 64;
+
     /// Opens the ledger of a folder, or makes one. Several nodes may do so at once. `folder_unusable`,
     /// `modified_externally`, `ledger_damaged`, each with one line that says what is wrong, where, and what to do.
     [[nodiscard]] static Result<std::unique_ptr<FileLedger>> open(const LedgerOptions& options);
@@ -43,6 +46,7 @@ public:
 
     [[nodiscard]] LedgerId id() const override { return file_.identity().id; }
     [[nodiscard]] Result<History> read(Round applied) override;
+    [[nodiscard]] Result<void> check_contains(const Tip& known) override;
     [[nodiscard]] Result<Grant> grant(Epoch highest_named) override;
     [[nodiscard]] Result<SegmentNumber> rotate(SegmentNumber current, Round last,
                                                std::optional<WallTime> new_output) override;
@@ -69,6 +73,10 @@ public:
         OutputFill fill;
     };
     [[nodiscard]] Result<End> end();
+    /// The newest segment is open and has no round yet. A copy, which has one writer, needs no grant to continue in it.
+    [[nodiscard]] bool ends_with_empty_segment() const {
+        return newest() != nullptr && !newest()->from_earlier_boot() && newest()->word() == 0;
+    }
     /// As sync(), but it waits.
     [[nodiscard]] Result<void> make_durable(SegmentNumber segment, Round round) {
         return sync_->wait_durable(segment, round);
@@ -120,6 +128,10 @@ private:
     [[nodiscard]] Result<void> finish_output(const Segment& next);
     /// Completes the sealed segment: makes it durable and calls recover_output(). Returns the header of the next one.
     [[nodiscard]] Result<SegmentHeader> complete_sealed(const PreparedSegment& prepared, Epoch epoch);
+
+    // check_contains.cpp
+    [[nodiscard]] Result<bool> contains(const Tip& known);
+    [[nodiscard]] tl::unexpected<Error> was_put_back(std::string_view known) const;
 
     // read.cpp
     [[nodiscard]] tl::unexpected<Error> lost_after(Round round) const;

@@ -41,6 +41,8 @@ Result<History> FileLedger::read(Round applied) {
         if (*lowest > newest()->number()) {
             continue;  // this node was paused since it looked for the newest segment, and that one is sealed by now
         }
+        const auto oldest = ANEL_TRY(view().newest_mark()).value_or(CheckpointMark{}).segment;
+        history.has_many_segments = newest()->number().value >= oldest.value + many_segments;
         if (ANEL_TRY(read_rounds(from, *lowest, history))) return history;
         // A segment vanished meanwhile. If no newer checkpoint explains that, it is lost.
         if (!ANEL_TRY(view().is_trimmed(*lowest))) return lost_after(from);

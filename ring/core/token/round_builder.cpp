@@ -66,7 +66,7 @@ public:
         for (auto& [client_id, share] : shares_) choose_messages(share);
         write_in_order();
         change_sessions();
-        if (record_.changes.empty() && !context_.file_is_due()) return std::nullopt;
+        if (record_.changes.empty() && !context_.round_is_due()) return std::nullopt;
         retire_replaced_nodes();
         return std::move(record_);
     }

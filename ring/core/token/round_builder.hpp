@@ -26,8 +26,8 @@ namespace anel {
 /// why.
 /// @param view  if a member has restarted, the round ends the session of its earlier own client (own_client.hpp)
 /// @param bids  of all members that had one
-/// @return none if nothing in the bids is new. Such a round is not decided, unless it has to finish a file of the
-///         output (Context::file_is_due).
+/// @return none if nothing in the bids is new. Such a round is not decided, unless the ring needs one for itself
+///         (Context::round_is_due).
 [[nodiscard]] std::optional<RoundRecord> build_round(const Context& context, const View& view, std::vector<Bid> bids);
 
 }  // namespace anel

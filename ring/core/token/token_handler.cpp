@@ -282,12 +282,12 @@ void TokenHandler::round_written(std::uint64_t hash) {
     finish_round(std::move(closed));
 }
 
-/// A checkpoint is due after many rounds or bytes, and when a file of the output is finished: until a checkpoint covers
-/// that file, all nodes keep it open and the journal keeps its rounds.
+/// A checkpoint is due after many rounds, bytes or segments, and when a file of the output is finished: until a
+/// checkpoint covers that file, all nodes keep it open and the journal keeps its rounds.
 bool TokenHandler::checkpoint_if_due() {
     const auto& config = context_.config;
     const bool is_much = checkpoint_bytes_ >= config.checkpoint_bytes || checkpoint_rounds_ >= config.checkpoint_rounds;
-    if (!is_much && !file_finished_) return false;
+    if (!is_much && !file_finished_ && !context_.has_many_segments) return false;
     checkpoint_began();
     context_.act(WriteCheckpoint{});
     return true;
@@ -295,7 +295,7 @@ bool TokenHandler::checkpoint_if_due() {
 
 void TokenHandler::checkpoint_began() {
     checkpoint_bytes_ = checkpoint_rounds_ = 0;
-    file_finished_ = false;
+    file_finished_ = context_.has_many_segments = false;
 }
 
 ClosedRound TokenHandler::closed_round() const {

@@ -154,7 +154,7 @@ private:
     [[nodiscard]] bool takes_answer() { return --asked_ == 0 && (hold_ == Hold::deciding || hold_ == Hold::rotating); }
     /// There is something for a round that closes here beside the bids on the token. The end of a period counts, too.
     [[nodiscard]] bool has_bids_here() const {
-        return clients_.has_work() || reported_.has_copies() || context_.file_is_due();
+        return clients_.has_work() || reported_.has_copies() || context_.round_is_due();
     }
     /// This node or another member is known to have something for a round.
     [[nodiscard]] bool has_work() const { return has_bids_here() || reported_.wants_token(); }

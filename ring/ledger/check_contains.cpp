@@ -1,0 +1,60 @@
+// Whether the folder still has what a running node knows. Somebody may have put it back while the node was paused.
+//
+// For example, node 1 has applied round 70 and is paused. A copy with 50 rounds is written over the same files, and
+// new nodes decide other rounds 51 to 90. If node 1 simply read on from round 71, it would know sessions and messages
+// that the ledger does not have.
+#include <algorithm>
+
+#include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/file_ledger.hpp"
+#include "ring/ledger/output/series_file.hpp"
+
+namespace anel {
+namespace {
+
+/// For a round whose segment is trimmed. True also if the index cannot tell: old files must not stop a node.
+Result<bool> index_contains(const LedgerView& view, const Tip& known) {
+    const auto series = ANEL_TRY(read_series(view.files, view.folders.anel.get()));
+    const auto after = std::partition_point(
+        series.begin() + 1, series.end(), [&](const OutputFile& file) { return file.base_round < known.round.value; });
+    auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, *std::prev(after)));
+    const auto entry = ANEL_TRY(index.first_intact(known.round, known.round));
+    return !entry || (entry->last() == known.sequence && entry->wall_us == known.wall_us);
+}
+
+}  // namespace
+
+Result<bool> FileLedger::contains(const Tip& known) {
+    ANEL_TRY(go_to_newest());
+    if (newest() == nullptr) return true;
+    // A segment loses its name only after it was sealed. If the journal is whole without an open one, it is another.
+    const bool has_name = ANEL_TRY(status_of(newest()->fd(), "the journal")).names > 0;
+    if (!has_name && !newest()->sealed() && !newest()->from_earlier_boot() && find_kept_journal(view())) return false;
+    if (known.round.value == 0) return true;
+    std::unique_ptr<Segment> older;
+    Segment* segment = nullptr;
+    if (const auto number = ANEL_TRY(segment_after(known.round))) {
+        const auto kept = segments_.find(*number);
+        if (kept == segments_.end()) older = ANEL_TRY(view().open_segment(*number, Access::read));
+        segment = kept == segments_.end() ? older.get() : kept->second.get();
+    }
+    if (segment == nullptr) return index_contains(view(), known).value_or(true);
+    const std::uint64_t slot = known.round.value - segment->base_round().value;
+    if (slot > ANEL_TRY(segment->slots())) return false;
+    const auto there = ANEL_TRY(segment->position_at(slot));
+    return there.sequence == known.sequence && there.wall_us == known.wall_us;
+}
+
+Result<void> FileLedger::check_contains(const Tip& known) {
+    if (ANEL_TRY(contains(known))) return {};
+    return was_put_back(fmt::format("round {}, sequence {}", known.round.value, known.sequence.value));
+}
+
+tl::unexpected<Error> FileLedger::was_put_back(std::string_view known) const {
+    return modified_externally(
+        "{0} was put back to an earlier state while this node ran, which knew it up to {1}: acked messages may be "
+        "lost. Run anel verify {0}, and start this node again to continue with what is there",
+        folders_.path.string(), known);
+}
+
+}  // namespace anel

@@ -1,0 +1,75 @@
+"""One shared folder is put back under a node that sleeps, and a ring that only restarts keeps a short journal."""
+
+import os
+import shutil
+import subprocess
+import unittest
+
+from common import BINARIES, Ring, main, push_text, wait_until
+
+
+def copy_in_place(source, target):
+    """As `rsync --inplace --delete` does: files that are in both stay the same files."""
+    for folder, _, names in os.walk(target):
+        for path in (os.path.join(folder, name) for name in names):
+            if not os.path.exists(os.path.join(source, os.path.relpath(path, target))):
+                os.remove(path)
+    subprocess.run(["cp", "-rT", source, target], check=True)
+
+
+class PutBack(unittest.TestCase):
+    def check_sleeper(self, same_segment):
+        with Ring(BINARIES, nodes=2) as ring:
+            sleeper, good = ring.nodes
+            snapshot = os.path.join(ring.folder, "snapshot")
+            ring.wait_healthy()
+            push_text(ring, 0, "first")
+            if not same_segment:
+                ring.stop()
+            shutil.copytree(ring.data, snapshot, ignore=shutil.ignore_patterns("nodes"))
+            if not same_segment:
+                ring.start()
+                ring.wait_healthy()
+            push_text(ring, 0, "lost")
+            sleeper.pause()
+            good.kill()
+            shutil.copytree(os.path.join(ring.data, ".anel", "nodes"), os.path.join(snapshot, ".anel", "nodes"))
+            copy_in_place(snapshot, ring.data)
+            good.start()
+            ring.wait_healthy([1])
+            later = [f"later {number}" for number in range(5)]
+            for text in later:
+                push_text(ring, 1, text)
+            sleeper.resume()
+            wait_until(lambda: not sleeper.running, "the node that slept has ended")
+            self.assertEqual(sleeper.exit_code, 12)
+            self.assertIn("was put back to an earlier state", ring.log_tail(0))
+            sleeper.start()
+            ring.wait_healthy()
+            push_text(ring, 0, "last")
+            self.assertEqual(ring.output().messages, [text.encode() for text in ["first", *later, "last"]])
+
+    def test_a_node_ends_if_the_segment_that_it_knows_was_put_back_and_has_other_rounds_after_it(self):
+        self.check_sleeper(same_segment=True)
+
+    def test_a_node_ends_if_the_segment_that_it_knows_is_gone(self):
+        self.check_sleeper(same_segment=False)
+
+    def test_a_ring_that_only_restarts_does_not_pile_up_segments(self):
+        with Ring(BINARIES, nodes=1) as ring:
+            journal = os.path.join(ring.data, ".anel", "journal")
+
+            def segments():
+                return [int(name) for name in os.listdir(journal)]
+            ring.wait_healthy()
+            while (newest := max(segments())) < 64:
+                ring.nodes[0].kill()
+                ring.nodes[0].start()
+                wait_until(lambda: max(segments()) > newest, "the node has a new epoch")
+            wait_until(lambda: len(segments()) == 1, "a checkpoint has trimmed the journal")
+            push_text(ring, 0, "hello")
+            self.assertEqual(ring.anel("verify", ring.data).returncode, 0)
+
+
+if __name__ == "__main__":
+    main()
