@@ -27,6 +27,7 @@
 #include "ring/replicated/engine.hpp"
 #include "ring/replicated/key_follower.hpp"
 #include "ring/replicated/log_ledger.hpp"
+#include "ring/replicated/own_log.hpp"
 #include "ring/status/lookout.hpp"
 #include "ring/status/status_page.hpp"
 #include "ring/transport/route.hpp"
@@ -138,19 +139,10 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options,
                                     .checkpoint_rounds = settings.node.checkpoint_rounds,
                                     .sync_took = options.sync_took,
                                     .boot = {}};
-    // An empty folder becomes a copy of the log. The folder of a ring that moves here starts a new log.
     std::unique_ptr<LocalCopy> copy;
     if (own) copy = ANEL_TRY(LocalCopy::open(copy_options));
-    const auto start = own ? ANEL_TRY(copy->start_of_new_log()) : LogStart{LedgerId{random_number()}, {}, 0};
     slow.waits_for("the servers of ANEL_LEDGER");
-    auto engine = ANEL_TRY(open_engine(address, start, options.format));
-    if (own && *own != engine.start.id) {
-        return failure(
-            ErrorCode::folder_unusable,
-            fmt::format("{} is a copy of another ledger ({:016x}, {} has {:016x}): check the name in ANEL_LEDGER. "
-                        "If the servers have lost the old one, {}. Otherwise give the node an empty folder",
-                        settings.data, own->value, address.name, engine.start.id.value, keep_this_folder));
-    }
+    auto engine = ANEL_TRY(open_own_log(address, copy.get(), options.format));
     copy_options.id = engine.start.id;
     if (!copy) copy = ANEL_TRY(LocalCopy::open(copy_options));
     slow.waits_for("the servers of ANEL_LEDGER to take an entry, and to give out earlier ones");

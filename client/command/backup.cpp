@@ -6,6 +6,7 @@
 #include "client/command/progress_line.hpp"
 #include "client/command/report_json.hpp"
 #include "ring/inspect/backup.hpp"
+#include "ring/inspect/migrate.hpp"
 
 namespace anel::command {
 namespace {
@@ -31,8 +32,10 @@ void print_report(const BackupReport& report, const BackupFlags& flags) {
     fmt::print("copied: {} rounds, {} messages, {} bytes of output, {} segments of the journal\n",
                report.last_round.value, report.last_sequence.value, report.output_bytes, report.segments);
     if (report.sound()) {
-        fmt::print("read back: the copy {}. To use it: anel repair --adopt {}, then start the ring on it\n",
-                   report.check.gap ? "has all that is left" : "is whole", flags.target);
+        const auto* use = report.is_of_follower ? "A node with ANEL_LEDGER starts on it as it is. For a ring of its own"
+                                                : "To use it";
+        fmt::print("read back: the copy {}. {}: anel repair --adopt {}, then start the ring on it\n",
+                   report.check.gap ? "has all that is left" : "is whole", use, flags.target);
     }
 }
 
@@ -54,10 +57,16 @@ int run(const MigrateFlags& flags) {
     const auto copied =
         migrate(flags.folder, {flags.targets.begin(), flags.targets.end()}, ProgressLine{"migrate"}.callback());
     if (!copied) return fail("migrate", copied.error());
+    fmt::print("copied and read back: {} rounds, {} messages, {} bytes of output\n", copied->copy.last_round.value,
+               copied->copy.last_sequence.value, copied->copy.output_bytes);
+    if (copied->is_adopted) {
+        fmt::print("{} is one of several copies of its ledger, so a new ledger continues it in these.\n", flags.folder);
+    }
     fmt::print(
-        "copied and read back: {} rounds, {} messages, {} bytes of output\n"
-        "Give each machine a copy, and start its node there with ANEL_LEDGER. Do not start a node on {} any more.\n",
-        copied->last_round.value, copied->last_sequence.value, copied->output_bytes, flags.folder);
+        "{} is closed: no node starts on it any more.\n"
+        "Move each copy to its machine, and start its node there with ANEL_LEDGER. The node on {} begins the log, and "
+        "the others wait for it.\n",
+        flags.folder, flags.targets.front());
     return exit_success;
 }
 
@@ -85,7 +94,11 @@ Command migrate_command() {
     command.add("targets", &flags->targets, "An empty or new folder for each machine", "TARGET").required = true;
     command.footer =
         "All nodes must be stopped, so that each copy has every acked message. Sequences, sessions and keys are kept.\n"
-        "Exit code: 0 copied, 1 a copy is incomplete, 2 usage: a node is running, or a TARGET is not empty.\n\n"
+        "FOLDER is closed at the end; anel repair --adopt opens it again. The node on the first TARGET begins the "
+        "log.\n"
+        "After a failure, run the same command again.\n"
+        "Exit code: 0 moved, 1 a copy is incomplete, 2 usage: a node is running, FOLDER is closed, or a TARGET is not\n"
+        "empty.\n\n"
         "Example:\n  anel migrate shared_data for-a for-b for-c";
     return command;
 }

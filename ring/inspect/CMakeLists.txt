@@ -6,6 +6,7 @@ add_library(ring_inspect STATIC
   audit_report.cpp
   audit_sessions.cpp
   backup.cpp
+  migrate.cpp
   new_ledger.cpp
   repair.cpp
   repair_report.cpp)

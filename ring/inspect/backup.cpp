@@ -2,13 +2,14 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <cerrno>
 
 #include "ring/keys/shared_key_files.hpp"
+#include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 #include "ring/reading/opened_ledger.hpp"
 
@@ -22,6 +23,14 @@ struct Moment {
     std::vector<std::unique_ptr<Segment>> segments;
     Position end;  ///< of the last decided round
 };
+
+/// A moment needs a descriptor for each segment, and the usual soft limit is only 1024.
+void allow_all_descriptors() {
+    rlimit limit{};
+    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+    limit.rlim_cur = limit.rlim_max;
+    ::setrlimit(RLIMIT_NOFILE, &limit);
+}
 
 Result<Moment> hold_moment(const LedgerView& view) {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
@@ -41,24 +50,6 @@ Result<Moment> hold_moment(const LedgerView& view) {
         if (segment.error().code != ErrorCode::fenced) return forward_error(segment);
     }
     return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be opened; try again");
-}
-
-Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& target) {
-    std::error_code problem;
-    const bool made = std::filesystem::create_directory(target, problem);
-    // A new ext4 file system has this folder.
-    const bool empty = std::all_of(std::filesystem::directory_iterator{target, problem}, {},
-                                   [](const auto& there) { return there.path().filename() == "lost+found"; });
-    if (problem || !empty) {
-        return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} cannot hold a backup: it must be an empty folder, or the name of a new one{}",
-                                   target.string(), problem ? " (" + problem.message() + ")" : ""));
-    }
-    if (made) {
-        const auto parent = ANEL_TRY(open_folder_to_read(target / ".."));
-        ANEL_TRY(fsync_folder(files, parent.data.get(), "the name of the copy"));
-    }
-    return {};
 }
 
 /// A page with these words, for the copy.
@@ -141,13 +132,39 @@ Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView
 
 }  // namespace
 
+Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& target) {
+    std::error_code problem;
+    const bool made = std::filesystem::create_directory(target, problem);
+    // A new ext4 file system has this folder.
+    const bool empty = std::all_of(std::filesystem::directory_iterator{target, problem}, {},
+                                   [](const auto& there) { return there.path().filename() == "lost+found"; });
+    if (problem || !empty) {
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("{} cannot hold a backup: it must be an empty folder, or the name of a new one{}",
+                                   target.string(), problem ? " (" + problem.message() + ")" : ""));
+    }
+    if (made) {
+        const auto parent = ANEL_TRY(open_folder_to_read(target / ".."));
+        ANEL_TRY(fsync_folder(files, parent.data.get(), "the name of the copy"));
+    }
+    return {};
+}
+
 Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
                             const Progress& progress) {
+    FileSystem files;
+    ANEL_TRY(open_to_look(files, folder));  // no target is made for a folder without a ledger
+    ANEL_TRY(make_empty_folder(files, target));
+    return copy_ledger(folder, target, progress);
+}
+
+Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,
+                                 const Progress& progress) {
+    allow_all_descriptors();
     FileSystem files;
     auto from = ANEL_TRY(open_to_look(files, folder));
     const LedgerView view = from.view(files);
     auto moment = ANEL_TRY(hold_moment(view));
-    ANEL_TRY(make_empty_folder(files, target));
     auto to = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(make_inner_folders(files, to));
     ANEL_TRY(copy_journal(files, moment, to));
@@ -158,31 +175,19 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
                                   .progress = progress,
                                   .files = nullptr,
                                   .boot = {}}));
+    const bool is_of_follower = ANEL_TRY(follows_log(from.folders));
     return BackupReport{.checkpoint = moment.kept.mark ? std::optional{moment.kept.mark->round} : std::nullopt,
                         .segments = moment.segments.size(),
                         .last_round = moment.end.round,
                         .last_sequence = moment.end.sequence,
                         .output_bytes = moment.end.output_end,
+                        .is_of_follower = is_of_follower,
                         .check = std::move(check)};
 }
 
 tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder) {
     return modified_externally("the output differs from the ledger, so the copy does too: anel verify {} says where",
                                folder.string());
-}
-
-Result<BackupReport> migrate(const std::filesystem::path& folder, const std::vector<std::filesystem::path>& targets,
-                             const Progress& progress) {
-    FileSystem files;
-    const auto locked = ANEL_TRY(open_folder_to_read(folder));
-    ANEL_TRY(take_folder_lock_alone(locked.data.get(), locked));
-    for (const auto& target : targets) ANEL_TRY(make_empty_folder(files, target));
-    BackupReport report;
-    for (const auto& target : targets) {
-        report = ANEL_TRY(backup(folder, target, progress));
-        if (!report.sound()) return unsound_copy_of(folder);
-    }
-    return report;
 }
 
 }  // namespace anel

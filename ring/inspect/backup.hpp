@@ -13,7 +13,8 @@ struct BackupReport {
     Round last_round;
     Sequence last_sequence;
     std::uint64_t output_bytes = 0;
-    RepairReport check;  ///< what a repair of the copy would find
+    bool is_of_follower = false;  ///< the folder is one machine's copy of a replicated ledger
+    RepairReport check;           ///< what a repair of the copy would find
 
     /// Nothing is missing or changed in the copy.
     [[nodiscard]] bool sound() const { return check.has_all_text() && check.index_lost.empty(); }
@@ -28,11 +29,10 @@ struct BackupReport {
 [[nodiscard]] Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
                                           const Progress& progress = no_progress);
 
-/// Makes identical backups of a ring that has stopped, and keeps nodes from starting meanwhile. Nothing is copied if a
-/// node is running (`folder_unusable`) or a target is not empty (`bad_configuration`). `modified_externally`: a copy is
-/// unsound.
-[[nodiscard]] Result<BackupReport> migrate(const std::filesystem::path& folder,
-                                           const std::vector<std::filesystem::path>& targets,
-                                           const Progress& progress = no_progress);
+// The two steps of backup().
+/// `bad_configuration` if the folder is there and not empty.
+[[nodiscard]] Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& target);
+[[nodiscard]] Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,
+                                               const Progress& progress);
 
 }  // namespace anel

@@ -6,8 +6,8 @@
 
 #include "ring/inspect/audit_index.hpp"
 #include "ring/keys/shared_key_files.hpp"
-#include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/folder_notes.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 
 namespace anel {
@@ -116,7 +116,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const Output& output, 
     ANEL_TRY(copy_keys(old.files, old.folders, fresh));
     if (id == old.file.identity().id) ANEL_TRY(copy_shared_keys(old.files, old.folders, fresh));
     LedgerIdentity identity = old.file.identity();
-    if (id == identity.id && ANEL_TRY(follows_log(old.folders))) ANEL_TRY(note_follows_log(old.files, fresh));
+    if (id == identity.id) ANEL_TRY(copy_notes(old.files, old.folders, fresh));
     if (id != identity.id) {
         std::shift_right(identity.ancestors.begin(), identity.ancestors.end(), 1);
         identity.ancestors.front() = {identity.id, end.at.sequence};

@@ -14,6 +14,7 @@
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/file_ledger.hpp"
+#include "ring/ledger/folder_notes.hpp"
 
 namespace anel {
 namespace {
@@ -32,7 +33,8 @@ public:
         ANEL_TRY(check_journal());
         ANEL_TRY(check_older_text());
         ANEL_TRY(check_entries());
-        report_.adopted = options_.mode == RepairMode::adopt && report_.needs_adoption();
+        const bool is_moved = ANEL_TRY(has_note(view_.folders, FolderNote::moved));
+        report_.adopted = options_.mode == RepairMode::adopt && (report_.needs_adoption() || is_moved);
         if (options_.dry_run) return std::move(report_);
         if (report_.adopted) {
             ANEL_TRY(adopt());

@@ -24,6 +24,7 @@ add_library(ring_ledger STATIC
   check_start.cpp
   checkpoint_thread.cpp
   file_ledger.cpp
+  folder_notes.cpp
   newest_segment.cpp
   grant.cpp
   register_files.cpp

@@ -5,13 +5,12 @@
 #include <algorithm>
 
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/folder_notes.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 
 namespace anel {
 namespace {
-
-constexpr const char* follower_name = "follower";
 
 /// @param mark  none: only what was there before the ledger is certain to have been written
 Result<void> check_output(const Folders& folders, const LedgerIdentity& identity,
@@ -88,6 +87,7 @@ Result<void> check_inner_folders(Folders& folders) {
 
 Result<void> check_start(FileSystem& files, const Folders& folders, const LedgerFile& file,
                          const std::optional<CheckpointMark>& mark, const Output& output) {
+    ANEL_TRY(check_not_closed(folders));
     ANEL_TRY(check_files(folders, file, output));
     ANEL_TRY(check_output(folders, file.identity(), mark, output));
     const std::uint64_t finished = mark ? mark->output_end / block_bytes : 0;
@@ -121,17 +121,11 @@ Result<void> check_format(const std::filesystem::path& folder, const LedgerIdent
     return {};
 }
 
-Result<bool> follows_log(const Folders& folders) { return is_named(folders.anel.get(), follower_name); }
-
-Result<void> note_follows_log(FileSystem& files, const Folders& folders) {
-    if (ANEL_TRY(follows_log(folders))) return {};
-    const auto file = ANEL_TRY(open_unnamed(files, folders.anel.get(), follower_name));
-    ANEL_TRY(name_file(files, file.get(), {}, folders.anel.get(), follower_name, "follower", follower_name));
-    return {};
-}
+Result<bool> follows_log(const Folders& folders) { return has_note(folders, FolderNote::follower); }
 
 Result<void> check_follows_no_log(const Folders& folders) {
     if (!ANEL_TRY(follows_log(folders))) return {};
+    ANEL_TRY(check_not_closed(folders));
     return unusable(
         fmt::format("{} belongs to a ring on several machines: set ANEL_LEDGER. For a ring of its own, make a copy "
                     "with anel backup, and run anel repair --adopt on that",

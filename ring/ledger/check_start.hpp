@@ -21,7 +21,7 @@ namespace anel {
 [[nodiscard]] const FileIdentity& output_of(const LedgerIdentity& identity, const OutputFile& file);
 
 /// Checks that the files are not copies, that output.txt and `.anel/blocks` were not shortened, and that the end of
-/// output.txt was not changed. `modified_externally`, `ledger_damaged`.
+/// output.txt was not changed. `modified_externally`, `ledger_damaged`. `folder_unusable`: the ledger was moved.
 /// @param mark  of the newest checkpoint, read before `output` was opened: since then a running ring may have started a
 /// new file and made a checkpoint there
 [[nodiscard]] Result<void> check_start(FileSystem& files, const Folders& folders, const LedgerFile& file,
@@ -31,10 +31,8 @@ namespace anel {
 [[nodiscard]] Result<void> check_format(const std::filesystem::path& folder, const LedgerIdentity& identity,
                                         OutputFormat format);
 
-/// Whether the folder is a copy of a replicated log (ring/replicated) that a node has used. A backup of it is not.
+/// Whether the folder is a copy of a replicated log (ring/replicated). A backup of it is not.
 [[nodiscard]] Result<bool> follows_log(const Folders& folders);
-/// Marks the folder as such a copy, durably.
-[[nodiscard]] Result<void> note_follows_log(FileSystem& files, const Folders& folders);
 /// Checks that the folder is not such a copy. Without that log, a node would decide other rounds with the same numbers.
 /// `folder_unusable`.
 [[nodiscard]] Result<void> check_follows_no_log(const Folders& folders);

@@ -7,6 +7,7 @@
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/disk/folder_trouble.hpp"
 #include "ring/ledger/file_ledger.hpp"
+#include "ring/ledger/folder_notes.hpp"
 
 namespace anel {
 namespace {
@@ -78,6 +79,7 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     FileSystem& files = options.files != nullptr ? *options.files : real;
     auto folders = ANEL_TRY(open_data_folder(options.folder, options.file_system));
     ANEL_TRY(share_folder_lock(folders.data.get(), folders));
+    ANEL_TRY(check_not_closed(folders));  // before a ledger is made in an unfinished copy
     const auto explained = [&](Error error) { return as_of_folder(folders, std::move(error)); };
     auto file = ANEL_TRY(open_or_make_ledger(files, folders, options).map_error(explained));
     ANEL_TRY(share_folder_lock(file.fd(), folders));

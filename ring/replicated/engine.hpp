@@ -21,13 +21,13 @@ struct LogStart {
     std::uint64_t hash = 0;  ///< of its record
 };
 
-/// What to do with a copy that cannot follow the log.
-inline constexpr auto copy_another_machine =
-    "copy the folder of another machine (anel backup), and start this node on the copy";
-/// What to do with a copy that has more than the log.
+/// What to do with a copy that may have more than the log.
 inline constexpr auto keep_this_folder =
     "keep this node's folder, which may have the last copy of acked messages (SCALE.md, \"If the servers lose the "
     "log\")";
+
+/// Whether open_engine() has failed because the servers do not have the log. Only that error ends with this advice.
+[[nodiscard]] inline bool is_missing_log(const Error& error) { return error.text.ends_with(keep_this_folder); }
 
 /// A connection to an engine, with the log of one ledger.
 struct Engine {

@@ -5,126 +5,124 @@
 #include <thread>
 
 #include "common/try.hpp"
-#include "ring/ledger/disk/folder.hpp"
-#include "ring/replicated/round_parts.hpp"
+#include "ring/reading/durable_rounds.hpp"
 
 namespace anel {
 namespace {
 
 constexpr std::chrono::milliseconds ask_again_after{20};
-constexpr int read_tries = 50;
 
-/// An entry that was read and decoded.
-struct FoundEntry {
-    std::uint64_t position = 0;
-    LogEntry entry;
-    Blob bytes;  ///< which `entry` points into
+/// The last round before an anchor, whose hash it has.
+Round round_before(const LogEntry& anchor) {
+    return {anchor.round.value - (anchor.kind == LogEntry::Kind::part ? 1U : 0U)};
+}
+
+/// The rounds of a copy, as readers see them.
+class CopyRounds {
+public:
+    explicit CopyRounds(const std::filesystem::path& folder) {
+        auto opened = open_to_look(files_, folder);
+        if (opened && !rounds_.emplace(files_, std::move(*opened)).look()) rounds_.reset();
+    }
+    /// The last sequence up to this round, if the copy is certain to have the round with this hash.
+    [[nodiscard]] std::optional<Sequence> sequence_at(Round round, std::uint64_t hash) {
+        if (round.value == 0) return Sequence{};
+        if (!rounds_) return std::nullopt;
+        const auto entry = rounds_->first_intact(round, round).value_or(std::nullopt);
+        if (!entry || entry->hash != hash) return std::nullopt;
+        return entry->last();
+    }
+
+private:
+    FileSystem files_;
+    std::optional<DurableRounds> rounds_;  ///< none: they cannot be read
 };
-using MaybeFound = Result<std::optional<FoundEntry>>;
 
-template <class Ask>
-auto until_answered(Ask ask) {
-    while (true) {
-        if (const auto answer = ask()) return *answer;
-        std::this_thread::sleep_for(ask_again_after);
+/// Up to which sequence the log is certain to have the messages of the copy.
+Result<Sequence> last_shared(LogSearch& search, ReplicatedLog::Range range, const LogStart& start,
+                             const CopyEnd& copy) {
+    CopyRounds own{copy.folder};
+    const auto sequence_at = [&](const LogEntry& entry) { return own.sequence_at(round_before(entry), entry.hash); };
+    const auto anchor =
+        ANEL_TRY(search.last_anchor(range, [&](const LogEntry& entry) { return sequence_at(entry).has_value(); }));
+    if (!anchor) return own.sequence_at(start.round, start.hash).value_or(Sequence{});
+    if (anchor->entry.kind == LogEntry::Kind::part && ANEL_TRY(search.last_part(*anchor, range.last))) {
+        if (const auto whole = own.sequence_at(anchor->entry.round, anchor->entry.writer)) return *whole;
     }
+    return sequence_at(anchor->entry).value_or(Sequence{});
 }
 
-/// None: it is so old that the engine has removed it. No other entry is ever skipped.
-/// @param read  what the engine gave at the first try
-MaybeFound decode_at(ReplicatedLog& log, std::uint64_t position, std::optional<ReplicatedLog::Entry> read) {
-    const auto unreadable = [&](ErrorCode code) {
-        return failure(code, fmt::format("position {} of the replicated log cannot be read", position));
-    };
-    for (int tries = 0; !read || read->position != position; ++tries) {
-        if (position < until_answered([&] { return log.range(); }).first) return std::nullopt;
-        if (tries == read_tries) return unreadable(ErrorCode::unreachable);
-        if (tries > 0) std::this_thread::sleep_for(ask_again_after);
-        read = log.read(position);
+/// A folder may be given up only if it is proved that all its messages are in the log.
+std::string advice_for(const CopyEnd& copy, Sequence shared) {
+    if (shared >= copy.at.sequence) {
+        return "it has no message of its own, so replace it with a copy of another machine's folder (anel backup)";
     }
-    const auto entry = decode_log_entry(read->bytes.bytes());
-    if (!entry) return unreadable(ErrorCode::ledger_damaged);
-    return FoundEntry{position, *entry, std::move(read->bytes)};
+    const auto from = shared.value == 0 ? std::string{} : fmt::format(" --sequence {}..", shared.next().value);
+    return fmt::format(
+        "keep this node's folder, which may have the last copy of acked messages; anel read {}{} shows those that the "
+        "log may lack. SCALE.md, \"A folder that does not fit\", says how to go on",
+        copy.folder.string(), from);
 }
 
-/// The first entry from `position` on, and before `end`, that is wanted.
-template <class Wanted>
-MaybeFound find_entry(ReplicatedLog& log, std::uint64_t position, std::uint64_t end, Wanted wanted) {
-    const auto long_row = position + 16;  // of other entries: from there they are not asked for one by one
-    for (bool follows = false; position < end; ++position) {
-        if (position == long_row) {
-            log.follow_from(position);
-            follows = true;
+/// How the log differs from a copy that it does not contain.
+Result<std::string> difference(LogSearch& search, ReplicatedLog::Range range, const LogStart& start, Round last) {
+    const auto newest = ANEL_TRY(search.last_anchor(range, [](const LogEntry&) { return true; }));
+    if (!newest && range.first == 1 && last <= start.round) {
+        return fmt::format("the replicated log begins after round {} of another folder", start.round.value);
+    }
+    const Round end = newest ? newest->entry.round : start.round;
+    if (end < last && (newest || range.first == 1)) {
+        return fmt::format("the replicated log ends with round {}", end.value);
+    }
+    const auto reaches_back = [&](const LogEntry& entry) { return round_before(entry) <= last; };
+    const bool reaches = ANEL_TRY(search.last_anchor(range, reaches_back)).has_value();
+    return std::string{reaches ? "the replicated log has other ones" : "the log does not reach back that far"};
+}
+
+Result<StartInLog> find_start_in(LogSearch& search, ReplicatedLog::Range range, const LogStart& start,
+                                 const CopyEnd& copy) {
+    const auto is_end = [&](Round round, std::uint64_t hash) { return round == copy.at.round && hash == copy.at.hash; };
+    const auto anchor = ANEL_TRY(search.last_anchor(range, [&](const LogEntry& entry) {
+        return round_before(entry) < copy.at.round || is_end(round_before(entry), entry.hash);
+    }));
+    if (anchor) {
+        const auto& found = anchor->entry;
+        if (is_end(round_before(found), found.hash)) {
+            return StartInLog{anchor->position - 1, found.epoch, found.granted, found.after};
         }
-        auto read = follows ? log.next(std::chrono::seconds{1}) : log.read(position);
-        if (!read || read->position != position) follows = false;  // it would stay out of step
-        auto found = ANEL_TRY(decode_at(log, position, std::move(read)));
-        if (found && wanted(found->entry)) return found;
+        if (found.kind == LogEntry::Kind::part && is_end(found.round, found.writer)) {
+            if (const auto last = ANEL_TRY(search.last_part(*anchor, range.last))) {
+                return StartInLog{last->position, found.epoch, found.granted, link_to(last->position, last->bytes)};
+            }
+        }
+    } else if (range.first == 1 && is_end(start.round, start.hash)) {
+        return StartInLog{};
     }
-    return std::nullopt;
-}
-
-bool is_anchor(const LogEntry& entry) {
-    return entry.part == 0 && (entry.kind != LogEntry::Kind::barrier || entry.exact);
-}
-
-/// Whether the last anchor of the log, which names the copy's last round, means the same bytes.
-Result<bool> ends_as_copy(ReplicatedLog& log, const FoundEntry& last, std::uint64_t end, const Position& copy) {
-    if (last.entry.kind != LogEntry::Kind::part) return last.entry.hash == copy.hash;
-    std::uint32_t parts = 0;
-    const auto completes_round = [&](const LogEntry& entry) {
-        const bool is_of_round = entry.epoch == last.entry.epoch && entry.round == last.entry.round;
-        return is_of_round && entry.part == parts && ++parts == entry.parts;
-    };
-    if (!ANEL_TRY(find_entry(log, last.position, end, completes_round))) return false;
-    Bytes piece;
-    ANEL_TRY(add_piece(last.entry, piece));
-    return piece.size() >= record_header_bytes && position_after(decode_header(piece), {}).hash == copy.hash;
+    const auto why = ANEL_TRY(difference(search, range, start, copy.at.round));
+    const auto shared = ANEL_TRY(last_shared(search, range, start, copy));
+    return unusable(fmt::format("this node's folder has {} rounds, and {}: {}", copy.at.round.value, why,
+                                advice_for(copy, shared)));
 }
 
 }  // namespace
 
-Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const Position& copy) {
+Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const CopyEnd& copy) {
     // Only an append shows where the log really ends: a server that is cut off may not know.
-    const auto end = until_answered([&] { return log.append(encode(LogEntry{})); });
-    const auto first = until_answered([&] { return log.range(); }).first;
-    std::optional<FoundEntry> before;  // an anchor with a round that the copy has
-    std::optional<FoundEntry> next;    // the anchor after it
-    for (std::uint64_t low = first, high = end; low < high;) {
-        const auto middle = low + (high - low) / 2;
-        auto found = ANEL_TRY(find_entry(log, middle, high, is_anchor));
-        if (found && found->entry.round <= copy.round) {
-            low = found->position + 1;
-            before = std::move(found);
-        } else {
-            high = middle;
-            if (found) next = std::move(found);
-        }
-    }
+    std::optional<std::uint64_t> end;
+    while (!(end = log.append(encode(LogEntry{})))) std::this_thread::sleep_for(ask_again_after);
+    LogSearch search{log, LogSearch::Node::starts};
+    const auto first = ANEL_TRY(search.range()).first;
+    return find_start_in(search, {first, *end - 1}, start, copy);
+}
 
-    const auto misfit = [&](std::string_view why, std::string_view remedy = copy_another_machine) {
-        return unusable(fmt::format("this node's folder has {} rounds, and {}: {}", copy.round.value, why, remedy));
-    };
-    constexpr auto too_old = "the log does not reach back that far";
-    constexpr auto differs = "the replicated log has other ones";
-    if (next) {
-        const auto& entry = next->entry;
-        if (entry.kind != LogEntry::Kind::part || entry.round != copy.round.next()) return misfit(too_old);
-        if (entry.hash != copy.hash) return misfit(differs);
-        return StartInLog{next->position - 1, entry.epoch, entry.granted};
-    }
-    if (before) {
-        const auto& entry = before->entry;
-        if (entry.round < copy.round)
-            return misfit(fmt::format("the replicated log ends with round {}", entry.round.value), keep_this_folder);
-        if (!ANEL_TRY(ends_as_copy(log, *before, end, copy))) return misfit(differs);
-        return StartInLog{before->position, entry.epoch,
-                          entry.kind == LogEntry::Kind::grant ? before->position : entry.granted};
-    }
-    if (first > 1) return misfit(too_old);
-    if (copy.round == start.round && copy.hash == start.hash) return StartInLog{};
-    return misfit(fmt::format("the replicated log begins after round {} of another folder", start.round.value),
-                  copy.round > start.round ? keep_this_folder : copy_another_machine);
+Error explain_other_log(ReplicatedLog& log, const LogStart& start, const CopyEnd& copy) {
+    const std::string lost = "the replicated log has lost entries that this node has read; ";
+    LogSearch search{log, LogSearch::Node::runs};
+    const auto found =
+        search.range().and_then([&](ReplicatedLog::Range range) { return find_start_in(search, range, start, copy); });
+    if (found) return {ErrorCode::unreachable, lost + "it still has all rounds of this node's folder: start it again"};
+    const bool is_explained = found.error().code == ErrorCode::folder_unusable;
+    return {ErrorCode::folder_unusable, lost + (is_explained ? found.error().text : advice_for(copy, {}))};
 }
 
 }  // namespace anel

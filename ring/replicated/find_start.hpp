@@ -1,30 +1,36 @@
-// Finds where in a replicated log a machine's copy continues, and whether the copy belongs to that log at all.
+// Finds where in a replicated log a machine's copy continues, or else what the copy has that the log lacks.
 //
-// Some entries say which round the log had reached there, with its hash: grants, first parts and exact barriers.
-// These are the anchors. For example, a copy has 7 rounds:
-//
-//   position   40         41         42      43         44
-//              round 7    round 7  barrier   round 8    round 8
-//              part 0     part 1             part 0     part 1
-//
-// A binary search finds the anchors 40 and 43 in some 30 reads. The second has the hash of round 7, so the copy
-// continues there.
+// The copy shows its last round and the hash of that record, which covers all records before it. It may continue only
+// if the log has the same (promise S7).
 #pragma once
+
+#include <filesystem>
 
 #include "ring/ledger/journal/record.hpp"
 #include "ring/replicated/engine.hpp"
+#include "ring/replicated/log_search.hpp"
 
 namespace anel {
 
 struct StartInLog {
     std::uint64_t after = 0;    ///< the copy has all rounds up to this position
-    Epoch epoch;                ///< of the last grant up to there
+    Epoch epoch;                ///< of the last grant up to there, or of the one that comes next
     std::uint64_t granted = 0;  ///< its position
+    LogLink link;               ///< the last entry up to there that counts
 };
 
-/// Appends a barrier, and waits while the engine is away. `folder_unusable`: the copy has rounds that the log lacks, or
-/// is too old for it. `unreachable`, `ledger_damaged`: an entry cannot be read.
-/// @param copy  where the copy ends
-[[nodiscard]] Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const Position& copy);
+/// What a machine's copy shows.
+struct CopyEnd {
+    std::filesystem::path folder;
+    Position at;
+};
+
+/// Appends a barrier, and waits while the engine is away. `folder_unusable`: the log does not contain the copy, or does
+/// not reach back to it; the text says what to do. `unreachable`, `ledger_damaged`: an entry cannot be read.
+[[nodiscard]] Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const CopyEnd& copy);
+
+/// What a running node ends with when the log is not the one that it has read. `unreachable`: the log contains the
+/// copy all the same, so the node can simply start again. Otherwise `folder_unusable`.
+[[nodiscard]] Error explain_other_log(ReplicatedLog& log, const LogStart& start, const CopyEnd& copy);
 
 }  // namespace anel

@@ -4,13 +4,14 @@
 
 #include "common/try.hpp"
 #include "ring/inspect/repair.hpp"
-#include "ring/ledger/check_start.hpp"
+#include "ring/reading/opened_ledger.hpp"
 
 namespace anel {
 
 Result<std::optional<LedgerId>> LocalCopy::id_of(const std::filesystem::path& folder) {
     FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));
+    ANEL_TRY(check_not_closed(folders));
     if (!ANEL_TRY(open_inner_folders(folders))) return std::nullopt;
     auto file = ANEL_TRY(LedgerFile::open(files, folders, false));
     return file ? std::optional{file->identity().id} : std::nullopt;
@@ -36,6 +37,10 @@ bool LocalCopy::take_over() const {
     const bool whole = found && found->ledger_copied && found->has_all_text() && !found->after && !found->appended_at &&
                        !found->sums_lost_from && found->index_lost.empty();
     if (!whole) return false;
+    // The note comes first: without it, the folder would have the right to continue the ledger alone.
+    FileSystem files;
+    const auto opened = open_to_look(files, options_.folder);
+    if (!opened || !put_note(files, opened->folders, FolderNote::follower)) return false;
     options.dry_run = false;
     const auto taken = repair(options);
     if (!taken || !taken->old_ledger) return false;
@@ -51,6 +56,7 @@ Result<void> LocalCopy::start() {
     options.copy_of = options_.id;
     options.sync_took = options_.sync_took;
     options.boot = options_.boot;
+    const bool is_new = !id_of(options_.folder).value_or(options_.id).has_value();
     auto ledger = FileLedger::open(options);
     if (!ledger && ledger.error().code == ErrorCode::modified_externally && take_over()) {
         ledger = FileLedger::open(options);
@@ -64,26 +70,30 @@ Result<void> LocalCopy::start() {
                         "own",
                         options_.folder.string()));
     }
+    if (is_new) ANEL_TRY(bind_to_log());
     auto history = ANEL_TRY(ledger_->read(Round{}));
     if (history.snapshot) sessions_.reset(*history.snapshot);
     for (const auto& round : history.rounds) {
         for (const auto& change : round.changes) sessions_.change(change);
     }
     sessions_.forget_ended();
-    const auto grant = ANEL_TRY(ledger_->grant(history.tip.epoch));
-    segment_ = grant.segment;
+    segment_ = history.tip.segment;
+    if (!ledger_->ends_with_empty_segment()) segment_ = ANEL_TRY(ledger_->grant(history.tip.epoch)).segment;
     end_ = ANEL_TRY(ledger_->end());
+    if (history.has_many_segments) checkpoint();
     return {};
 }
 
 Result<std::optional<LogStart>> LocalCopy::start_of_new_log() const {
-    if (ANEL_TRY(follows_log(ledger_->folders()))) return std::nullopt;
+    if (!ANEL_TRY(has(FolderNote::founder))) return std::nullopt;
     return LogStart{options_.id, round(), end_.position.hash};
 }
 
 Result<void> LocalCopy::bind_to_log() const {
     FileSystem files;
-    return note_follows_log(files, ledger_->folders());
+    ANEL_TRY(put_note(files, ledger_->folders(), FolderNote::follower));
+    ANEL_TRY(remove_note(files, ledger_->folders(), FolderNote::founder));
+    return remove_note(files, ledger_->folders(), FolderNote::newcomer);
 }
 
 Result<void> LocalCopy::write(LoggedRound next) {

@@ -9,6 +9,7 @@
 
 #include "ring/core/sessions.hpp"
 #include "ring/ledger/file_ledger.hpp"
+#include "ring/ledger/folder_notes.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/replicated/engine.hpp"
 #include "ring/replicated/round_parts.hpp"
@@ -32,8 +33,10 @@ public:
     /// `folder_unusable` also if another living node writes the folder.
     [[nodiscard]] static Result<std::unique_ptr<LocalCopy>> open(Options options);
 
-    /// What a new log would begin with. None: this folder has followed a log already. Other machines may have more of
-    /// that one, or still write it.
+    [[nodiscard]] const std::filesystem::path& folder() const { return options_.folder; }
+    [[nodiscard]] LedgerId id() const { return options_.id; }
+    [[nodiscard]] Result<bool> has(FolderNote note) const { return has_note(ledger_->folders(), note); }
+    /// What a new log would begin with. None: this folder does not have the right to begin one.
     [[nodiscard]] Result<std::optional<LogStart>> start_of_new_log() const;
     /// The folder has been found to fit a log. From now on it begins no other one, and no ring of its own.
     [[nodiscard]] Result<void> bind_to_log() const;

@@ -1,12 +1,15 @@
 #include "ring/replicated/log_entry.hpp"
 
+#include <algorithm>
+
+#include "ring/core/xxh3.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/disk/crc32c.hpp"
 
 namespace anel {
 namespace {
 
-constexpr std::size_t head_bytes = 2 + 5 * sizeof(std::uint64_t) + 1 + 3 * sizeof(std::uint32_t);
+constexpr std::size_t head_bytes = 2 + 7 * sizeof(std::uint64_t) + 1 + 3 * sizeof(std::uint32_t);
 
 }  // namespace
 
@@ -19,6 +22,8 @@ Blob encode(const LogEntry& entry) {
     for (const auto value : {entry.epoch.value, entry.granted, entry.writer, entry.round.value, entry.hash}) {
         writer.number(value);
     }
+    writer.number(entry.after.position);
+    writer.number(entry.after.hash);
     writer.number(
         static_cast<std::uint8_t>((entry.begins_file ? 1 : 0) + (entry.exact ? 2 : 0) + (entry.compressed ? 4 : 0)));
     writer.number(entry.part);
@@ -27,6 +32,10 @@ Blob encode(const LogEntry& entry) {
     writer.number(crc32c(bytes));
     bytes.insert(bytes.end(), entry.bytes.begin(), entry.bytes.end());
     return Blob::of(std::move(bytes));
+}
+
+LogLink link_to(std::uint64_t position, const Blob& entry) {
+    return {position, XXH3_64bits(entry.bytes().data(), std::min(head_bytes, entry.bytes().size()))};
 }
 
 std::optional<LogEntry> decode_log_entry(BytesView bytes) {
@@ -39,6 +48,8 @@ std::optional<LogEntry> decode_log_entry(BytesView bytes) {
     entry.writer = reader.number<std::uint64_t>();
     entry.round.value = reader.number<std::uint64_t>();
     entry.hash = reader.number<std::uint64_t>();
+    entry.after.position = reader.number<std::uint64_t>();
+    entry.after.hash = reader.number<std::uint64_t>();
     const auto flags = reader.number<std::uint8_t>();
     entry.begins_file = (flags & 1U) != 0;
     entry.exact = (flags & 2U) != 0;

@@ -10,7 +10,14 @@
 namespace anel {
 
 /// The version of the layout. A log has entries of one version only.
-inline constexpr std::uint8_t entry_format = 3;
+inline constexpr std::uint8_t entry_format = 4;
+
+/// Names an entry and, as each entry names the one before, all that counted before it. All 0: the log begins here.
+struct LogLink {
+    std::uint64_t position = 0;
+    std::uint64_t hash = 0;  ///< of the entry's fields
+    friend bool operator==(const LogLink&, const LogLink&) = default;
+};
 
 struct LogEntry {
     enum class Kind : std::uint8_t {
@@ -21,18 +28,29 @@ struct LogEntry {
     Kind kind = Kind::barrier;
     Epoch epoch;                ///< as its writer knew it; for a grant, the new one
     std::uint64_t granted = 0;  ///< position of that epoch's grant
-    std::uint64_t writer = 0;   ///< of a grant: a random number, by which its writer recognises it
-    Round round;                ///< of a part: its round. Otherwise the last round that its writer had read
-    std::uint64_t hash = 0;     ///< of the record of the round before, or of that last round (record.hpp)
-    bool begins_file = false;   ///< the round begins a new file of the output
-    bool exact = false;         ///< of a barrier: its writer had read everything before it, and no round was half there
-    bool compressed = false;    ///< `bytes` is a frame of Zstandard
-    std::uint32_t part = 0;     ///< from 0
+    std::uint64_t writer =
+        0;        ///< of a grant: a random number, by which its writer knows it. Of a part: its record's hash
+    Round round;  ///< of a part: its round. Otherwise the last round that its writer had read
+    std::uint64_t hash = 0;    ///< of the record of the round before, or of that last round (record.hpp)
+    bool begins_file = false;  ///< the round begins a new file of the output
+    bool exact = false;        ///< of a barrier: its writer had read everything before it, and no round was half there
+    bool compressed = false;   ///< `bytes` is a frame of Zstandard
+    std::uint32_t part = 0;    ///< from 0
     std::uint32_t parts = 0;
     BytesView bytes{};  ///< of a part: its piece of the record
+    LogLink after{};    ///< the last entry that counted, as its writer knew it
+
+    /// A barrier that is not exact may land anywhere, and never counts.
+    [[nodiscard]] bool may_count() const { return kind != Kind::barrier || exact; }
+    /// Whether it counts, if `last` is the last entry before it that does.
+    [[nodiscard]] bool continues(const LogLink& last) const { return may_count() && after == last; }
+    /// Whether it says which round the log has reached here, if it counts.
+    [[nodiscard]] bool is_anchor() const { return may_count() && part == 0; }
 };
 
 [[nodiscard]] Blob encode(const LogEntry& entry);
+/// @param entry  encoded
+[[nodiscard]] LogLink link_to(std::uint64_t position, const Blob& entry);
 /// None: it is no entry, or its checksum is wrong. `bytes` points into the argument.
 [[nodiscard]] std::optional<LogEntry> decode_log_entry(BytesView bytes);
 

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "common/random_number.hpp"
 #include "common/try.hpp"
@@ -21,27 +23,32 @@ constexpr unsigned tries_before_barrier = 20;
 constexpr std::chrono::milliseconds barriers_apart{10};
 /// An exiting node waits this long for rounds that it knows of and has not read. Otherwise its next life reads them.
 constexpr std::chrono::seconds finish_patience{2};
+/// After this many looks without an entry, the node asks whether the log has lost its end.
+constexpr unsigned quiet_looks_max = 10;
+
+constexpr auto start_again = "start this node again, and it compares its folder with the log";
 
 }  // namespace
 
 Result<std::unique_ptr<LogLedger>> LogLedger::open(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy,
                                                    const LogStart& start, Options options) {
-    const auto from = ANEL_TRY(find_start(*log, start, copy->end().position));
+    const auto from = ANEL_TRY(find_start(*log, start, {copy->folder(), copy->end().position}));
     ANEL_TRY(copy->bind_to_log());
     log->follow_from(from.after + 1);
-    return std::unique_ptr<LogLedger>{
-        new LogLedger{std::move(log), std::move(copy), start.id, from, std::move(options)}};
+    return std::unique_ptr<LogLedger>{new LogLedger{std::move(log), std::move(copy), start, from, std::move(options)}};
 }
 
-LogLedger::LogLedger(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy, LedgerId id,
+LogLedger::LogLedger(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy, const LogStart& start,
                      const StartInLog& from, Options options)
     : log_{std::move(log)},
-      id_{id},
+      start_{start},
+      folder_{copy->folder()},
       options_{std::move(options)},
       copy_{std::move(copy)},
       position_{from.after},
       epoch_{from.epoch},
       granted_{from.granted},
+      link_{from.link},
       follower_{[this] { follow(); }} {}
 
 LogLedger::~LogLedger() {
@@ -70,24 +77,35 @@ void LogLedger::stop() {
 
 void LogLedger::follow() {
     Lock lock{mutex_};
-    while (check()) {
+    for (unsigned quiet_looks = 0; check();) {
         lock.unlock();
         const auto entry = log_->next(look_every);
         lock.lock();
         if (stopped_) return;
         auto taken = copy_.check();
-        // An entry of this node may have been taken already, when the engine said yes.
-        if (taken && entry && entry->position > position_) taken = take(*entry);
+        if (taken && entry) taken = take_delivered(lock, *entry);
         if (!taken) fail(std::move(taken.error()));
         moved_.notify_all();
+        if (entry) quiet_looks = 0;
+        else if (++quiet_looks % quiet_looks_max == 0) look_for_end(lock);
     }
+}
+
+Result<void> LogLedger::take_delivered(Lock& lock, const ReplicatedLog::Entry& entry) {
+    // An entry of this node may have been taken already, when the engine said yes.
+    if (entry.position <= position_) return {};
+    // Its writer has read another log than this node, so one of the two was overtaken.
+    const auto decoded = decode_log_entry(entry.bytes.bytes());
+    if (decoded && decoded->is_anchor() && decoded->after != link_ && entry.position == position_ + 1) sure_at_.reset();
+    if (entry.position == position_ + 1) ANEL_TRY(make_sure(lock));
+    return entry.position > position_ ? take(entry) : Result<void>{};
 }
 
 Result<void> LogLedger::take(const ReplicatedLog::Entry& entry) {
     if (entry.position != position_ + 1) {
         return failure(ErrorCode::ledger_damaged,
                        fmt::format("position {} of the replicated log is missing, {} came: {}", position_ + 1,
-                                   entry.position, copy_another_machine));
+                                   entry.position, start_again));
     }
     const auto decoded = decode_log_entry(entry.bytes.bytes());
     if (!decoded) {
@@ -95,6 +113,9 @@ Result<void> LogLedger::take(const ReplicatedLog::Entry& entry) {
                        fmt::format("position {} of the replicated log cannot be read", entry.position));
     }
     position_ = entry.position;
+    // For example, a part that got in although the one before was refused, or an entry of a node that was overtaken.
+    if (!decoded->continues(link_)) return {};
+    link_ = link_to(position_, entry.bytes);
     switch (decoded->kind) {
         case LogEntry::Kind::grant: return take_grant(*decoded);
         case LogEntry::Kind::part: return take_part(*decoded);
@@ -112,17 +133,15 @@ Result<void> LogLedger::take_grant(const LogEntry& grant) {
     if (grant.round == copy_.end().round && grant.hash == copy_.end().hash) return {};
     return unusable(
         fmt::format("this node's folder has {} rounds, and the replicated log continues after {} others: {}",
-                    copy_.end().round.value, grant.round.value, copy_another_machine));
+                    copy_.end().round.value, grant.round.value, start_again));
 }
 
 Result<void> LogLedger::take_part(const LogEntry& part) {
     const Round next = copy_.end().round.next();
-    if (part.epoch == epoch_ && part.round > next) {
+    if (part.epoch != epoch_ || part.round != next || part.part != next_part_) {
         return failure(ErrorCode::ledger_damaged, fmt::format("round {} of the replicated log is missing, {} came: {}",
-                                                              next.value, part.round.value, copy_another_machine));
+                                                              next.value, part.round.value, start_again));
     }
-    // The part is from a fenced holder, or is a duplicate: appends are sent again, and some copies come late.
-    if (part.epoch < epoch_ || part.round != next || part.part != next_part_) return {};
     if (part.part == 0) pieces_.clear();
     if (!own_) ANEL_TRY(add_piece(part, pieces_));
     next_part_ = part.part + 1;
@@ -134,11 +153,13 @@ Result<void> LogLedger::take_part(const LogEntry& part) {
 }
 
 void LogLedger::fail(Error error) {
+    if (!check()) return;
     // Nobody else writes this copy, so it is fenced only where it finds no room in the middle of a step. The node hears
     // of the error here, before any call returns it, so its core never takes it for a round that was not decided.
     if (error.code == ErrorCode::fenced) error.code = ErrorCode::disk_full;
     error_ = error;
     options_.durable(tl::unexpected{std::move(error)});
+    moved_.notify_all();
 }
 
 Result<void> LogLedger::check() const {
@@ -156,47 +177,62 @@ LogEntry LogLedger::entry(LogEntry::Kind kind) const {
     entry.granted = granted_;
     entry.round = copy_.end().round;
     entry.hash = copy_.end().hash;
+    entry.after = link_;
     return entry;
 }
 
 Result<bool> LogLedger::try_append(Lock& lock, const Blob& entry) {
-    return try_append(lock, 1, [&](std::size_t) { return entry; });
+    return try_append(lock, 1, [&](std::size_t, const LogLink&) { return entry; });
 }
 
-Result<bool> LogLedger::try_append(Lock& lock, std::size_t count, const std::function<Blob(std::size_t)>& entry_at) {
+Result<bool> LogLedger::try_append(Lock& lock, std::size_t count,
+                                   const std::function<Blob(std::size_t, const LogLink&)>& entry_after) {
     const auto before = position_;
+    const auto link = link_;
+    // After a silence, make_sure() would read the last entry again. While the servers sync, that takes no extra time.
+    const bool reads_meanwhile = sure_at_ && !is_sure() && link.position == before;
+    const auto begun_at = std::chrono::steady_clock::now();
     lock.unlock();
-    for (std::size_t number = 0; number < count; ++number) log_->begin_append(entry_at(number), before + number);
-    const auto there = log_->finish_appends();
-    lock.lock();
-    ANEL_TRY(check());
-    while (position_ < before + there) {  // the thread that follows the log may have taken some meanwhile
-        if (auto taken = take({position_ + 1, entry_at(position_ - before)}); !taken) {
-            fail(std::move(taken.error()));
-            return tl::unexpected{*error_};
-        }
+    std::unique_lock appending{appending_};
+    std::vector<Blob> entries;
+    for (auto after = link; entries.size() < count; after = link_to(before + entries.size(), entries.back())) {
+        entries.push_back(entry_after(entries.size(), after));
+        log_->begin_append(entries.back(), before + entries.size() - 1);
     }
+    const auto last = reads_meanwhile ? log_->read(before) : std::nullopt;
+    const auto there = log_->finish_appends();
+    appending.unlock();
+    lock.lock();
+    if (last && link_to(last->position, last->bytes) == link && sure_at_) sure_at_ = std::max(*sure_at_, begun_at);
+    if (position_ < before + there) ANEL_TRY(make_sure(lock));
+    while (position_ < before + there && check()) {  // the thread that follows the log may have taken some meanwhile
+        if (auto taken = take({position_ + 1, entries[position_ - before]}); !taken) fail(std::move(taken.error()));
+    }
+    ANEL_TRY(check());
     moved_.notify_all();
     return there > 0;
 }
 
 void LogLedger::read_on(Lock& lock, std::uint64_t before, unsigned& in_vain) {
     const auto again = std::min(again_after * (1 << std::min(in_vain, 4U)), again_at_most);
-    if (moved_.wait_for(lock, again, [&] { return position_ > before || !check(); })) in_vain = 0;
-    else if (++in_vain % tries_before_barrier == 0) append_barrier(lock);
+    if (moved_.wait_for(lock, again, [&] { return position_ > before || !check(); })) {
+        in_vain = 0;
+        return;
+    }
+    sure_at_.reset();
+    if (++in_vain % tries_before_barrier == 0) append_barrier(lock);
 }
 
 std::optional<std::uint64_t> LogLedger::append_barrier(Lock& lock) {
     const auto barrier = encode(entry(LogEntry::Kind::barrier));
     const auto before = position_;
     lock.unlock();
+    std::unique_lock appending{appending_};
     const auto at = log_->append(barrier);
+    appending.unlock();
     lock.lock();
-    if (at && *at <= before) {
-        fail({ErrorCode::ledger_damaged,
-              fmt::format("the replicated log has lost entries: it ends with position {}, and {} was read: {}", *at - 1,
-                          before, keep_this_folder)});
-    }
+    if (!at) sure_at_.reset();
+    else if (*at <= before) leave_other_log(lock);
     return at;
 }
 
@@ -221,14 +257,15 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             parts.emplace(*own_, copy_.end(), entry(LogEntry::Kind::part), log_->entry_bytes_max());
             committed_hash_ = position_after(own_->header, {}).hash;
             note_hash(own_->record.changes, committed_hash_);
-            went_on = ANEL_TRY(try_append(lock, parts->count(), [&](std::size_t at) { return parts->entry(at); }));
+            const auto part_after = [&](std::size_t at, const LogLink& after) { return parts->entry(at, after); };
+            went_on = ANEL_TRY(try_append(lock, parts->count(), part_after));
         } else if (!parts->fits(log_->entry_bytes_max())) {
             // It cannot be cut anew in this epoch: a part that is still under way would be joined with the new ones.
             return failure(ErrorCode::fenced, "the servers now take only smaller entries than those of this round");
         } else {
             // If a barrier takes the position of part 1, part 2 gets in after it and counts for nothing. It would be in
             // the way of the next row of parts as the barrier was, and so on. So the missing ones go one by one.
-            went_on = ANEL_TRY(try_append(lock, parts->entry(next_part_)));
+            went_on = ANEL_TRY(try_append(lock, parts->entry(next_part_, link_)));
         }
         if (!went_on) read_on(lock, before, in_vain);
     }
@@ -285,6 +322,7 @@ Result<History> LogLedger::read(Round applied) {
     for (auto& round : history.rounds) round.segment = {granted_};
     history.tip.segment = {granted_};
     history.tip.epoch = epoch_;
+    history.has_many_segments = false;
     return history;
 }
 

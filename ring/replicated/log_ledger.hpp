@@ -26,6 +26,8 @@ public:
     struct Options {
         OutputRotation rotation;
         DurableCallback durable;  ///< called with the error if the copy cannot follow the log any more
+        /// No log is put back and filled again between two entries that are this close together.
+        std::chrono::milliseconds sure_for{1000};
     };
     /// Continues where the copy ends. The errors are those of find_start().
     [[nodiscard]] static Result<std::unique_ptr<LogLedger>> open(std::unique_ptr<ReplicatedLog> log,
@@ -35,7 +37,7 @@ public:
     [[nodiscard]] Result<void> finish(Round applied) override;
     void stop() override;
 
-    [[nodiscard]] LedgerId id() const override { return id_; }
+    [[nodiscard]] LedgerId id() const override { return start_.id; }
     [[nodiscard]] Result<History> read(Round applied) override;
     [[nodiscard]] Result<Grant> grant(Epoch highest_named) override;
     /// There are no segments in the log. Each machine's copy has its own.
@@ -53,10 +55,12 @@ public:
 
 private:
     using Lock = std::unique_lock<std::mutex>;
-    LogLedger(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy, LedgerId id, const StartInLog& from,
-              Options options);
+    LogLedger(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy, const LogStart& start,
+              const StartInLog& from, Options options);
     void follow();
-    /// Takes the next entry into the copy.
+    /// Takes an entry that the engine has delivered, unless this node has it already.
+    [[nodiscard]] Result<void> take_delivered(Lock& lock, const ReplicatedLog::Entry& entry);
+    /// Takes the next entry into the copy. Only after make_sure().
     [[nodiscard]] Result<void> take(const ReplicatedLog::Entry& entry);
     [[nodiscard]] Result<void> take_part(const LogEntry& part);
     [[nodiscard]] Result<void> take_grant(const LogEntry& grant);
@@ -65,7 +69,7 @@ private:
     [[nodiscard]] Result<bool> try_append(Lock& lock, const Blob& entry);
     /// The same for several entries, all under way at once. @return true: at least the first one is there
     [[nodiscard]] Result<bool> try_append(Lock& lock, std::size_t count,
-                                          const std::function<Blob(std::size_t)>& entry_at);
+                                          const std::function<Blob(std::size_t, const LogLink&)>& entry_after);
     /// Waits until more than `before` was read, or an append is due again.
     /// @param in_vain  counts the waits in a row in which nothing was read
     void read_on(Lock& lock, std::uint64_t before, unsigned& in_vain);
@@ -79,10 +83,22 @@ private:
     void fail(Error error);
     [[nodiscard]] LogEntry entry(LogEntry::Kind kind) const;
 
+    // log_ledger_trust.cpp
+    [[nodiscard]] bool is_sure() const;
+    /// Called when an entry or an ack has come, and before it is taken. After a silence, or in doubt, it reads the last
+    /// entry again, and fails the ledger if the log has another one there.
+    [[nodiscard]] Result<void> make_sure(Lock& lock);
+    /// Fails the ledger if the log ends before what was read here.
+    void look_for_end(Lock& lock);
+    /// Fails the ledger, with a line about what the folder has that the log lacks.
+    void leave_other_log(Lock& lock);
+
     std::unique_ptr<ReplicatedLog> log_;
-    LedgerId id_;
+    LogStart start_;
+    std::filesystem::path folder_;
     Options options_;
-    std::mutex mutex_;  ///< guards all that follows
+    std::mutex appending_;  ///< one thread appends at a time. Nobody holds this together with `mutex_`
+    std::mutex mutex_;      ///< guards all that follows
     std::condition_variable moved_;
     CopyThread copy_;
     std::uint64_t position_ = 0;  ///< of the last entry that was taken
@@ -93,6 +109,10 @@ private:
     std::uint32_t next_part_ = 0;
     std::uint64_t committed_hash_ = 0;  ///< only the caller of commit() uses it
     std::optional<LoggedRound> own_;    ///< the round that this node appends; it need not be decoded when it is there
+    LogLink link_;                      ///< the last entry up to `position_` that counts
+    /// When the log was last seen to be the one that was read here; none: there is a reason for doubt.
+    std::optional<std::chrono::steady_clock::time_point> sure_at_;
+    bool is_other_log_ = false;  ///< it is not, so nothing more is taken
     std::chrono::steady_clock::time_point next_barrier_;
     std::optional<Error> error_;
     bool stopped_ = false;

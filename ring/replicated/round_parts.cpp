@@ -49,6 +49,7 @@ RoundParts::RoundParts(LoggedRound& round, const Position& before, const LogEntr
     record_.insert(record_.end(), text.begin(), text.end());
     record_.resize(round.header.length);
     part_.round = round.record.round;
+    part_.writer = position_after(round.header, before).hash;
     part_.begins_file = round.begins_file;
     part_.parts = static_cast<std::uint32_t>((record_.size() + piece_bytes_ - 1) / piece_bytes_);
     entries_.resize(part_.parts);
@@ -58,14 +59,15 @@ bool RoundParts::fits(std::size_t entry_bytes_max) const {
     return std::min(piece_bytes_, record_.size()) <= piece_bytes_for(entry_bytes_max);
 }
 
-const Blob& RoundParts::entry(std::size_t number) {
+const Blob& RoundParts::entry(std::size_t number, const LogLink& after) {
     auto& entry = entries_.at(number);
-    if (!entry.empty()) return entry;
+    if (const auto made = decode_log_entry(entry.bytes()); made && made->after == after) return entry;
     const auto from = number * piece_bytes_;
     const auto piece = BytesView{record_}.subspan(from, std::min(piece_bytes_, record_.size() - from));
     const auto smaller = compress(piece);
     auto part = part_;
     part.part = static_cast<std::uint32_t>(number);
+    part.after = after;
     part.compressed = smaller.has_value();
     part.bytes = smaller ? BytesView{*smaller} : piece;
     entry = encode(part);

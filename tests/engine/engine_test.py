@@ -120,6 +120,7 @@ class EngineTest(unittest.TestCase):
             self.assertEqual(old.anel("migrate", old.data, *copies, old.folder).returncode, 2)  # which is not empty
             copied = old.anel("migrate", old.data, *copies)
             self.assertEqual(copied.returncode, 0, copied.stderr)
+            self.assertIn("was moved by anel migrate", self.refused_start(old.nodes[0].environment, 12))
             for node, copy in zip(ring.nodes, copies):
                 subprocess.run(["cp", "-aT", copy, ring.data_of(node.id)], check=True)
             clients = load.pushers
@@ -168,7 +169,9 @@ class EngineTest(unittest.TestCase):
                 shutil.rmtree(ring.data_of(node.id))
             copied = ring.anel("migrate", kept, *(ring.data_of(node.id) for node in ring.nodes))
             self.assertEqual(copied.returncode, 0, copied.stderr)
-            for node in ring.nodes:
+            ring.nodes[1].start()
+            wait_until(lambda: "no ledger orders-2 yet" in ring.log_tail(1), "the second copy waits")
+            for node in ring.nodes[::2]:
                 node.start()
             ring.wait_healthy()
             ring.wait_same(push_text(ring, 1, "after"))

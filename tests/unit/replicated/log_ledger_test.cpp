@@ -160,7 +160,7 @@ BOOST_FIXTURE_TEST_CASE(a_barrier_may_stand_between_the_parts_of_a_round, TwoMac
 
 BOOST_FIXTURE_TEST_CASE(a_round_that_is_missing_ends_the_node, TwoMachines) {
     one.lead();
-    const LogEntry second{.kind = LogEntry::Kind::part, .epoch = {1}, .round = {2}, .parts = 1};
+    const LogEntry second{.kind = LogEntry::Kind::part, .epoch = {1}, .round = {2}, .parts = 1, .after = engine.last()};
     BOOST_REQUIRE(engine.append(encode(second)).has_value());
     BOOST_TEST(why(two.ledger->read({})).find("round 1 of the replicated log is missing") != std::string::npos);
 }
@@ -173,7 +173,8 @@ BOOST_AUTO_TEST_CASE(a_round_with_a_flipped_bit_or_of_another_history_ends_the_n
         Position before;
         before.hash = flipped ? 0 : 5;
         RoundParts parts{round, before, {.kind = LogEntry::Kind::part, .epoch = {1}, .round = {1}}, 1 << 20};
-        Bytes entry{parts.entry(0).bytes().begin(), parts.entry(0).bytes().end()};
+        const auto whole = parts.entry(0, ring.engine.last()).bytes();
+        Bytes entry{whole.begin(), whole.end()};
         if (flipped) entry[entry.size() - 20] ^= std::byte{1};
         BOOST_REQUIRE(ring.engine.append(Blob::of(std::move(entry))).has_value());
         const auto error = why(ring.two.ledger->read({}));
@@ -239,7 +240,8 @@ BOOST_FIXTURE_TEST_CASE(a_part_that_cannot_be_decompressed_ends_the_node, TwoMac
                         .round = {1},
                         .compressed = true,
                         .parts = 1,
-                        .bytes = as_bytes("plain text")};
+                        .bytes = as_bytes("plain text"),
+                        .after = engine.last()};
     BOOST_REQUIRE(engine.append(encode(part)).has_value());
     BOOST_TEST(why(two.ledger->read({})).find("round 1 of the replicated log cannot be used") != std::string::npos);
 }

@@ -29,11 +29,14 @@ struct Machine {
         auto own = std::make_unique<MemoryLog>(*engine);
         log = own.get();
         auto opened = LogLedger::open(std::move(own), std::move(*copy), start_of_log,
-                                      {.rotation = rotation, .durable = [this](const Result<Round>& result) {
-                                           if (result) return;
-                                           failed = result.error().text;
-                                           has_failed = true;
-                                       }});
+                                      {.rotation = rotation,
+                                       .durable =
+                                           [this](const Result<Round>& result) {
+                                               if (result) return;
+                                               failed = result.error().text;
+                                               has_failed = true;
+                                           },
+                                       .sure_for = sure_for});
         if (!opened) return tl::unexpected{opened.error()};
         ledger = std::move(*opened);
         return {};
@@ -81,6 +84,7 @@ struct Machine {
     std::string failed;
     std::atomic<bool> has_failed = false;
     LogStart start_of_log{id, {}, 0};
+    std::chrono::milliseconds sure_for = LogLedger::Options{}.sure_for;
 };
 
 inline std::string texts(std::uint64_t last, std::size_t filler = 0) {

@@ -59,6 +59,11 @@ public:
         entries.push_back(entry);
         return strikes() ? std::nullopt : std::optional{entries.size()};
     }
+    /// The link for an entry that is to count after the last one.
+    [[nodiscard]] LogLink last() {
+        const std::lock_guard lock{mutex};
+        return link_to(entries.size(), entries.back());
+    }
 
 private:
     struct Late {
@@ -102,7 +107,8 @@ public:
     }
     [[nodiscard]] std::optional<Entry> read(std::uint64_t position) override {
         const std::lock_guard lock{engine_.mutex};
-        if (position < engine_.first || position == engine_.unreadable) return std::nullopt;
+        if (position < engine_.first || position > engine_.entries.size() || position == engine_.unreadable)
+            return std::nullopt;
         return Entry{position, engine_.entries.at(position - 1)};
     }
     void follow_from(std::uint64_t position) override {

@@ -3,6 +3,7 @@
 
 #include "ring/inspect/backup.hpp"
 #include "tests/unit/replicated/machine.hpp"
+#include "tests/unit/wait_until.hpp"
 
 namespace anel::testing {
 
@@ -104,11 +105,10 @@ BOOST_FIXTURE_TEST_CASE(a_folder_that_has_followed_a_log_begins_no_other_one_and
     std::filesystem::copy(one.folder.path(), restored.path(), std::filesystem::copy_options::recursive);
     BOOST_TEST(!may_begin_log(restored));
 
-    // Backups are the way to do either on purpose.
-    const std::array<Folder, 2> backups;
-    for (const auto& target : backups) BOOST_REQUIRE(backup(one.folder.path(), target.path()).has_value());
-    BOOST_TEST(may_begin_log(backups[0]));
-    alone.folder = backups[1].path();
+    // A backup is the way to a ring of its own.
+    const Folder copy;
+    BOOST_REQUIRE(backup(one.folder.path(), copy.path()).has_value());
+    alone.folder = copy.path();
     BOOST_REQUIRE(repair({.folder = alone.folder, .mode = RepairMode::adopt, .boot = {}}).has_value());
     BOOST_TEST(FileLedger::open(alone).has_value());
 }
@@ -207,6 +207,28 @@ BOOST_AUTO_TEST_CASE(a_node_that_starts_does_not_begin_at_a_barrier_inside_a_rou
         ring.two.must_start();
         BOOST_TEST(ring.two.tip().round.value == 1U);
     }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_node_that_starts_again_and_again_does_not_pile_up_segments, TwoMachines) {
+    two.stop();
+    for (int count = 0; count < 3; ++count) {
+        one.stop();
+        one.must_start();
+    }
+    BOOST_TEST(one.folder.numbers("journal").size() == 1U);
+    one.lead();
+    one.must_write();
+    one.stop();
+    LedgerOptions options = test::options_for(one.folder);
+    options.copy_of = id;
+    {
+        const auto copy = test::must_open(options);
+        for (std::uint64_t epoch = 1; epoch <= FileLedger::many_segments; ++epoch) {
+            BOOST_REQUIRE(copy->grant({epoch}).has_value());
+        }
+    }
+    one.must_start();
+    wait_until([&] { return one.folder.numbers("journal").size() == 1; });
 }
 
 BOOST_AUTO_TEST_SUITE_END()

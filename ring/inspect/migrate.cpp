@@ -1,0 +1,88 @@
+#include "ring/inspect/migrate.hpp"
+
+#include <fmt/format.h>
+
+#include "ring/ledger/disk/folder_lock.hpp"
+#include "ring/ledger/folder_notes.hpp"
+#include "ring/reading/opened_ledger.hpp"
+
+namespace anel {
+namespace {
+
+/// Removes what an interrupted migration has copied here. No node has used it, so it has nothing of its own.
+Result<void> remove_unfinished_copy(FileSystem& files, const std::filesystem::path& target) {
+    const auto folders = open_folder_to_read(target);
+    if (!folders || !ANEL_TRY(has_note(*folders, FolderNote::unfinished))) return {};
+    const auto names = ANEL_TRY(list_names(folders->data.get(), "the copy"));
+    for (const auto& name : names) {
+        if (!name.starts_with(ledger_folder) && name != Output::name && !finished_number(name)) continue;
+        std::error_code problem;
+        std::filesystem::remove_all(target / name, problem);
+        if (problem) return io_failure(fmt::format("remove {}", (target / name).string()), problem.value());
+    }
+    ANEL_TRY(fsync_folder(files, folders->data.get(), "the copy"));
+    return remove_note(files, *folders, FolderNote::unfinished);
+}
+
+/// Leaves each target empty, and closed to nodes.
+Result<std::vector<Folders>> prepare_targets(FileSystem& files, const std::vector<std::filesystem::path>& targets) {
+    for (const auto& target : targets) {
+        ANEL_TRY(remove_unfinished_copy(files, target));
+        ANEL_TRY(make_empty_folder(files, target));
+    }
+    std::vector<Folders> prepared;
+    for (const auto& target : targets) {
+        auto folders = ANEL_TRY(open_folder_to_read(target));
+        if (ANEL_TRY(has_note(folders, FolderNote::unfinished))) {
+            return failure(ErrorCode::bad_configuration,
+                           fmt::format("{} is named twice: each machine needs a copy of its own", target.string()));
+        }
+        ANEL_TRY(put_note(files, folders, FolderNote::unfinished));
+        prepared.push_back(std::move(folders));
+    }
+    return prepared;
+}
+
+Result<void> adopt_copy(const std::filesystem::path& copy, const Progress& progress) {
+    RepairOptions options;
+    options.folder = copy;
+    options.mode = RepairMode::adopt;
+    options.progress = progress;
+    const auto report = ANEL_TRY(repair(options));
+    std::error_code ignored;  // the source still has the old ledger
+    if (report.old_ledger) std::filesystem::remove_all(copy / *report.old_ledger, ignored);
+    return {};
+}
+
+}  // namespace
+
+Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::vector<std::filesystem::path>& targets,
+                                const Progress& progress) {
+    FileSystem files;
+    const auto locked = ANEL_TRY(open_folder_to_read(folder));
+    ANEL_TRY(take_folder_lock_alone(locked.data.get(), locked));
+    ANEL_TRY(check_not_closed(locked));
+    const auto source = ANEL_TRY(open_to_look(files, folder));
+    ANEL_TRY(check_not_closed(source.folders));
+    const bool is_follower = ANEL_TRY(has_note(source.folders, FolderNote::follower));
+    MigrationReport report;
+    report.is_adopted = is_follower || !same_file(source.file.present(), source.file.identity().file);
+
+    auto copies = ANEL_TRY(prepare_targets(files, targets));
+    for (auto& copy : copies) {
+        const bool is_first = &copy == &copies.front();
+        report.copy = ANEL_TRY(copy_ledger(is_first ? folder : targets.front(), copy.path, progress));
+        if (!report.copy.sound()) return unsound_copy_of(folder);
+        if (is_first && report.is_adopted) ANEL_TRY(adopt_copy(copy.path, progress));
+        ANEL_TRY(open_inner_folders(copy));
+        ANEL_TRY(put_note(files, copy, FolderNote::follower));
+        ANEL_TRY(put_note(files, copy, FolderNote::newcomer));
+        if (is_first) ANEL_TRY(put_note(files, copy, FolderNote::founder));
+    }
+    // In this order, there is no moment at which both the source and a copy may continue.
+    ANEL_TRY(put_note(files, source.folders, FolderNote::moved));
+    for (const auto& copy : copies) ANEL_TRY(remove_note(files, copy, FolderNote::unfinished));
+    return report;
+}
+
+}  // namespace anel

@@ -1,0 +1,29 @@
+// `anel migrate`: moves a ring that has stopped to several machines. The right to continue its ledger is moved, never
+// copied (docs/decisions/0034).
+#pragma once
+
+#include <filesystem>
+#include <vector>
+
+#include "ring/inspect/backup.hpp"
+
+namespace anel {
+
+struct MigrationReport {
+    BackupReport copy;  ///< all copies are alike
+    /// The folder was a copy itself, or followed a log. Others may still continue its ledger, so the targets have a new
+    /// one that continues it, as after `anel repair --adopt`.
+    bool is_adopted = false;
+};
+
+/// Makes identical copies, and then closes `folder`. Only the first copy may begin the log. If this fails or is
+/// interrupted before `folder` is closed, no node starts on a copy, and it may be called again with the same targets.
+///
+/// Nothing is copied if a node is running or the folder is closed (`folder_unusable`), or if a target is not empty
+/// (`bad_configuration`). `modified_externally`: a copy is unsound.
+/// @param targets  at least one
+[[nodiscard]] Result<MigrationReport> migrate(const std::filesystem::path& folder,
+                                              const std::vector<std::filesystem::path>& targets,
+                                              const Progress& progress = no_progress);
+
+}  // namespace anel

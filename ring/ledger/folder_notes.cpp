@@ -1,0 +1,72 @@
+#include "ring/ledger/folder_notes.hpp"
+
+#include <fmt/format.h>
+
+#include <cerrno>
+
+namespace anel {
+namespace {
+
+const Descriptor& folder_with(const Folders& folders, FolderNote note) {
+    return note == FolderNote::unfinished ? folders.data : folders.anel;
+}
+
+}  // namespace
+
+const char* name_of(FolderNote note) {
+    switch (note) {
+        case FolderNote::follower: return "follower";
+        case FolderNote::newcomer: return "newcomer";
+        case FolderNote::founder: return "founder";
+        case FolderNote::moved: return "moved";
+        case FolderNote::unfinished: break;
+    }
+    return ".unfinished";
+}
+
+Result<bool> has_note(const Folders& folders, FolderNote note) {
+    const auto& folder = folder_with(folders, note);
+    if (!folder.valid()) return false;
+    return is_named(folder.get(), name_of(note));
+}
+
+Result<void> put_note(FileSystem& files, const Folders& folders, FolderNote note) {
+    if (ANEL_TRY(has_note(folders, note))) return {};
+    const int folder = folder_with(folders, note).get();
+    const auto file = ANEL_TRY(open_unnamed(files, folder, name_of(note)));
+    ANEL_TRY(name_file(files, file.get(), {}, folder, name_of(note), "note", name_of(note)));
+    return {};
+}
+
+Result<void> remove_note(FileSystem& files, const Folders& folders, FolderNote note) {
+    if (!ANEL_TRY(has_note(folders, note))) return {};
+    const int folder = folder_with(folders, note).get();
+    if (files.unlink(folder, name_of(note)) != 0) {
+        const int error = errno;
+        return io_failure(fmt::format("remove the file {} in {}", name_of(note), folders.path.string()), error);
+    }
+    return fsync_folder(files, folder, name_of(note));
+}
+
+Result<void> copy_notes(FileSystem& files, const Folders& from, const Folders& to) {
+    for (const auto note : {FolderNote::follower, FolderNote::newcomer, FolderNote::founder}) {
+        if (ANEL_TRY(has_note(from, note))) ANEL_TRY(put_note(files, to, note));
+    }
+    return {};
+}
+
+Result<void> check_not_closed(const Folders& folders) {
+    if (ANEL_TRY(has_note(folders, FolderNote::unfinished))) {
+        return unusable(
+            fmt::format("{} is a copy that anel migrate has not finished: run it again", folders.path.string()));
+    }
+    if (ANEL_TRY(has_note(folders, FolderNote::moved))) {
+        return unusable(fmt::format(
+            "the ledger in {0} was moved by anel migrate, and continues in its copies: start the nodes there. To take "
+            "the move back, without what was acked since, stop those and run anel repair --adopt {0}",
+            folders.path.string()));
+    }
+    return {};
+}
+
+}  // namespace anel

@@ -1,0 +1,32 @@
+// Empty files that say who may continue the ledger of a folder. A folder without any has that right itself.
+//
+// For example, `anel migrate old a b` leaves `old` moved. `a` and `b` are followers and newcomers, and `a` is the
+// founder. Its node makes the log, the node on `b` waits for that, and then both are only followers.
+#pragma once
+
+#include "ring/ledger/disk/folder.hpp"
+
+namespace anel {
+
+enum class FolderNote {
+    follower,    ///< a replicated log decides what is in this folder (ring/replicated)
+    newcomer,    ///< that log may not be there yet
+    founder,     ///< this folder may begin it
+    moved,       ///< the ledger continues elsewhere, and nothing is added here
+    unfinished,  ///< `anel migrate` still fills this folder, or was interrupted. This one lies beside `.anel`
+};
+
+/// Its name in its folder.
+[[nodiscard]] const char* name_of(FolderNote note);
+
+[[nodiscard]] Result<bool> has_note(const Folders& folders, FolderNote note);
+/// Both are durable, and may be repeated.
+[[nodiscard]] Result<void> put_note(FileSystem& files, const Folders& folders, FolderNote note);
+[[nodiscard]] Result<void> remove_note(FileSystem& files, const Folders& folders, FolderNote note);
+/// Gives `to` the notes that tie `from` to a log.
+[[nodiscard]] Result<void> copy_notes(FileSystem& files, const Folders& from, const Folders& to);
+
+/// Checks that the folder is neither moved nor unfinished. `folder_unusable`.
+[[nodiscard]] Result<void> check_not_closed(const Folders& folders);
+
+}  // namespace anel

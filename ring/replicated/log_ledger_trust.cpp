@@ -1,0 +1,63 @@
+// Whether the log is still the one that this node has read. Its servers may have been put back to a snapshot, and the
+// log may have grown again since, so positions say nothing (promise S7, docs/decisions/0034).
+//
+// For example, node 0 has read up to position 40 and is paused. The log goes back to 30, and the others fill it up to
+// 40 again. Node 0 wakes and appends a round, which gets position 41. It names an entry 40 that the others have not
+// read, so it counts for none of them. Node 0 reads position 40 again, finds another entry, and ends without an ack.
+#include <utility>
+
+#include "common/try.hpp"
+#include "ring/replicated/log_ledger.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::chrono::milliseconds read_again_after{50};
+
+}  // namespace
+
+bool LogLedger::is_sure() const { return sure_at_ && std::chrono::steady_clock::now() < *sure_at_ + options_.sure_for; }
+
+Result<void> LogLedger::make_sure(Lock& lock) {
+    auto asked_at = std::chrono::steady_clock::now();
+    for (bool sure = is_sure(); !sure && !is_other_log_ && check();) {
+        asked_at = std::chrono::steady_clock::now();
+        const auto link = link_;
+        const auto position = position_;
+        lock.unlock();
+        const auto holds = LogSearch{*log_, LogSearch::Node::runs}.holds(link, position);
+        lock.lock();
+        if (holds.value_or(false)) {
+            sure = true;
+        } else if (holds || holds.error().code != ErrorCode::unreachable) {
+            leave_other_log(lock);
+        } else {
+            look_for_end(lock);
+            moved_.wait_for(lock, read_again_after, [&] { return !check(); });
+        }
+    }
+    if (is_other_log_) moved_.wait(lock, [&] { return !check(); });  // the other thread may still look for the reason
+    sure_at_ = asked_at;
+    return check();
+}
+
+void LogLedger::look_for_end(Lock& lock) {
+    const auto position = position_;
+    lock.unlock();
+    const auto range = log_->range();
+    lock.lock();
+    // A server that is cut off may be behind, so a barrier has to prove it.
+    if (range && range->last < position && check()) append_barrier(lock);
+}
+
+void LogLedger::leave_other_log(Lock& lock) {
+    if (std::exchange(is_other_log_, true)) return moved_.wait(lock, [&] { return !check(); });
+    static_cast<void>(copy_.make_durable());  // readers get only durable rounds; the node ends in any case
+    const CopyEnd end{folder_, copy_.end()};
+    lock.unlock();
+    auto error = explain_other_log(*log_, start_, end);
+    lock.lock();
+    fail(std::move(error));
+}
+
+}  // namespace anel

@@ -1,0 +1,112 @@
+#include "ring/replicated/log_search.hpp"
+
+#include <fmt/format.h>
+
+#include <thread>
+
+#include "common/try.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::chrono::milliseconds search_again_after{20};
+constexpr int read_tries = 50;
+/// After this many entries in a row, the next ones are not asked for one by one.
+constexpr std::uint64_t long_row = 16;
+
+}  // namespace
+
+Result<ReplicatedLog::Range> LogSearch::range() {
+    while (true) {
+        if (const auto answer = log_.range()) return *answer;
+        if (node_ == Node::runs) return failure(ErrorCode::unreachable, "the replicated log does not answer");
+        std::this_thread::sleep_for(search_again_after);
+    }
+}
+
+MaybeFound LogSearch::decode_at(std::uint64_t position, std::optional<ReplicatedLog::Entry> read) {
+    const auto unreadable = [&](ErrorCode code) {
+        return failure(code, fmt::format("position {} of the replicated log cannot be read", position));
+    };
+    for (int tries = 0; !read || read->position != position; ++tries) {
+        if (position < ANEL_TRY(range()).first) return std::nullopt;
+        if (tries == read_tries || node_ == Node::runs) return unreadable(ErrorCode::unreachable);
+        if (tries > 0) std::this_thread::sleep_for(search_again_after);
+        read = log_.read(position);
+    }
+    const auto entry = decode_log_entry(read->bytes.bytes());
+    if (!entry) return unreadable(ErrorCode::ledger_damaged);
+    return FoundEntry{position, *entry, std::move(read->bytes)};
+}
+
+MaybeFound LogSearch::find_entry(std::uint64_t position, std::uint64_t end, const Wanted& wanted) {
+    const auto follow_at = position + long_row;
+    for (bool follows = false; position < end; ++position) {
+        if (position == follow_at && node_ == Node::starts) {
+            log_.follow_from(position);
+            follows = true;
+        }
+        auto read = follows ? log_.next(std::chrono::seconds{1}) : log_.read(position);
+        if (!read || read->position != position) follows = false;  // it would stay out of step
+        auto found = ANEL_TRY(decode_at(position, std::move(read)));
+        if (found && ANEL_TRY(wanted(*found))) return found;
+    }
+    return std::nullopt;
+}
+
+Result<bool> LogSearch::is_continued(const LogLink& link, std::uint64_t end) {
+    const auto continues = [&](const FoundEntry& found) { return found.entry.continues(link); };
+    return ANEL_TRY(find_entry(link.position + 1, end, continues)).has_value();
+}
+
+Result<bool> LogSearch::counts(const FoundEntry& found) {
+    const auto& link = found.entry.after;
+    if (link.position >= found.position) return false;
+    if (link.position > 0) {
+        const auto named = ANEL_TRY(decode_at(link.position, log_.read(link.position)));
+        if (named && link_to(named->position, named->bytes) != link) return false;
+    }
+    return !ANEL_TRY(is_continued(link, found.position));
+}
+
+Result<bool> LogSearch::holds(const LogLink& link, std::uint64_t position) {
+    if (link.position > 0) {
+        const auto named = ANEL_TRY(decode_at(link.position, log_.read(link.position)));
+        if (named && link_to(named->position, named->bytes) != link) return false;
+        // A node that was overtaken may have sent this very entry again, and it got into a log where it does not count.
+        if (named && !ANEL_TRY(counts(*named))) return false;
+    }
+    return !ANEL_TRY(is_continued(link, position + 1));
+}
+
+MaybeFound LogSearch::last_anchor(ReplicatedLog::Range within, const std::function<bool(const LogEntry&)>& is_known) {
+    const auto is_anchor = [&](const FoundEntry& found) -> Result<bool> {
+        if (!found.entry.is_anchor()) return false;
+        return counts(found);
+    };
+    std::optional<FoundEntry> known;
+    for (std::uint64_t low = within.first, high = within.last + 1; low < high;) {
+        const auto middle = low + (high - low) / 2;
+        auto anchor = ANEL_TRY(find_entry(middle, high, is_anchor));
+        if (anchor && is_known(anchor->entry)) {
+            low = anchor->position + 1;
+            known = std::move(anchor);
+        } else {
+            high = middle;
+        }
+    }
+    return known;
+}
+
+MaybeFound LogSearch::last_part(const FoundEntry& anchor, std::uint64_t last) {
+    auto link = anchor.entry.after;
+    auto ending = ANEL_TRY(find_entry(anchor.position, last + 1, [&](const FoundEntry& found) {
+        if (!found.entry.continues(link)) return false;
+        link = link_to(found.position, found.bytes);
+        return found.entry.kind == LogEntry::Kind::grant || found.entry.part + 1 == found.entry.parts;
+    }));
+    if (ending && ending->entry.kind == LogEntry::Kind::grant) return std::nullopt;
+    return ending;
+}
+
+}  // namespace anel

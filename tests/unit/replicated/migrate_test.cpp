@@ -1,0 +1,94 @@
+// The right to continue a ledger is moved, never copied: which folders may begin a log, or a ring of their own.
+#include "ring/inspect/migrate.hpp"
+
+#include "tests/unit/replicated/machine.hpp"
+
+namespace anel::testing {
+namespace {
+
+LedgerId ledger_in(const Folder& folder) { return LocalCopy::id_of(folder.path()).value().value(); }
+Result<std::unique_ptr<LocalCopy>> open_copy(const Folder& folder) {
+    return LocalCopy::open({.folder = folder.path(), .id = ledger_in(folder), .sync_took = {}, .boot = {}});
+}
+bool may_begin_log(const Folder& folder) { return open_copy(folder).value()->start_of_new_log().value().has_value(); }
+bool is_refused_alone(const Folder& folder, std::string_view reason) {
+    return why(FileLedger::open(test::options_for(folder))).find(reason) != std::string::npos;
+}
+
+/// A ring of one folder that has stopped after one round.
+struct StoppedRing {
+    StoppedRing() {
+        const auto ledger = test::must_open(test::options_for(old));
+        test::must_append(*ledger, test::must_grant(*ledger, 0).segment, make_round(1));
+    }
+    [[nodiscard]] Result<MigrationReport> move() const { return migrate(old.path(), {first.path(), second.path()}); }
+    Folder old;
+    Folder first;
+    Folder second;
+};
+
+}  // namespace
+
+BOOST_AUTO_TEST_SUITE(migration)
+
+BOOST_FIXTURE_TEST_CASE(the_source_is_closed_and_only_the_first_copy_may_begin_the_log_and_only_once, StoppedRing) {
+    BOOST_TEST(!may_begin_log(old));
+    BOOST_TEST(!move().value().is_adopted);
+    BOOST_TEST((ledger_in(first) == ledger_in(old)));
+    BOOST_TEST(is_refused_alone(old, "was moved by anel migrate"));
+    BOOST_TEST(!open_copy(old).has_value());
+    const Folder third;
+    BOOST_TEST(why(migrate(old.path(), {third.path()})).find("was moved") != std::string::npos);
+    BOOST_TEST(!may_begin_log(second));
+    BOOST_TEST(may_begin_log(first));
+    BOOST_TEST(is_refused_alone(first, "set ANEL_LEDGER"));
+    BOOST_REQUIRE(open_copy(first).value()->bind_to_log().has_value());
+    BOOST_TEST(!may_begin_log(first));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_move_that_is_taken_back_continues_under_another_name, StoppedRing) {
+    BOOST_REQUIRE(move().has_value());
+    BOOST_REQUIRE(repair({.folder = old.path(), .mode = RepairMode::adopt, .boot = {}}).has_value());
+    BOOST_TEST(test::must_open(test::options_for(old))->read({}).value().tip.round.value == 1U);
+    BOOST_TEST((ledger_in(old) != ledger_in(first)));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_backup_begins_no_log_and_no_ring_with_the_same_name_whatever_was_tried_on_it, StoppedRing) {
+    BOOST_REQUIRE(backup(old.path(), first.path()).has_value());
+    BOOST_TEST(!may_begin_log(first));
+    BOOST_TEST(is_refused_alone(first, "set ANEL_LEDGER"));
+}
+
+BOOST_AUTO_TEST_CASE(the_copies_of_a_backup_or_of_a_follower_share_a_new_name) {
+    for (const bool follows : {false, true}) {
+        const StoppedRing ring;
+        const Folder copy;
+        BOOST_REQUIRE(backup(ring.old.path(), copy.path()).has_value());
+        if (follows) BOOST_REQUIRE(open_copy(copy).has_value());
+        BOOST_TEST(migrate(copy.path(), {ring.first.path(), ring.second.path()}).value().is_adopted);
+        BOOST_TEST((ledger_in(ring.first) != ledger_in(ring.old)));
+        BOOST_TEST((ledger_in(ring.first) == ledger_in(ring.second)));
+        BOOST_TEST(open_copy(ring.first).value()->end().position.hash ==
+                   open_copy(ring.second).value()->end().position.hash);
+    }
+}
+
+/// There are eight notes: two that close the targets, five for the log, and the one that closes the source.
+BOOST_AUTO_TEST_CASE(a_migration_that_fails_at_any_note_leaves_only_the_source_open_and_can_be_repeated) {
+    for (const int note : {2, 3, 5, 7, 8}) {
+        BOOST_TEST_INFO_SCOPE("note " << note);
+        const StoppedRing ring;
+        {
+            const test::Armed armed{"note.write=error:EIO@" + std::to_string(note)};
+            BOOST_REQUIRE(!ring.move().has_value());
+        }
+        BOOST_TEST(is_refused_alone(ring.first, "has not finished"));
+        BOOST_TEST(FileLedger::open(test::options_for(ring.old)).has_value());
+        BOOST_REQUIRE(ring.move().has_value());
+        BOOST_TEST(ring.second.output() == texts(1));
+    }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace anel::testing

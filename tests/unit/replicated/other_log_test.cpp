@@ -1,0 +1,150 @@
+// The servers were put back to a snapshot, and the log has grown again: who notices, and what the others make of it.
+#include "tests/unit/replicated/machine.hpp"
+#include "tests/unit/wait_until.hpp"
+
+namespace anel::testing {
+namespace {
+
+std::vector<Blob> entries_of(MemoryEngine& engine) {
+    const std::lock_guard lock{engine.mutex};
+    return engine.entries;
+}
+
+/// Two histories that share two rounds. `sleeper` has the one that is lost, and `good` the one that survives.
+struct Fork {
+    Fork() {
+        sleeper.sure_for = {};  // as after a pause
+        sleeper.must_start();
+        sleeper.lead();
+        for (int count = 0; count < 2; ++count) sleeper.must_write();
+        restored.entries = entries_of(old);
+        good.must_start();
+        good.lead();
+    }
+    /// The sleeper finds the restored log, which has `more` entries than it has read.
+    void put_back(std::size_t more) {
+        while (entries_of(old).size() + more < entries_of(restored).size()) static_cast<void>(sleeper.tip());
+        while (entries_of(old).size() + more > entries_of(restored).size()) static_cast<void>(good.tip());
+        const auto entries = entries_of(restored);
+        const std::lock_guard lock{old.mutex};
+        old.entries = entries;
+    }
+    /// The good node sees what the sleeper has appended.
+    void meet() {
+        const auto entries = entries_of(old);
+        const std::lock_guard lock{restored.mutex};
+        restored.entries = entries;
+    }
+
+    MemoryEngine old{1};
+    MemoryEngine restored{2};
+    Machine sleeper{old};
+    Machine good{restored};
+};
+
+bool says(const std::string& text, std::string_view part) { return text.find(part) != std::string::npos; }
+
+}  // namespace
+
+BOOST_AUTO_TEST_SUITE(other_log)
+
+BOOST_AUTO_TEST_CASE(an_overtaken_node_gets_nothing_decided_at_the_same_position_and_the_others_go_on) {
+    for (const std::string action : {"write", "grant", "read"}) {
+        BOOST_TEST_INFO_SCOPE(action);
+        Fork fork;
+        fork.sleeper.must_write();
+        fork.good.must_write(5);
+        fork.put_back(0);
+        const auto error = action == "write"   ? why(fork.sleeper.write(1'500'000))
+                           : action == "grant" ? why(fork.sleeper.ledger->grant({9}))
+                                               : why(fork.sleeper.ledger->read({}));
+        BOOST_TEST(says(error, "keep this node's folder"), error);
+        BOOST_TEST(says(error, "anel read " + fork.sleeper.folder.path().string() + " --sequence 3.. "), error);
+        fork.sleeper.stop();
+        BOOST_TEST(fork.sleeper.folder.output() == texts(3));
+
+        BOOST_REQUIRE(entries_of(fork.old).size() > entries_of(fork.restored).size());
+        fork.meet();
+        fork.good.stop();
+        fork.good.must_start();
+        BOOST_TEST(fork.good.tip().epoch.value == 2U);
+        fork.good.must_write();
+        Machine fresh{fork.restored};
+        fresh.must_start();
+        BOOST_TEST(fresh.output() == texts(2) + text_of(3, "a", 5) + text_of(4));
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_node_that_runs_passes_over_the_grant_of_an_overtaken_one, Fork) {
+    put_back(0);
+    BOOST_TEST(!sleeper.ledger->grant({9}).has_value());
+    meet();
+    good.must_write();
+    BOOST_TEST(good.tip().epoch.value == 2U);
+    BOOST_TEST(!good.has_failed);
+}
+
+BOOST_FIXTURE_TEST_CASE(an_idle_node_ends_at_the_first_entry_of_a_longer_log_however_sure_it_was, Fork) {
+    sleeper.stop();
+    sleeper.sure_for = std::chrono::hours{1};
+    sleeper.must_start();
+    sleeper.must_write();
+    for (int count = 0; count < 6; ++count) good.must_write(5);
+    put_back(2);
+    wait_until([&] { return sleeper.has_failed.load(); });
+    BOOST_TEST(says(sleeper.failed, " --sequence 3.. "), sleeper.failed);
+}
+
+BOOST_FIXTURE_TEST_CASE(an_idle_node_ends_if_the_log_has_become_shorter, TwoMachines) {
+    two.stop();
+    one.lead();
+    for (int count = 0; count < 5; ++count) one.must_write();
+    {
+        const std::lock_guard lock{engine.mutex};
+        engine.entries.resize(engine.entries.size() - 2);
+    }
+    wait_until([&] { return one.has_failed.load(); });
+    BOOST_TEST(says(one.failed, " --sequence 4.. "), one.failed);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_node_whose_rounds_have_all_survived_ends_too_and_can_start_again, Fork) {
+    put_back(0);
+    const auto written = sleeper.write();
+    BOOST_REQUIRE(!written.has_value());
+    BOOST_TEST((written.error().code == ErrorCode::unreachable), written.error().text);
+    sleeper.stop();
+    sleeper.must_start();
+    BOOST_TEST(sleeper.tip().epoch.value == 2U);
+    BOOST_TEST(sleeper.output() == texts(2));
+}
+
+/// With 45 rounds of its own, the folder has to ask its index: a checkpoint has trimmed the place where they part.
+BOOST_AUTO_TEST_CASE(a_folder_that_starts_is_told_from_which_sequence_on_only_it_has_the_messages) {
+    for (const auto& [own, others] : {std::pair{1, 0}, {1, 1}, {1, 4}, {45, 3}, {3, 45}}) {
+        Fork fork;
+        for (int count = 0; count < own; ++count) fork.sleeper.must_write();
+        for (int count = 0; count < others; ++count) fork.good.must_write(5);
+        fork.sleeper.stop();
+        fork.sleeper.engine = &fork.restored;
+        const auto error = why(fork.sleeper.start());
+        BOOST_TEST(says(error, "keep this node's folder"), error);
+        BOOST_TEST(says(error, " --sequence 3.. "), error);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(only_a_folder_whose_messages_are_all_in_the_log_is_to_be_replaced, Fork) {
+    RoundRecord silent{.round = {3}, .first = {3}, .count = 0, .wall_us = 5'000'000, .text = {}, .changes = {}};
+    BOOST_REQUIRE(sleeper.ledger->commit(sleeper.segment, std::move(silent)).has_value());
+    for (int count = 0; count < 4; ++count) good.must_write();
+    sleeper.stop();
+    good.stop();
+    sleeper.engine = &restored;
+    BOOST_TEST(says(why(sleeper.start()), "it has no message of its own, so replace it"));
+    restored.first = restored.entries.size();
+    const auto error = why(sleeper.start());
+    BOOST_TEST(says(error, "keep this node's folder"), error);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace anel::testing
