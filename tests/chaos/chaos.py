@@ -1,7 +1,9 @@
 #!/usr/bin/python3
 """A ring of real nodes under load, with faults from a seed; then the faults stop and every byte is judged.
 
-    chaos.py [--seconds N] [--seed S]
+    chaos.py [--seconds N] [--seed S] [--operator TURNS]
+
+After that an operator works on another ring (operator_test.py), unless the ring is in containers.
 
 Exit code 0, figures and the seed when all is well; 1 otherwise, and the run's folder is kept.
 """
@@ -20,6 +22,7 @@ from containers import ContainerRing  # noqa: E402
 from faults import Faults  # noqa: E402
 from follower import Follower  # noqa: E402
 from judge import Judge  # noqa: E402
+from operator_test import run as run_operator  # noqa: E402
 from plan import CONTAINERS, NODES, PROCESSES, Plan  # noqa: E402
 from senders import Sender  # noqa: E402
 
@@ -181,6 +184,8 @@ def parse(arguments):
     parser = argparse.ArgumentParser(prog="./dev chaos", description=__doc__.split("\n", maxsplit=1)[0])
     parser.add_argument("--seconds", type=int, default=60, help="of faults, at least (default 60)")
     parser.add_argument("--seed", type=int, default=None, help="of the schedule (default: a random one)")
+    parser.add_argument("--operator", type=int, default=27, metavar="TURNS",
+                        help="faults of an operator afterwards, such as snapshots that are put back (default 27)")
     # By tests/compose/demo_test.sh, which has started the ring.
     parser.add_argument("--project", help=argparse.SUPPRESS)
     parser.add_argument("--folder", help=argparse.SUPPRESS)
@@ -207,6 +212,8 @@ def main(arguments):
         findings = Chaos(ring, options.seed, options.seconds, kinds, rotates).run()
         if findings:
             raise AssertionError("the output is not what was promised:\n  " + "\n  ".join(findings))
+    if options.operator > 0 and not options.project:
+        run_operator(options.seed, options.operator)
     print(f"chaos: passed with seed {options.seed}", flush=True)
 
 
