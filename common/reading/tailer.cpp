@@ -14,13 +14,21 @@ constexpr std::size_t portion_bytes = 256 * 1024;
 }  // namespace
 
 ReadResult<bool> Tailer::start(std::chrono::milliseconds wait) {
+    // The check of a cursor leads past the feeds of other rings. So it comes first, or one of those would name the end.
+    if (const auto* given = std::get_if<Cursor>(&selection_.start); given != nullptr) {
+        if (!ANEL_TRY(check(*given, wait))) return false;
+    }
     if (!extent_) {
         extent_ = ANEL_TRY(source_.find(selection_.search, wait));
         if (!extent_) return false;
         place_in(*extent_);
     }
+    return check(cursor_, wait);
+}
+
+ReadResult<bool> Tailer::check(const Cursor& cursor, std::chrono::milliseconds wait) {
     if (is_started_) return true;
-    const auto checked = ANEL_TRY(source_.read(cursor_, 0, wait));
+    const auto checked = ANEL_TRY(source_.read(cursor, 0, wait));
     if (checked) cursor_ = checked->next;
     return is_started_ = checked.has_value();
 }
@@ -41,7 +49,7 @@ void Tailer::place_in(const Extent& extent) {
                                     },
                                     [&](Selection::End) { return before(extent.end.next()); },
                                     [&](Sequence first) { return before(first); },  //
-                                    [&](const Cursor& cursor) { return cursor; }},
+                                    [&](const Cursor&) { return cursor_; }},
                          selection_.start);
 }
 

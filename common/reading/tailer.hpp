@@ -44,6 +44,8 @@ public:
     [[nodiscard]] bool has_caught_up() const { return has_caught_up_; }
 
 private:
+    /// Asks the source, once, whether its ledger has this place, and begins there. @return false: not within `wait`.
+    [[nodiscard]] ReadResult<bool> check(const Cursor& cursor, std::chrono::milliseconds wait);
     void place_in(const Extent& extent);
     /// Moves the cursor over a portion, and keeps what belongs to the selection.
     void take(const Portion& portion);

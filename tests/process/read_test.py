@@ -117,6 +117,13 @@ class Options(ReadingTest):
             self.assertEqual(json.loads(self.everywhere(ring, "--position", "--json")[1]),
                              {"oldest": 1, "last": 14, "cursor": rows[-1]["cursor"]})
 
+    def test_a_reader_with_a_cursor_does_not_end_where_the_feed_of_another_ring_ends(self):
+        other = self.filled(0)
+        rows = json_rows(self.must("read", self.jsonl.data, "--json", "--show-cursor"))
+        for sequence in 1, 6:
+            shown = self.must("read", other.feed(0), self.jsonl.feed(0), "--raw", "--cursor", rows[sequence - 1]["cursor"])
+            self.assertEqual(shown.splitlines(), numbered(sequence + 1, 14))
+
     def test_runs_with_a_cursor_file_give_each_message_once_from_any_place(self):
         for ring in self.rings:
             options = ["--raw", "--count", 3, "--sequence", "2..", "--cursor-file", os.path.join(ring.folder, "cursor")]
