@@ -139,13 +139,15 @@ Result<void> RegisterFiles::sign_on(const Registration& own) {
         ANEL_TRY(again.take_id(self_));
         *this = std::move(again);
     }
-    if (own_ == own) return {};
     const int fd = files_[self_->value].get();
+    const auto entry = fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nend\n", own.incarnation.value,
+                                   own.nodes, own.clients, own.key);
+    // The file may have older bytes again, if somebody has put the folder back while this node was paused.
+    std::string there(entry.size(), ' ');
+    if (own_ == own && ::pread(fd, there.data(), there.size(), 0) >= 0 && there == entry) return {};
     // A reader may see a half-written entry. Writing blanks first makes sure that such an entry has no `end` line.
     ANEL_TRY(write(fd, *self_, {}));
-    ANEL_TRY(write(fd, *self_,
-                   fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nend\n", own.incarnation.value,
-                               own.nodes, own.clients, own.key)));
+    ANEL_TRY(write(fd, *self_, entry));
     own_ = own;
     return {};
 }

@@ -1,6 +1,7 @@
 // Who lives, as the nodes of one folder see it.
 #include <boost/test/unit_test.hpp>
 #include <filesystem>
+#include <fstream>
 
 #include "ring/ledger/register_files.hpp"
 #include "tests/unit/ledger/world/world.hpp"
@@ -104,6 +105,17 @@ BOOST_AUTO_TEST_CASE(a_register_that_somebody_removed_is_made_again_by_the_nodes
     const Registrations both{{zero.id, zero.own}, {one.id, one.own}};
     BOOST_TEST((zero.nodes->look() == both));
     BOOST_TEST((one.nodes->look() == both));
+}
+
+BOOST_AUTO_TEST_CASE(an_entry_that_somebody_has_written_over_is_written_again) {
+    const Folder folder;
+    Registered zero{folder};
+    Registered one{folder};
+    zero.sign_on();
+    std::ofstream{folder.path() / ".anel" / "nodes" / "0"} << "of an earlier life";
+    BOOST_TEST(one.nodes->look().empty());
+    zero.sign_on();
+    BOOST_TEST((one.nodes->look() == Registrations{{zero.id, zero.own}}));
 }
 
 BOOST_AUTO_TEST_CASE(a_node_whose_file_was_removed_before_it_started_is_seen) {
