@@ -1,7 +1,7 @@
 """What the operator's campaigns share: the turns, the traffic between them, and what any operator does with a node.
 
-Each turn is one fault. After it the operator does what the last lines of the nodes say, until the ring is whole. Then the
-clients send and the readers read. All of it goes into a list of events, which history.py judges at the end.
+Each turn is one fault. After it the operator does what the last lines of the nodes say, until the ring is whole. Then
+the clients send and the readers read. All of it goes into a list of events, which history.py judges after each turn.
 """
 
 import contextlib
@@ -161,6 +161,8 @@ class Campaign:
     def follow_advice(self, node):
         line = self.last_line(node, node in self.stale)
         assert node in self.stale, f"node {node.id} had no reason to end"
+        if "Run anel verify" in line:
+            self.must("verify", folder_of(node))
         if not re.search("start (it|this node) again", line, re.IGNORECASE):
             self.give_up_folder(node, line)
             donor = next(one for one in self.nodes if one not in self.stale)

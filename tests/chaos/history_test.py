@@ -7,7 +7,8 @@ from history import Advised, Beside, Ended, Exited, Outcome, Read, Seen, Swapped
 
 
 def output(*texts, first=1):
-    return "".join(json.dumps({"sequence": at, "message": text}) + "\n" for at, text in enumerate(texts, first)).encode()
+    rows = ({"sequence": at, "message": text} for at, text in enumerate(texts, first))
+    return "".join(json.dumps(row) + "\n" for row in rows).encode()
 
 
 SNAPSHOT = output("till 1")

@@ -64,7 +64,7 @@ class OneFolder(Campaign):
         self.plain.ask([sleeper], meanwhile=sleeper.resume)
 
     def restore(self):
-        """OPERATIONS.md, section 7. It is the same if the machine is replaced by an empty one. @return the old folder."""
+        """OPERATIONS.md, section 7. A machine is replaced by an empty one in this way. @return the old folder."""
         backup = self.some_backup()
         self.stop(self.nodes)
         old = shutil.move(self.data, self.new_name("old"))
@@ -86,7 +86,7 @@ def run(seed, turns):
     print(f"the operator on one folder: seed {seed}", flush=True)
     with with_feeds(Ring(BINARIES, nodes=3, settings=settings_for(seed))) as ring:
         campaign = OneFolder(ring, seed)
-        campaign.run(campaign.deal(turns) if turns else ["put_back", "restore", "start_backup", "foreign_ring"])
+        campaign.run(campaign.deal(turns) if turns else ["put_back", "restore", "start_backup", "put_back"])
 
 
 class Operator(unittest.TestCase):

@@ -56,7 +56,8 @@ class Library(Witness):
             if future.exception() is None:
                 self.events.append(Outcome(text, "acked", future.result().sequence))
             else:
-                self.events.append(Outcome(text, "refused" if isinstance(future.exception(), anel.Refused) else "unknown"))
+                is_refused = isinstance(future.exception(), anel.Refused)
+                self.events.append(Outcome(text, "refused" if is_refused else "unknown"))
         self.futures.clear()
         return self.events[-1].told == "acked"
 
@@ -115,8 +116,8 @@ class PlainText(Witness):
             socket.send(text.encode())
             sockets[text] = socket
         meanwhile()
-        wait_until(lambda: any(socket.poll(0) for socket in sockets.values()) or not all(node.running for node in nodes),
-                   "a node answers or ends")
+        wait_until(lambda: any(socket.poll(0) for socket in sockets.values())
+                   or not all(node.running for node in nodes), "a node answers or ends")
         for text, socket in sockets.items():
             with socket:
                 word, *rest = socket.recv().split() if socket.poll(0) else [b""]
@@ -124,7 +125,7 @@ class PlainText(Witness):
 
 
 class FeedReader(Witness):
-    """One reader of the Python library, which stays connected. If its place is gone, another one begins at the start."""
+    """One reader of the Python library, which stays connected. If its place is gone, a new one begins."""
 
     def __init__(self, *arguments):
         super().__init__(*arguments)

@@ -63,8 +63,8 @@ class Machines(Campaign):
                 accounts = json.load(answer).get("account_details") or []
         except OSError:
             return None
-        return next((stream["state"]["last_seq"] for account in accounts for stream in account.get("stream_detail") or []
-                     if stream["name"] == f"ANEL_{self.name}"), None)
+        streams = [stream for account in accounts for stream in account.get("stream_detail") or []]
+        return next((stream["state"]["last_seq"] for stream in streams if stream["name"] == f"ANEL_{self.name}"), None)
 
     def wait_servers(self):
         """An operator takes a server away only while the others have everything."""
@@ -195,6 +195,8 @@ class Machines(Campaign):
         empty(folder_of(node))
         if self.chance.random() < 0.5:
             self.must("backup", folder_of(donor), folder_of(node))
+        else:
+            self.stale.add(node)  # the log may not reach back to the first message
         self.swapped(folder_of(node))
         self.start([server, node])
 
@@ -206,7 +208,8 @@ class Machines(Campaign):
     def start_old_folder(self):
         """The one that the ring has moved from, and then in place of a node's: one that was kept, or a backup."""
         node = self.chance.choice(self.nodes)
-        self.start_in_vain(self.ring.source, **self.chance.choice([{}, {"ANEL_LEDGER": node.environment["ANEL_LEDGER"]}]))
+        settings = self.chance.choice([{}, {"ANEL_LEDGER": node.environment["ANEL_LEDGER"]}])
+        self.start_in_vain(self.ring.source, **settings)
         self.settle()
         old = self.chance.choice(self.kept) if self.kept else self.some_backup()
         self.stop([node])
