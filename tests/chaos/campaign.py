@@ -177,7 +177,7 @@ class Campaign:
             self.events.append(Advised(folder, output_of(folder), None))
             empty(folder)
             return None
-        assert "keep this node's folder" in line, f"no page says what to do after: {line}"
+        assert re.search("keep this (node's folder|one)", line), f"no page says what to do after: {line}"
         kept = shutil.move(folder, self.new_name("kept"))
         os.mkdir(folder)
         options = re.search(r"anel read \S+( --sequence \S+)?", line)
