@@ -191,7 +191,7 @@ Result<bool> LogLedger::try_append(Lock& lock, std::size_t count,
     const auto link = link_;
     // After a silence, make_sure() would read the last entry again. While the servers sync, that takes no extra time.
     const bool reads_meanwhile = sure_at_ && !is_sure() && link.position == before;
-    const auto begun_at = std::chrono::steady_clock::now();
+    const auto begun = look();
     lock.unlock();
     std::unique_lock appending{appending_};
     std::vector<Blob> entries;
@@ -203,7 +203,7 @@ Result<bool> LogLedger::try_append(Lock& lock, std::size_t count,
     const auto there = log_->finish_appends();
     appending.unlock();
     lock.lock();
-    if (last && link_to(last->position, last->bytes) == link && sure_at_) sure_at_ = std::max(*sure_at_, begun_at);
+    if (last && link_to(last->position, last->bytes) == link && sure_at_) sure_at_ = begun;
     if (position_ < before + there) ANEL_TRY(make_sure(lock));
     while (position_ < before + there && check()) {  // the thread that follows the log may have taken some meanwhile
         if (auto taken = take({position_ + 1, entries[position_ - before]}); !taken) fail(std::move(taken.error()));

@@ -26,7 +26,7 @@ public:
     struct Options {
         OutputRotation rotation;
         DurableCallback durable;  ///< called with the error if the copy cannot follow the log any more
-        /// No log is put back and filled again between two entries that are this close together.
+        /// After this long the node looks again whether it is the same log, also if no server has ended its connection.
         std::chrono::milliseconds sure_for{1000};
     };
     /// Continues where the copy ends. The errors are those of find_start().
@@ -55,6 +55,11 @@ public:
 
 private:
     using Lock = std::unique_lock<std::mutex>;
+    /// When a look at the log began, and on which connection.
+    struct Look {
+        std::chrono::steady_clock::time_point at;
+        std::uint64_t connection = 0;
+    };
     LogLedger(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy, const LogStart& start,
               const StartInLog& from, Options options);
     void follow();
@@ -84,9 +89,10 @@ private:
     [[nodiscard]] LogEntry entry(LogEntry::Kind kind) const;
 
     // log_ledger_trust.cpp
+    [[nodiscard]] Look look() const { return {std::chrono::steady_clock::now(), log_->connections()}; }
     [[nodiscard]] bool is_sure() const;
-    /// Called when an entry or an ack has come, and before it is taken. After a silence, or in doubt, it reads the last
-    /// entry again, and fails the ledger if the log has another one there.
+    /// Called when an entry or an ack has come, and before it is taken. On a new connection, after a silence, or in
+    /// doubt, it reads the last entry again, and fails the ledger if the log has another one there.
     [[nodiscard]] Result<void> make_sure(Lock& lock);
     /// Fails the ledger if the log ends before what was read here.
     void look_for_end(Lock& lock);
@@ -111,7 +117,7 @@ private:
     std::optional<LoggedRound> own_;    ///< the round that this node appends; it need not be decoded when it is there
     LogLink link_;                      ///< the last entry up to `position_` that counts
     /// When the log was last seen to be the one that was read here; none: there is a reason for doubt.
-    std::optional<std::chrono::steady_clock::time_point> sure_at_;
+    std::optional<Look> sure_at_;
     bool is_other_log_ = false;  ///< it is not, so nothing more is taken
     std::chrono::steady_clock::time_point next_barrier_;
     std::optional<Error> error_;

@@ -16,12 +16,16 @@ constexpr std::chrono::milliseconds read_again_after{50};
 
 }  // namespace
 
-bool LogLedger::is_sure() const { return sure_at_ && std::chrono::steady_clock::now() < *sure_at_ + options_.sure_for; }
+// The clock alone would not do: it stands still in a virtual machine that is suspended.
+bool LogLedger::is_sure() const {
+    const auto now = look();
+    return sure_at_ && now.connection == sure_at_->connection && now.at < sure_at_->at + options_.sure_for;
+}
 
 Result<void> LogLedger::make_sure(Lock& lock) {
-    auto asked_at = std::chrono::steady_clock::now();
+    auto asked_at = look();
     for (bool sure = is_sure(); !sure && !is_other_log_ && check();) {
-        asked_at = std::chrono::steady_clock::now();
+        asked_at = look();
         const auto link = link_;
         const auto position = position_;
         lock.unlock();

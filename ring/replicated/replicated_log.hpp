@@ -33,6 +33,8 @@ public:
 
     /// The largest entry that the engine takes now. Its operators may change that at any time.
     [[nodiscard]] virtual std::size_t entry_bytes_max() const = 0;
+    /// How many connections to the engine there have been. Servers that were put back have ended the one before.
+    [[nodiscard]] virtual std::uint64_t connections() const = 0;
     /// Begins to append the entry right after `position`, if the log ends there. Entries reach the log in the order of
     /// these calls, and each is judged alone: one may be taken although the one before was refused.
     virtual void begin_append(const Blob& entry, std::uint64_t position) = 0;

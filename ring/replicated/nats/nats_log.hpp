@@ -16,6 +16,7 @@ public:
     NatsLog(std::unique_ptr<NatsConnection> connection, std::string name, std::string subject);
 
     [[nodiscard]] std::size_t entry_bytes_max() const override;
+    [[nodiscard]] std::uint64_t connections() const override { return connection_->openings(); }
     void begin_append(const Blob& entry, std::uint64_t position) override;
     [[nodiscard]] std::size_t finish_appends() override;
     [[nodiscard]] std::optional<std::uint64_t> append(const Blob& entry) override;

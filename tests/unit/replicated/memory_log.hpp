@@ -25,6 +25,7 @@ public:
     std::uint64_t barrier_at = 0;  ///< another node's entry is first at this position
     std::uint64_t unreadable = 0;  ///< this position cannot be read alone
     std::atomic<std::size_t> entry_bytes_max = 1 << 20;
+    std::atomic<std::uint64_t> starts = 1;  ///< of its servers; each ends all connections
     /// The next append gets no answer, and so many after it are refused. Only then it is taken, or vanishes.
     struct Hold {
         int refusals = 0;
@@ -91,6 +92,7 @@ class MemoryLog final : public ReplicatedLog {
 public:
     explicit MemoryLog(MemoryEngine& engine) : engine_{engine} {}
     [[nodiscard]] std::size_t entry_bytes_max() const override { return engine_.entry_bytes_max; }
+    [[nodiscard]] std::uint64_t connections() const override { return engine_.starts; }
     void begin_append(const Blob& entry, std::uint64_t position) override {
         if (before_append) before_append();
         answers_.push_back(engine_.append(entry, position));

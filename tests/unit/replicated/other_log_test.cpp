@@ -95,6 +95,18 @@ BOOST_FIXTURE_TEST_CASE(an_idle_node_ends_at_the_first_entry_of_a_longer_log_how
     BOOST_TEST(says(sleeper.failed, " --sequence 3.. "), sleeper.failed);
 }
 
+BOOST_FIXTURE_TEST_CASE(a_holder_whose_clock_stood_still_while_the_servers_were_put_back_gets_no_round_decided, Fork) {
+    sleeper.stop();
+    sleeper.sure_for = std::chrono::hours{1};
+    sleeper.must_start();
+    sleeper.lead();
+    sleeper.must_write();
+    put_back(0);
+    ++old.starts;
+    BOOST_TEST(!sleeper.write().has_value());
+    BOOST_TEST(says(sleeper.failed, " --sequence 3.. "), sleeper.failed);
+}
+
 BOOST_FIXTURE_TEST_CASE(an_idle_node_ends_if_the_log_has_become_shorter, TwoMachines) {
     two.stop();
     one.lead();
