@@ -19,5 +19,5 @@ add_subdirectory(feed)
 add_subdirectory(daemon)
 add_subdirectory(status)
 
-add_executable(aneld aneld.cpp)
+add_executable(aneld aneld.cpp shared.cpp)
 target_link_libraries(aneld PRIVATE ring_daemon ring_feed ring_ledger ring_replicated ring_status fmt::fmt spdlog::spdlog)

@@ -22,12 +22,7 @@
 #include "ring/keys/client_folder.hpp"
 #include "ring/keys/key_files.hpp"
 #include "ring/ledger/bid_files.hpp"
-#include "ring/ledger/file_ledger.hpp"
-#include "ring/ledger/register_files.hpp"
-#include "ring/replicated/engine.hpp"
-#include "ring/replicated/key_follower.hpp"
-#include "ring/replicated/log_ledger.hpp"
-#include "ring/replicated/own_log.hpp"
+#include "ring/shared.hpp"
 #include "ring/status/lookout.hpp"
 #include "ring/status/status_page.hpp"
 #include "ring/transport/route.hpp"
@@ -111,69 +106,6 @@ Result<void> fit_connections(Settings& settings) {
     return {};
 }
 
-/// What the nodes of a ring share.
-struct Shared {
-    std::unique_ptr<Ledger> ledger;
-    std::unique_ptr<NodeRegister> nodes;
-    std::shared_ptr<Troubles> troubles = std::make_shared<Troubles>();
-    std::shared_ptr<void> watch{};
-    AskCopies ask_copies{};               ///< none on one folder
-    std::unique_ptr<SharedValue> keys{};  ///< none: they are in the data folder
-};
-
-/// The nodes share the data folder.
-Result<Shared> share_folder(const LedgerOptions& options) {
-    auto ledger = ANEL_TRY(FileLedger::open(options));
-    auto nodes = ANEL_TRY(RegisterFiles::open(options.folder));
-    return Shared{std::move(ledger), std::make_unique<RegisterFiles>(std::move(nodes))};
-}
-
-/// The nodes share a log that other machines keep, and the data folder is this node's copy.
-Result<Shared> share_log(const Settings& settings, const LedgerOptions& options, SlowStart& slow) {
-    const auto address = *parse_engine_address(settings.ledger);
-    const auto own = ANEL_TRY(LocalCopy::id_of(options.folder));
-    LocalCopy::Options copy_options{.folder = options.folder,
-                                    .id = own.value_or(LedgerId{}),
-                                    .format = options.format,
-                                    .checkpoint_bytes = settings.node.checkpoint_bytes,
-                                    .checkpoint_rounds = settings.node.checkpoint_rounds,
-                                    .sync_took = options.sync_took,
-                                    .boot = {}};
-    std::unique_ptr<LocalCopy> copy;
-    if (own) copy = ANEL_TRY(LocalCopy::open(copy_options));
-    slow.waits_for("the servers of ANEL_LEDGER");
-    auto engine = ANEL_TRY(open_own_log(address, copy.get(), options.format));
-    copy_options.id = engine.start.id;
-    if (!copy) copy = ANEL_TRY(LocalCopy::open(copy_options));
-    slow.waits_for("the servers of ANEL_LEDGER to take an entry, and to give out earlier ones");
-    auto ledger = ANEL_TRY(LogLedger::open(std::move(engine.log), std::move(copy), engine.start,
-                                           {.rotation = options.rotation, .durable = options.durable}));
-    return Shared{std::move(ledger), std::move(engine.nodes), engine.troubles,
-                  engine.watch,      engine.ask_copies,       std::move(engine.keys)};
-}
-
-/// On several machines the register is not in the folder. So the node notes there where `anel doctor` finds it.
-Result<RegisterFiles> note_in_folder(const Settings& settings, const std::string& bind_host, Registration at) {
-    for (auto* address : {&at.nodes, &at.clients}) {
-        *address = to_text({host_nearby(bind_host), parse_endpoint(*address).value_or(Endpoint{}).port});
-    }
-    auto files = ANEL_TRY(RegisterFiles::open(settings.data));
-    ANEL_TRY(files.take_id(std::nullopt));
-    ANEL_TRY(files.sign_on(at));
-    return files;
-}
-
-/// The keys of a ring on several machines. A living node that serves nobody cannot be asked why, so this one tells.
-ClientKeys read_ring_keys(KeyFollower& follower, const Shared& shared, NodeId self) {
-    auto keys = follower.read();
-    for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
-        const auto trouble = keys.troubles.find(node.value);
-        const bool tells = trouble != keys.troubles.end() && node != self && shared.nodes->known().contains(node);
-        shared.troubles->set(fmt::format("keys of {}", node.value), tells ? trouble->second : "");
-    }
-    return keys;
-}
-
 /// Batches and bids of several megabytes come and go all the time. glibc would give each back to the system, which then
 /// has to clear new pages for the next one. The guard gives them back when memory is short.
 void keep_freed_memory() {
@@ -210,17 +142,13 @@ Result<Ending> run(Settings settings) {
     std::optional<SlowStart> slow;
     if (!settings.ledger.empty()) slow.emplace("its data folder to be read");
     const auto shared =
-        ANEL_TRY(settings.ledger.empty() ? share_folder(ledger_options) : share_log(settings, ledger_options, *slow));
+        ANEL_TRY(slow ? share_log(settings, ledger_options, *slow) : share_folder(settings, ledger_options));
     const auto& ledger = shared.ledger;
     const auto& nodes = shared.nodes;
     const auto& ask_copies = shared.ask_copies;
-    if (slow) slow->waits_for("the servers of ANEL_LEDGER to pass on its claim to an id");
-    const auto self = settings.node.self = ANEL_TRY(nodes->take_id(settings.id));
-
+    const auto& follower = shared.key_follower;
+    const auto self = settings.node.self = shared.self;
     name_in_log(self);
-    if (slow) slow->waits_for("the ring's keys, from the servers of ANEL_LEDGER");
-    std::unique_ptr<KeyFollower> follower;  // before the ports, so that it ends after them
-    if (shared.keys) follower = ANEL_TRY(KeyFollower::start(*shared.keys, {settings.data, self}));
     if (slow) slow->waits_for("the rest of the log, from the servers of ANEL_LEDGER");
     if (nodes->descriptor() < 0) {
         spdlog::warn(
@@ -248,7 +176,7 @@ Result<Ending> run(Settings settings) {
     const auto key = ANEL_TRY(new_key_pair());
     zmq::context_t context{socket_threads};
     ClientFolder clients{settings.data};
-    const auto read_keys = [&] { return follower ? read_ring_keys(*follower, shared, self) : clients.read(); };
+    const auto read_keys = [&] { return follower ? shared.read_ring_keys() : clients.read(); };
     auto options = transport_options(settings, process.incarnation, key, *own_host);
     options.client_keys = read_keys();
     options.landmark = landmark;

@@ -1,0 +1,74 @@
+#include "ring/shared.hpp"
+
+#include <fmt/format.h>
+
+#include "common/endpoint.hpp"
+#include "common/try.hpp"
+#include "ring/daemon/own_address.hpp"
+#include "ring/replicated/log_ledger.hpp"
+#include "ring/replicated/own_log.hpp"
+
+namespace anel {
+
+Result<Shared> share_folder(const Settings& settings, const LedgerOptions& options) {
+    auto ledger = ANEL_TRY(FileLedger::open(options));
+    auto nodes = ANEL_TRY(RegisterFiles::open(options.folder));
+    const auto self = ANEL_TRY(nodes.take_id(settings.id));
+    return Shared{
+        .ledger = std::move(ledger), .nodes = std::make_unique<RegisterFiles>(std::move(nodes)), .self = self};
+}
+
+Result<Shared> share_log(const Settings& settings, const LedgerOptions& options, SlowStart& slow) {
+    const auto address = *parse_engine_address(settings.ledger);
+    const auto own = ANEL_TRY(LocalCopy::id_of(options.folder));
+    LocalCopy::Options copy_options{.folder = options.folder,
+                                    .id = own.value_or(LedgerId{}),
+                                    .format = options.format,
+                                    .checkpoint_bytes = settings.node.checkpoint_bytes,
+                                    .checkpoint_rounds = settings.node.checkpoint_rounds,
+                                    .sync_took = options.sync_took,
+                                    .boot = {}};
+    std::unique_ptr<LocalCopy> copy;
+    if (own) copy = ANEL_TRY(LocalCopy::open(copy_options));
+    slow.waits_for("the servers of ANEL_LEDGER");
+    auto engine = ANEL_TRY(open_own_log(address, copy.get(), options.format));
+    copy_options.id = engine.start.id;
+    if (!copy) copy = ANEL_TRY(LocalCopy::open(copy_options));
+    slow.waits_for("the servers of ANEL_LEDGER to take an entry, and to give out earlier ones");
+    auto ledger = ANEL_TRY(LogLedger::open(std::move(engine.log), std::move(copy), engine.start,
+                                           {.rotation = options.rotation, .durable = options.durable}));
+    slow.waits_for("the servers of ANEL_LEDGER to pass on its claim to an id");
+    const auto self = ANEL_TRY(engine.nodes->take_id(settings.id));
+    slow.waits_for("the ring's keys, from the servers of ANEL_LEDGER");
+    auto key_follower = ANEL_TRY(KeyFollower::start(*engine.keys, {settings.data, self}));
+    return Shared{.ledger = std::move(ledger),
+                  .nodes = std::move(engine.nodes),
+                  .troubles = engine.troubles,
+                  .self = self,
+                  .watch = engine.watch,
+                  .ask_copies = engine.ask_copies,
+                  .key_value = std::move(engine.keys),
+                  .key_follower = std::move(key_follower)};
+}
+
+Result<RegisterFiles> note_in_folder(const Settings& settings, const std::string& bind_host, Registration at) {
+    for (auto* address : {&at.nodes, &at.clients}) {
+        *address = to_text({host_nearby(bind_host), parse_endpoint(*address).value_or(Endpoint{}).port});
+    }
+    auto files = ANEL_TRY(RegisterFiles::open(settings.data));
+    ANEL_TRY(files.take_id(std::nullopt));
+    ANEL_TRY(files.sign_on(at));
+    return files;
+}
+
+ClientKeys Shared::read_ring_keys() const {
+    auto keys = key_follower->read();
+    for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
+        const auto trouble = keys.troubles.find(node.value);
+        const bool tells = trouble != keys.troubles.end() && node != self && nodes->known().contains(node);
+        troubles->set(fmt::format("keys of {}", node.value), tells ? trouble->second : "");
+    }
+    return keys;
+}
+
+}  // namespace anel

@@ -1,0 +1,46 @@
+// What the nodes of a ring share: on one machine the data folder, on several a log and what its engine keeps beside it.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "ring/daemon/settings.hpp"
+#include "ring/daemon/slow_start.hpp"
+#include "ring/ledger/file_ledger.hpp"
+#include "ring/ledger/register_files.hpp"
+#include "ring/replicated/engine.hpp"
+#include "ring/replicated/key_follower.hpp"
+
+namespace anel {
+
+struct Shared {
+    std::unique_ptr<Ledger> ledger;
+    std::unique_ptr<NodeRegister> nodes;
+    std::shared_ptr<Troubles> troubles = std::make_shared<Troubles>();
+    NodeId self{};  ///< the id that this node has taken
+
+    // The others are empty on one folder.
+    std::shared_ptr<void> watch{};
+    AskCopies ask_copies{};
+    std::unique_ptr<SharedValue> key_value{};
+    std::unique_ptr<KeyFollower> key_follower{};
+
+    /// The keys of a ring on several machines. A living node that serves nobody cannot be asked why, so this also notes
+    /// the troubles that other nodes have with their keys.
+    [[nodiscard]] ClientKeys read_ring_keys() const;
+};
+
+/// Opens the ledger and the register of the data folder, and takes an id. The errors are theirs.
+[[nodiscard]] Result<Shared> share_folder(const Settings& settings, const LedgerOptions& options);
+
+/// The same with the log of `settings.ledger`; the data folder is this node's copy of it. Waits for the servers.
+/// @param slow  is told what the start waits for
+[[nodiscard]] Result<Shared> share_log(const Settings& settings, const LedgerOptions& options, SlowStart& slow);
+
+/// On several machines the register is not in the folder. So the node notes there where `anel doctor` finds it, for as
+/// long as the result lives.
+[[nodiscard]] Result<RegisterFiles> note_in_folder(const Settings& settings, const std::string& bind_host,
+                                                   Registration at);
+
+}  // namespace anel
