@@ -222,7 +222,7 @@ class Life(unittest.TestCase):
         self.assertEqual(
             set(status),
             {"node", "incarnation", "version", "state", "taking_pushes", "refuses_because", "troubles",
-             "epoch", "coordinator", "members",
+             "ledger", "epoch", "coordinator", "members", "incarnations",
              "nodes_expected", "segment", "round", "sequence", "durable_round", "holder", "parked", "pending_messages",
              "pending_bytes", "sessions", "clients", "connections", "connections_max", "memory_bytes",
              "memory_bytes_max", "keys_needed", "open_to_network", "uptime_ms", "token_timeout_ms", "overdue_after_ms",
