@@ -128,7 +128,10 @@ def main():
     asked = sys.argv[1] if len(sys.argv) > 1 else PAIRS
     pairs = 2 if asked == "--quick" else max(PAIRS, int(asked))
     place = measure.Place(BINARIES, os.path.join(HERE, "..", "..", "build", "bench", "work"), settles=False)
-    rows = [(name, *measured(place, pairs, *ATTACKS[name])) for name in sys.argv[2:] or ATTACKS]
+    rows = []
+    for name in sys.argv[2:] or ATTACKS:
+        rows.append((name, *measured(place, pairs, *ATTACKS[name])))
+        print(*rows[-1], sep=" | ", file=sys.stderr, flush=True)
     print(markdown(("strangers", "left to five clients", "left of the output", "MiB", "threads", "open files"), rows))
 
 
