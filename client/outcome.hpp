@@ -43,8 +43,8 @@ using Outcome = std::variant<Durable, Refused, Unknown>;
 /// Messages that were acked to this client are no longer in the ledger, because a backup or a snapshot was restored.
 /// Their sequences will be given to other messages.
 struct Lost {
-    std::optional<Sequence> first;  ///< messages below this sequence are still there; none: the ring cannot tell
-    Sequence last;                  ///< of the last message that was acked, which is gone
+    std::optional<Sequence> first;  ///< at least the messages from here on are gone; none: the ring cannot tell
+    Sequence last;                  ///< of the last message that was acked; after an earlier loss, at most this
     std::string text;               ///< one line for people
     friend bool operator==(const Lost&, const Lost&) = default;
 };

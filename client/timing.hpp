@@ -16,6 +16,9 @@ struct Timing {
     [[nodiscard]] std::chrono::microseconds retry_pause() const { return answer_timeout / 20; }
     /// The client leaves a node that answers, with `busy` for example, but acks nothing for this long.
     [[nodiscard]] std::chrono::microseconds progress_timeout() const { return answer_timeout * 4; }
+    /// One node lacks messages that were acked, and a named one is silent. The client waits this long for it before it
+    /// reports a loss. That is longer than a restart with an election.
+    [[nodiscard]] std::chrono::microseconds loss_timeout() const { return answer_timeout * 5; }
     /// The time between ZMTP heartbeats. They detect a frozen node whose kernel still keeps the connection open.
     [[nodiscard]] std::chrono::microseconds heartbeat_interval() const { return answer_timeout / 16; }
     /// A heartbeat that is not answered within this time ends the connection. Together with the interval that is about

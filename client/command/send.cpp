@@ -260,7 +260,12 @@ void print_advice(const SendOptions& options, const Client& client, const Tally:
                : fmt::format("check --nodes, and that your ring runs. If the outbox is meant to continue in the other "
                              "ring, run once: anel send --outbox {} --new-ring --nodes {}",
                              options.outbox, options.nodes));
-    advise(!result.lost.empty(), "anel read shows which messages the ring still has; send the others again");
+    advise(!result.lost.empty(),
+           "search output.txt for what the ring still has, and send the others again. anel read does not show text "
+           "that anel repair --adopt has accepted");
+    advise(result.lost.empty() && any_begins_with("other_history"),
+           "one node lacks messages that were acked, and another one did not answer: start that one, or take it out "
+           "of --nodes, or wait for it with --retry-for 30");
     advise(any_begins_with("too_many_sessions"), "wait, or raise ANEL_SESSIONS on all nodes");
     advise(any_begins_with("no_ring") || any_begins_with("shutting_down"),
            "anel status and anel doctor show why the nodes cannot form a ring");

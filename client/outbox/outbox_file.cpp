@@ -189,7 +189,9 @@ bool OutboxFile::read_record(const OutboxRecord& record) {
         case kind_message: kept_.messages.push_back({static_cast<Timestamp>(number), std::string{text}}); return true;
         case kind_place:
             if (text.size() != 2 * sizeof number) return false;
+            if (kept_.place.ledger != LedgerId{}) kept_.former_ledgers.insert(kept_.place.ledger);
             kept_.place = {{number_of(text)}, {number}, number_of(text.substr(sizeof number))};
+            kept_.former_ledgers.erase(kept_.place.ledger);
             return true;
         case kind_pushed:
             if (!numbered_ || number < kept_.acked.value) return false;
@@ -248,8 +250,9 @@ bool OutboxFile::is_bloated(std::size_t messages, std::size_t bytes) const {
 
 Result<void> OutboxFile::replace(const KeptOutbox& outbox) {
     failed_at_bytes_ = file_bytes_;
-    auto records =
-        session_records(client_id_, outbox.instance, outbox.birth, outbox.acked) + place_record(outbox.place);
+    auto records = session_records(client_id_, outbox.instance, outbox.birth, outbox.acked);
+    for (const auto ledger : outbox.former_ledgers) records += place_record({.ledger = ledger});
+    records += place_record(outbox.place);
     for (const auto& [timestamp, payload] : outbox.messages) {
         put_record(records, kind_message, static_cast<std::uint64_t>(timestamp), payload);
     }

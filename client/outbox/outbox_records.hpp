@@ -17,7 +17,8 @@ inline constexpr char kind_acked = 'A';  ///< client sequence (8 bytes): the out
 inline constexpr char kind_birth = 'W';
 inline constexpr char kind_message = 'M';  ///< timestamp (8 bytes), payload
 inline constexpr char kind_pushed = 'P';   ///< client sequence (8 bytes): messages up to here may have been pushed
-/// Ledger sequence (8 bytes), ledger (8), hash (8): the cursor after the last message that was acked.
+/// Ledger sequence (8 bytes), ledger (8), hash (8): the cursor after the last message that was acked. The other ledgers
+/// in earlier records of this kind are those that the client has left.
 inline constexpr char kind_place = 'C';
 
 /// The size of a record without its text: length, checksum, kind and number.

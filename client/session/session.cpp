@@ -44,7 +44,10 @@ Session::Session(Options options, std::function<Instance()> fresh_instance, cons
     ANEL_ASSERT(options_.batch_messages <= limits::batch_messages_max);
     ANEL_ASSERT(kept.sent <= kept.messages.size());
     node_limits_.message_bytes = options_.message_bytes;  // until a welcome reports the limit of the node
-    if (!options_.new_ring) place_ = kept.place;
+    if (!options_.new_ring) {
+        place_ = kept.place;
+        former_ledgers_ = kept.former_ledgers;
+    }
     ledger_ = place_.ledger;
     std::size_t taken = 0;
     for (const auto& [timestamp, payload] : kept.messages) {
@@ -279,6 +282,7 @@ std::string Session::trouble() const { return last_refusal_ ? text_of(*last_refu
 KeptOutbox Session::outbox() const {
     ANEL_ASSERT(state_ != LinkState::ended);
     KeptOutbox kept{.instance = instance_, .birth = birth_, .acked = acked_, .place = place_};
+    kept.former_ledgers = former_ledgers_;
     const auto add = [&](Timestamp timestamp, std::string_view payload) {
         kept.messages.push_back({timestamp, std::string{payload}});
     };

@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -32,7 +33,8 @@ struct KeptOutbox {
     Instance instance{};  ///< the one under which they were pushed
     Round birth{};        ///< of that session; 0 if unknown
     ClientSequence acked{};
-    Cursor place{};  ///< after the last message that was acked, under any instance
+    Cursor place{};                       ///< after the last message that was acked, under any instance
+    std::set<LedgerId> former_ledgers{};  ///< those that it has left for another one
 };
 
 // --- inputs --------------------------------------------------------------------------------------
@@ -182,6 +184,12 @@ private:
         [[nodiscard]] ClientSequence last() const { return {first.value + batch.count() - 1}; }
     };
 
+    /// A node has said that it lacks `place_`, and the others are being asked.
+    struct Doubt {
+        Instant since;
+        std::size_t at;  ///< what failures_in_row_ was then
+    };
+
     [[nodiscard]] static std::string text_of(const Refused& refusal) { return refusal.code + ": " + refusal.text; }
 
     // session.cpp: the outbox
@@ -238,6 +246,9 @@ private:
     template <class Other>
     void on_reply(const Other&, Instant, Actions&) {}  // a status, for example, which nobody asked for here
     void learn_nodes(const std::vector<std::string>& living);
+    void follow_ledger();
+    void pass_over(const Refused& refusal, Instant now, Actions& actions);
+    void forget_doubt();
     void lose_session(const Reject& reject, Instant now, Actions& actions);
     void leave_session(const Refused& refusal, Instant now, Actions& actions);
     void lose_history(const Lost& lost, Instant now, Actions& actions);
@@ -251,12 +262,14 @@ private:
     Instance instance_;
     Numbering numbering_ = Numbering::open;
     LinkState state_ = LinkState::waiting;
-    std::vector<std::string> nodes_;  ///< configured and learned nodes, in the order in which they are tried
-    std::size_t node_ = 0;            ///< index in `nodes_`
-    LedgerId ledger_{};               ///< the ledger of the last node of this ring; 0 until one is known
-    Cursor place_;                    ///< after the last message that was acked; each hello shows it
-    /// What failures_in_row_ was when a node first said that it lacks `place_`. A welcome resets it.
-    std::optional<std::size_t> lost_at_;
+    std::vector<std::string> nodes_;     ///< configured and learned nodes, in the order in which they are tried
+    std::size_t node_ = 0;               ///< index in `nodes_`
+    LedgerId ledger_{};                  ///< the ledger of the last node of this ring; 0 until one is known
+    Cursor place_;                       ///< after the last message that was acked; each hello shows it
+    std::vector<std::string> living_;    ///< the nodes that the last node of this ring has reported
+    std::set<LedgerId> former_ledgers_;  ///< it never goes back to these
+    std::optional<Doubt> doubt_;
+    std::set<std::string> lacking_;  ///< the nodes that have said that they lack `place_`, or are of another ring
     /// How many links in a row have failed. An ack resets it, and so does a welcome while no message is waiting.
     std::size_t failures_in_row_ = 0;
     std::size_t hellos_in_row_ = 0;   ///< hellos on this link since the last ack

@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <string_view>
+#include <utility>
 
 #include "client/session/session.hpp"
 #include "common/assert.hpp"
@@ -55,15 +57,40 @@ void Session::learn_nodes(const std::vector<std::string>& living) {
 /// node calls itself 127.0.0.1:5000, which on the client's machine is a ring of its own.
 void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
     if (place_.ledger == LedgerId{}) place_.ledger = ring.ledger;
+    const auto other_ledger = [&](std::string_view what) {
+        return Refused{std::string{name_of(RejectCode::other_ledger)},
+                       fmt::format("{} {}: it has ledger {:016x}, and this client {:016x}", node(), what,
+                                   ring.ledger.value, place_.ledger.value)};
+    };
     if (!are_related(ring.ledger, place_.ledger)) {
-        leave_node({std::string{name_of(RejectCode::other_ledger)},
-                    fmt::format("{} is a node of another ring: it has ledger {:016x}, and this client {:016x}", node(),
-                                ring.ledger.value, place_.ledger.value)},
-                   now, actions);
-        return;
+        pass_over(other_ledger("is a node of another ring"), now, actions);
+    } else if (former_ledgers_.contains(ring.ledger)) {
+        pass_over(other_ledger("runs on a folder from before a restore"), now, actions);
+    } else {
+        ledger_ = ring.ledger;
+        living_ = ring.nodes;
+        // An adopted copy beside the true ring must not make the client forget the nodes of that ring.
+        if (ledger_ == place_.ledger) learn_nodes(living_);
     }
-    ledger_ = ring.ledger;
-    learn_nodes(ring.nodes);
+}
+
+/// Makes the ledger of this node the client's own, if `anel repair --adopt` has begun it. There is no way back.
+void Session::follow_ledger() {
+    if (ledger_ == place_.ledger) return;
+    former_ledgers_.insert(std::exchange(place_.ledger, ledger_));
+    learn_nodes(living_);
+}
+
+/// Leaves a node at which the client cannot continue, however long it waits.
+void Session::pass_over(const Refused& refusal, Instant now, Actions& actions) {
+    lacking_.insert(node());
+    leave_node(refusal, now, actions);
+}
+
+/// A node has the place, or may have it. So what the others have said before counts no longer.
+void Session::forget_doubt() {
+    doubt_.reset();
+    lacking_.clear();
 }
 
 void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
@@ -77,7 +104,7 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         return;
     }
     birth_ = welcome.birth;
-    place_.ledger = ledger_;  // it may be a descendant, which contains the place too
+    if (sent_.value == 0 || welcome.last >= acked_) follow_ledger();  // otherwise it lacks the place: see below
     if (sent_.value == 0) {
         // The session is new, or was taken over from another instance. Our numbers follow those that it has.
         acked_ = welcome.last;
@@ -93,7 +120,7 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         lose_history({std::nullopt, place_.sequence, text}, now, actions);
         return;
     }
-    lost_at_.reset();
+    forget_doubt();
     // A welcome is not an ack: what it calls written need not be durable yet. So the last message that is written is
     // sent again, in a batch of its own. Its ack covers all before it.
     //
@@ -143,6 +170,7 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
 
 void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
     if (state_ == LinkState::greeting || state_ == LinkState::leaving) {
+        forget_doubt();
         leave_node({"busy", busy_text}, now, actions);
         return;
     }
@@ -189,18 +217,26 @@ void Session::leave_session(const Refused& refusal, Instant now, Actions& action
 }
 
 /// This node lacks messages that were acked. It may be an old copy beside the true ring, so every other node is asked
-/// first. Then the user is told, and the client continues as a new instance: no number of the old one is used again,
-/// so no new message can be taken for a repeat of a lost one.
+/// first. Silence is no answer: the true ring may be restarting. But a machine may also be dead for good, so the client
+/// waits for a named node only up to the loss time-out.
+///
+/// Then the user is told, and the client continues as a new instance: no number of the old one is used again, so no new
+/// message can be taken for a repeat of a lost one.
 void Session::lose_history(const Lost& lost, Instant now, Actions& actions) {
     const Refused refusal{std::string{name_of(RejectCode::other_history)}, lost.text};
-    if (!lost_at_) lost_at_ = failures_in_row_;
-    if (failures_in_row_ + 1 < *lost_at_ + nodes_.size()) {
+    if (!doubt_) doubt_ = Doubt{now, failures_in_row_};
+    lacking_.insert(node());
+    const bool all_tried = failures_in_row_ + 1 >= doubt_->at + nodes_.size();
+    const bool all_lack = std::ranges::all_of(options_.nodes, [&](const auto& one) { return lacking_.contains(one); });
+    if (!all_tried || (!all_lack && now < doubt_->since + options_.timing.loss_timeout())) {
         leave_node(refusal, now, actions);
         return;
     }
     actions.emplace_back(lost);  // before the outbox forgets the place, so that a crash cannot keep it secret
-    place_ = {.ledger = ledger_};
-    lost_at_.reset();
+    follow_ledger();
+    // What is left of its messages is still shown, if only without a hash, because an older backup may come next.
+    place_ = {.ledger = ledger_, .sequence = Sequence{lost.first ? lost.first->value - 1 : 0}};
+    forget_doubt();
     last_refusal_.reset();
     settle_unknown(text_of(refusal), actions);
     renew_instance(now, actions);
@@ -246,13 +282,16 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
             if (hellos_in_row_ >= hellos_in_row_max) leave_node(refusal_of(reject), now, actions);
             else greet(now, actions);
             return;
+        case RejectCode::other_ledger: pass_over(refusal_of(reject), now, actions); return;
         case RejectCode::busy:  // only for plain text; a push gets a Busy
-        case RejectCode::other_ledger:
         case RejectCode::no_ring:
         case RejectCode::too_many_sessions:
         case RejectCode::shutting_down:
         case RejectCode::disk_full:
-        case RejectCode::ledger_away: leave_node(refusal_of(reject), now, actions); return;
+        case RejectCode::ledger_away:
+            forget_doubt();
+            leave_node(refusal_of(reject), now, actions);
+            return;
     }
 }
 

@@ -28,10 +28,20 @@ Reject unchecked(const HelloRequest& hello, const ReadError& error) {
 /// @param reader  has every round that was decided when the hello came
 std::optional<Reject> refusal_of_place(const HelloRequest& hello, FolderReader& reader) {
     const auto& place = hello.place;
+    // A ledger knows nothing of those that came after it. But all related ones came after the first of a ring.
+    if (const auto& own = reader.identity(); place.ledger != own.id && own.ancestors.front().id == LedgerId{}) {
+        return Reject{hello.client_id,
+                      {},
+                      RejectCode::other_ledger,
+                      fmt::format("this node runs on a folder from before a restore: it has ledger {:016x}, and the "
+                                  "client {:016x}",
+                                  own.id.value, place.ledger.value)};
+    }
+    // A snapshot that was put back before the adoption may have taken earlier messages, too.
     if (const auto left = reader.identity().left(place.ledger); left && *left < place.sequence) {
         return Reject{hello.client_id, ClientSequence{left->value + 1}, RejectCode::other_history,
-                      fmt::format("anel repair --adopt has continued the ledger after sequence {}: what was acked to "
-                                  "this client with {} is no longer in it",
+                      fmt::format("anel repair --adopt has continued the ledger after sequence {}: at least what was "
+                                  "acked to this client with {} is no longer in it",
                                   left->value, sequences_text(left->next(), place.sequence))};
     }
     if (place.sequence <= reader.end()) {
@@ -41,12 +51,17 @@ std::optional<Reject> refusal_of_place(const HelloRequest& hello, FolderReader& 
         if (found || found.error().fault == ReadFault::damaged) return std::nullopt;
         if (found.error().fault != ReadFault::other_history) return unchecked(hello, found.error());
     }
-    return Reject{hello.client_id,
-                  {},
-                  RejectCode::other_history,
-                  fmt::format("a backup or a snapshot was restored: the message that was acked to this client with "
-                              "sequence {} is no longer in the ledger, and earlier ones may be gone too",
-                              place.sequence.value)};
+    // A place without a hash is what an earlier loss has left. The message there may be another client's.
+    const auto gone = place.hash == 0
+                          ? fmt::format(
+                                "the ledger ends before sequence {}, so more of what was acked to this client "
+                                "may be gone",
+                                place.sequence.value)
+                          : fmt::format(
+                                "the message that was acked to this client with sequence {} is no longer in "
+                                "the ledger, and earlier ones may be gone too",
+                                place.sequence.value);
+    return Reject{hello.client_id, {}, RejectCode::other_history, "a backup or a snapshot was restored: " + gone};
 }
 
 }  // namespace

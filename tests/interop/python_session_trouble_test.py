@@ -9,6 +9,45 @@ from anel import Durable, Refused, Unknown, wire
 from anel.events import Connected, Disconnected, State
 
 
+class OldCopies(unittest.TestCase):
+    def setUp(self):
+        self.world = World(2).begin()
+        self.world.push("acked")
+        self.world.ack(1)
+        self.world.step(Disconnected("gone"))
+
+    def answer(self, code):
+        """The next node refuses the hello, 0.5 s later. None: it is silent."""
+        self.world.now += 0.5
+        if self.world.session.state is State.WAITING:
+            self.world.tick()
+        self.world.step(Connected() if code else Disconnected("refused"))
+        if code:
+            self.world.reject(0, code)
+
+    def test_a_loss_is_told_at_once_if_all_nodes_say_so(self):
+        self.answer("other_history")
+        self.answer("other_history")
+        self.assertEqual(len(self.world.lost), 1)
+
+    def test_a_silent_node_gets_ten_seconds_which_begin_again_if_it_answers_without_a_verdict(self):
+        for code in [None] * 9 + ["no_ring"] + [None] * 10:
+            self.answer("other_history")
+            self.answer(code)
+        self.assertEqual(self.world.lost, [])
+        self.answer("other_history")
+        self.assertEqual(len(self.world.lost), 1)
+
+    def test_a_ledger_that_was_left_is_passed_over(self):
+        self.world.ledger = 6
+        self.world.meet(1)
+        self.world.step(Disconnected("gone"))
+        self.world.ledger = 5
+        self.world.tick(0.4)
+        self.world.meet(1)
+        self.assertIn("from before a restore", self.world.session.trouble)
+
+
 class FailingOver(unittest.TestCase):
     def test_a_node_lost_in_the_middle_of_a_batch_is_followed_by_the_next(self):
         world = World().begin()

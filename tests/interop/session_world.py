@@ -8,7 +8,7 @@ import msgpack
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
 
-from anel import Options, wire  # noqa: E402
+from anel import Lost, Options, wire  # noqa: E402
 from anel.events import CloseLink, Connected, Disconnected, Ended, Opening, OpenLink, Send, State, Tick  # noqa: E402
 from anel.options import Address  # noqa: E402
 from anel.outbox import Settled  # noqa: E402
@@ -28,6 +28,7 @@ class World:
         self.birth = 3  # what welcomes tell
         self.living, self.ledger = [], 5  # the same
         self.outcomes = {}
+        self.lost = []
 
     def step(self, event):
         for action in self.session.step(event, self.now):
@@ -43,6 +44,8 @@ class World:
                     for token, outcome in zip(action.tokens, action.outcomes, strict=True):
                         assert token not in self.outcomes, f"settled twice: {token}"
                         self.outcomes[token] = outcome
+                case Lost():
+                    self.lost.append(action)
                 case Ended():
                     self.ended += 1
 

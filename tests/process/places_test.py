@@ -88,6 +88,48 @@ class Places(unittest.TestCase):
         self.assertEqual(self.send("last"), (3, [(None, 6)]))
         self.assertEqual(self.ring.output().messages, [b"1", b"last"])
 
+    def test_an_outbox_does_not_go_back_to_a_folder_from_before_a_restore_until_it_is_told_to(self):
+        def stays_away_from(old):
+            self.ring.stop()
+            shutil.rmtree(self.ring.data)
+            os.rename(old, self.ring.data)
+            self.ring.start()
+            self.ring.wait_healthy()
+            self.assertEqual(self.send("--retry-for", "1", "kept"), (3, []))
+            self.assertNotIn(b"kept", self.ring.output().messages)
+
+        def restore_and_keep(name):
+            self.backup(name)
+            self.ring.stop()
+            old = os.path.join(self.ring.folder, name + ".old")
+            os.rename(self.ring.data, old)
+            os.mkdir(self.ring.data)
+            self.restore(name)
+            return old
+
+        self.must("send", "other")
+        first = restore_and_keep("monday")  # the outbox never meets this one
+        self.assertEqual(self.send("1"), (0, []))
+        second = restore_and_keep("tuesday")
+        self.assertEqual(self.send("2"), (0, []))
+        stays_away_from(second)
+        stays_away_from(first)
+        self.assertEqual(self.send("--new-ring"), (0, []))
+        self.assertEqual(self.send("next"), (0, []))
+        self.assertEqual(self.ring.output().messages, [b"other", b"kept", b"kept", b"next"])
+
+    def test_a_python_client_is_told_of_a_second_restore_before_its_next_ack(self):
+        with anel.Client(self.ring.addresses()) as client, self.assertLogs("anel"):
+            for day in ("monday", "tuesday", "wednesday"):
+                client.send(day, timeout=PATIENCE)
+                self.backup(day)
+            for count, day in enumerate(("tuesday", "monday"), 1):
+                self.restore(day)
+                wait_until(lambda: len(client.losses) == count, f"the client is told of the restore of {day}")
+            with self.assertRaises(anel.Lost):
+                client.flush()
+        self.assertEqual([(lost.first, lost.last) for lost in client.losses], [(3, 3), (None, 2)])
+
     def test_an_outbox_passes_over_another_ring_until_it_is_told_to_go_there(self):
         self.assertEqual(self.send("ours 1"), (0, []))
         with Ring(BINARIES, nodes=1) as theirs:

@@ -32,6 +32,11 @@ class Timing:
         return self.answer_timeout * 4
 
     @property
+    def loss_timeout(self) -> float:
+        """If one node lacks messages that were acked, a named one that is silent gets this long to say otherwise."""
+        return self.answer_timeout * 5
+
+    @property
     def heartbeat_interval(self) -> float:
         """The time between ZMTP heartbeats. They detect a frozen node whose kernel still keeps the connection open."""
         return self.answer_timeout / 16

@@ -67,8 +67,8 @@ class Unknown(Error):
 class Lost(Error):
     """Messages that were acked to this client are no longer in the ledger: a backup or a snapshot was restored.
 
-    `last` is the sequence of the last message that was acked, which is gone. Messages below the sequence `first` are
-    still there; it is None if the ring cannot tell. The lost sequences will be given to other messages.
+    `last` is the sequence of the last message that was acked; after an earlier loss, at most this. At least those from
+    `first` on are gone; it is None if the ring cannot tell. The lost sequences will be given to other messages.
     """
 
     def __init__(self, code: str, text: str, first: int | None = None, last: int = 0) -> None:

@@ -61,7 +61,10 @@ class Session:
         self._place = options.first_node % len(nodes)  # in that list
         self._ledger = 0  # the ledger of the last node of this ring; 0 until a node has reported it
         self._known = wire.Place()  # after the last message that was acked
-        self._lost_at: int | None = None  # what _failures_in_row was when a node first said that it lacks that place
+        self._living: Sequence[str] = ()  # the nodes that the last node of this ring has reported
+        self._former_ledgers: set[int] = set()  # it has left these for another one, and never goes back
+        self._doubt: tuple[float, int] | None = None  # the time and _failures_in_row when a node first lacked _known
+        self._lacking: set[Address] = set()  # the nodes that have said that they lack it, or are of another ring
         self.state = State.WAITING
         self.outbox = Outbox()
         self.limits = wire.Limits()  # those of the present node
@@ -376,13 +379,33 @@ class Session:
         """
         if not self._known.ledger:
             self._known = wire.Place(ring.ledger)
-        if self._known.is_related(ring.ledger):
-            self._ledger = ring.ledger
-            self._learn_nodes(ring.nodes)
+        is_former = ring.ledger in self._former_ledgers
+        if self._known.is_related(ring.ledger) and not is_former:
+            self._ledger, self._living = ring.ledger, ring.nodes
+            # An adopted copy beside the true ring must not make the client forget the nodes of that ring.
+            if self._ledger == self._known.ledger:
+                self._learn_nodes(self._living)
             return
+        what = "runs on a folder from before a restore" if is_former else "is a node of another ring"
         ledgers = f"it has ledger {ring.ledger:016x}, and this client {self._known.ledger:016x}"
-        text = f"{self.node} is a node of another ring: {ledgers}; {ADVICE['other_ledger']}"
-        self._fail_over(text, now, "other_ledger")
+        self._pass_over(f"{self.node} {what}: {ledgers}", now)
+
+    def _follow_ledger(self) -> None:
+        """Makes the ledger of this node the client's own, if `anel repair --adopt` has begun it."""
+        if self._ledger != self._known.ledger:
+            self._former_ledgers.add(self._known.ledger)
+            self._known = self._known._replace(ledger=self._ledger)
+            self._learn_nodes(self._living)
+
+    def _pass_over(self, text: str, now: float) -> None:
+        """Leaves a node at which the client cannot continue, however long it waits."""
+        self._lacking.add(self.node)
+        self._fail_over(f"{text}; {ADVICE['other_ledger']}", now, "other_ledger")
+
+    def _forget_doubt(self) -> None:
+        """A node has the place, or may have it. So what the others have said before counts no longer."""
+        self._doubt = None
+        self._lacking.clear()
 
     def _on_welcome(self, welcome: wire.Welcome, now: float) -> None:
         self._set_limits(welcome.limits)
@@ -392,7 +415,6 @@ class Session:
             self._lose_session(wire.Reject(self.client_id, 0, "session_retired", text), now)
             return
         self._birth = welcome.birth
-        self._known = self._known._replace(ledger=self._ledger)  # it may be a descendant, which contains the place too
         if outbox.sent == 0:
             # The session is new, or was taken over from another instance. Our numbers follow those that it has.
             outbox.acked = outbox.assigned = welcome.last
@@ -404,7 +426,8 @@ class Session:
             gone = outbox.acked - welcome.last
             self._lose_history(f"the last {gone} messages that were acked are no longer in the ledger", None, now)
             return
-        self._lost_at = None
+        self._follow_ledger()
+        self._forget_doubt()
         # A welcome is not an ack. The last message that is written is sent again, in a batch of its own, and its ack
         # covers all before it. For example, 1 to 9 were sent, and the welcome says 6: 6 goes out again, alone, and 7 to
         # 9 follow.
@@ -444,6 +467,7 @@ class Session:
 
     def _on_busy(self, busy: wire.Busy, now: float) -> None:
         if self.state in (State.GREETING, State.LEAVING):
+            self._forget_doubt()
             self._fail_over(BUSY, now, "busy")
         elif self.outbox.find(busy.first) is not None:
             self.outbox.resend_from(busy.first)
@@ -462,6 +486,8 @@ class Session:
             self._lose_session(reject, now)
         elif code == "other_history":
             self._lose_history(text, reject.sequence or None, now)
+        elif code == "other_ledger":
+            self._pass_over(text, now)
         elif code == "wrong_name":
             self._end(Unknown(code, text), Refused(code, text))
         elif code in ("gap", "hello_first"):
@@ -474,6 +500,7 @@ class Session:
             else:
                 self._greet(now)
         else:  # a code that is not known here is not final, either
+            self._forget_doubt()
             self._fail_over("; ".join(filter(None, [text, ADVICE.get(code)])), now, code)
 
     def _lose_session(self, reject: wire.Reject, now: float) -> None:
@@ -490,16 +517,23 @@ class Session:
     def _lose_history(self, text: str, first: int | None, now: float) -> None:
         """This node lacks messages that were acked. It may be an old copy beside the true ring, so all are asked first.
 
+        Silence is no answer: the true ring may be restarting. But a machine may also be dead for good, so the client
+        waits for a named node only up to the loss time-out.
+
         Then the user is told, and a new instance begins, so that no new message is taken for a repeat of a lost one.
         """
         code = "other_history"
-        if self._lost_at is None:
-            self._lost_at = self._failures_in_row
-        if self._failures_in_row + 1 < self._lost_at + len(self._nodes):
+        since, at = self._doubt = self._doubt or (now, self._failures_in_row)
+        self._lacking.add(self.node)
+        all_tried = self._failures_in_row + 1 >= at + len(self._nodes)
+        if not all_tried or (not self._lacking.issuperset(self._named) and now < since + self.timing.loss_timeout):
             self._fail_over(text, now, code)
             return
         self._actions.append(Lost(code, text, first, self._known.sequence))
-        self._known, self._lost_at = wire.Place(self._ledger), None
+        self._follow_ledger()
+        # What is left of its messages is still shown, if only without a hash, because an older backup may come next.
+        self._known = wire.Place(self._ledger, first - 1 if first else 0)
+        self._forget_doubt()
         self._no_trouble()
         self._actions += self.outbox.settle_sent(Unknown(code, text))
         self._renew_instance(now)

@@ -27,6 +27,15 @@ void refuse_the_place(World& world, std::uint64_t first_lost) {
     world.reject(first_lost, RejectCode::other_history);
 }
 
+/// Of two nodes, the second lacks the place, and the first is silent. A lap takes 0.8 s.
+void laps_beside_a_silent_node(World& world, int laps) {
+    for (int lap = 0; lap < laps && world.lost.empty(); ++lap) {
+        refuse_the_place(world, 0);
+        world.tick(std::chrono::milliseconds{400});
+        world.step(Disconnected{"refused"});
+    }
+}
+
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_hello_shows_the_last_ack_and_a_descendant_that_has_it_is_followed) {
@@ -62,6 +71,43 @@ BOOST_AUTO_TEST_CASE(a_node_that_lacks_the_place_is_passed_over_if_another_one_h
     BOOST_TEST(world.lost.empty());
 }
 
+BOOST_AUTO_TEST_CASE(a_silent_node_gets_ten_seconds_which_begin_again_if_it_answers_without_a_verdict) {
+    World world{2};
+    lose_link_after_an_ack(world);
+    laps_beside_a_silent_node(world, 12);
+    refuse_the_place(world, 0);
+    world.tick(std::chrono::milliseconds{400});
+    world.step(Connected{});
+    world.reject(0, RejectCode::no_ring);
+    laps_beside_a_silent_node(world, 13);
+    BOOST_TEST(world.lost.empty());
+    laps_beside_a_silent_node(world, 1);
+    BOOST_TEST(world.lost.size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_ledger_that_was_left_is_passed_over_and_is_not_waited_for) {
+    World world{2};
+    lose_link_after_an_ack(world);
+    const auto parent = world.ledger;
+    world.ledger = descendant_of(parent, 77);
+    world.meet(1);
+    world.step(Disconnected{"gone"});
+    world.forget_sent();
+    world.ledger = parent;
+    world.tick(std::chrono::milliseconds{400});
+    world.meet(1);
+    BOOST_TEST(world.pushes.empty());
+    BOOST_TEST(world.session.trouble().starts_with("other_ledger: 0 runs on a folder from before a restore"));
+    world.ledger = descendant_of(parent, 78);
+    refuse_the_place(world, 0);
+    world.ledger = parent;
+    world.tick(std::chrono::milliseconds{400});
+    world.meet(1);
+    world.ledger = descendant_of(parent, 78);
+    refuse_the_place(world, 0);
+    BOOST_TEST(world.lost.size() == 1U);
+}
+
 BOOST_AUTO_TEST_CASE(a_loss_is_told_once_and_later_messages_go_out_under_a_new_instance) {
     World world;
     lose_link_after_an_ack(world);
@@ -71,7 +117,7 @@ BOOST_AUTO_TEST_CASE(a_loss_is_told_once_and_later_messages_go_out_under_a_new_i
     BOOST_TEST(is_unknown(world, 2));
     world.meet(0);
     BOOST_TEST((world.hellos.back() == HelloRequest{"tea", {8}, {0}}));
-    BOOST_TEST((world.shown == Cursor{{5}, {}, 0}));
+    BOOST_TEST((world.shown == Cursor{{5}, {89}, 0}));
     BOOST_TEST((world.pushes.at(0).payloads == std::vector<std::string>{"later"}));
 }
 
