@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <cstring>
 #include <optional>
+#include <set>
 
 #include "client/command/commands.hpp"
 #include "client/command/key.hpp"
@@ -72,10 +73,10 @@ Result<std::optional<KeySet>> ring_keys_of(const Folders& folders) {
 
 /// @param to  where the command tells what it has done
 void tell_holders(std::FILE* to, const SharedKeys& keys) {
-    std::vector<std::uint64_t> nodes;
-    for (const auto& [node, holder] : keys.nodes) {
-        nodes.push_back(node);
-        if (!holder.trouble.empty()) fmt::print(stderr, "warning: {}\n", trouble_of(node, holder));
+    std::set<std::uint64_t> nodes;
+    for (const auto& [place, holder] : keys.nodes) {
+        nodes.insert(holder.node);
+        if (!holder.trouble.empty()) fmt::print(stderr, "warning: {}\n", trouble_of(holder));
     }
     fmt::print(to, "Done on all machines: nodes {} have it, and any other gets it before it serves.\n",
                fmt::join(nodes, ", "));

@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdio>
+#include <set>
 #include <thread>
 #include <utility>
 
@@ -57,12 +58,12 @@ Result<SharedKeys> wait_for_all_nodes(const Folders& folders) {
     };
     auto keys = ANEL_TRY(read());
     const auto version = keys.version;
-    std::vector<std::uint64_t> behind;
+    std::set<std::uint64_t> behind;
     const auto look = [&]() -> Result<std::string> {
         keys = ANEL_TRY(read());
         behind.clear();
-        for (const auto& [node, holder] : keys.nodes) {
-            if (holder.version < version) behind.push_back(node);
+        for (const auto& [place, holder] : keys.nodes) {
+            if (holder.version < version) behind.insert(holder.node);
         }
         if (behind.empty()) return "";
         return fmt::format("node {}; a node that is dead or cut off serves nobody after {} s", fmt::join(behind, ", "),

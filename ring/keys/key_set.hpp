@@ -54,6 +54,7 @@ struct KeySet {
 
 /// What a node that may be serving clients has last said.
 struct KeyHolder {
+    std::uint64_t node = 0;     ///< its id, for people: a node that is cut off and a newcomer may have the same
     std::uint64_t version = 0;  ///< of the keys by which it serves
     std::string status_key{};   ///< the public half of its folder's key for the status; empty: it has none
     std::string trouble{};      ///< why it serves nobody; empty: it serves
@@ -61,9 +62,9 @@ struct KeyHolder {
 };
 
 struct SharedKeys {
-    std::uint64_t version = 0;  ///< grows with each change of `set`
+    std::uint64_t version = 0;  ///< grows with each change of `set`, and each start of a node
     KeySet set{};
-    std::map<std::uint64_t, KeyHolder> nodes{};  ///< by their ids
+    std::map<std::uint64_t, KeyHolder> nodes{};  ///< by a number that only one folder on one machine has
     friend bool operator==(const SharedKeys&, const SharedKeys&) = default;
 };
 
@@ -73,6 +74,6 @@ struct SharedKeys {
 [[nodiscard]] Result<SharedKeys> parse_shared_keys(std::string_view text);
 
 /// "node 2 serves nobody: ...", for a holder that has a trouble.
-[[nodiscard]] std::string trouble_of(std::uint64_t node, const KeyHolder& holder);
+[[nodiscard]] std::string trouble_of(const KeyHolder& holder);
 
 }  // namespace anel

@@ -115,8 +115,8 @@ std::vector<std::string> key_troubles_in(const std::filesystem::path& data) {
     const auto keys = open_key_folders(data).and_then(read_shared_keys);
     std::vector<std::string> troubles;
     if (!keys || !*keys) return troubles;
-    for (const auto& [node, holder] : (*keys)->nodes) {
-        if (!holder.trouble.empty()) troubles.push_back(trouble_of(node, holder));
+    for (const auto& [place, holder] : (*keys)->nodes) {
+        if (!holder.trouble.empty()) troubles.push_back(trouble_of(holder));
     }
     return troubles;
 }

@@ -5,10 +5,12 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "common/random_number.hpp"
 #include "common/try.hpp"
+#include "ring/ledger/journal/segment.hpp"
 
 namespace anel {
 namespace {
@@ -27,6 +29,16 @@ Result<std::string> public_key_by(Find find, FileSystem& files, const Folders& f
     return ANEL_TRY(find(files, folders, Certificate{fresh.shown, fresh.secret, {}})).public_key;
 }
 
+/// The number of a folder's line. A node that starts again there replaces its own line, and nobody waits for the old one.
+/// No other node has that number: not one with the same id, and not one on a copy of the folder or of the whole disk.
+Result<std::uint64_t> place_of(const Folders& folders) {
+    const auto boot = ANEL_TRY(this_boot());
+    const auto status = ANEL_TRY(status_of(folders.data.get(), "the data folder"));
+    const auto identity = ANEL_TRY(identity_of(folders.data.get(), "the data folder"));
+    return std::hash<std::string>{}(fmt::format("{} {} {} {}", std::string_view{boot.data(), boot.size()},
+                                                status.device, identity.inode, identity.born_ns));
+}
+
 /// Whether this is news, which is then remembered.
 bool is_new_trouble(std::string& last, const std::string& trouble) { return std::exchange(last, trouble) != trouble; }
 
@@ -43,6 +55,7 @@ KeyFollower::KeyFollower(SharedValue& value, Options options, Folders folders)
 Result<std::unique_ptr<KeyFollower>> KeyFollower::start(SharedValue& value, Options options) {
     auto folders = ANEL_TRY(open_key_folders(options.folder));
     std::unique_ptr<KeyFollower> made{new KeyFollower{value, std::move(options), std::move(folders)}};
+    made->place_ = ANEL_TRY(place_of(made->folders_));
     ANEL_TRY(made->read_folder());
     auto pause = made->turn();
     for (; made->renew_at_ == Clock::time_point{}; pause = made->turn()) std::this_thread::sleep_for(pause);
@@ -130,8 +143,9 @@ Result<bool> KeyFollower::cycle() {
     const auto changes = key_changes(folders_).value_or(std::map<std::string, KeySet>{});
     const auto secrets = secret_client_files().value_or(std::vector<ClientFile>{});
     add_changes(after, changes, secrets);
-    if (after.set != before.set) ++after.version;
-    after.nodes[options_.self.value] = own_line(after);
+    // A start makes all nodes answer, too. So the lines of dead ones go, even if the keys never change.
+    if (after.set != before.set || !started_) ++after.version;
+    after.nodes[place_] = own_line(after);
     drop_silent_nodes(after);
     if (!hand_over(after, secrets)) return false;
 
@@ -168,20 +182,20 @@ void KeyFollower::add_changes(SharedKeys& keys, const std::map<std::string, KeyS
 void KeyFollower::drop_silent_nodes(SharedKeys& keys) {
     const auto now = Clock::now();
     std::map<std::uint64_t, Lagging> still;
-    for (const auto& [node, holder] : keys.nodes) {
+    for (const auto& [place, holder] : keys.nodes) {
         if (holder.version == keys.version) continue;
-        const auto last = lagging_.find(node);
+        const auto last = lagging_.find(place);
         const bool is_same = last != lagging_.end() && last->second.version == holder.version;
-        still[node] = is_same ? last->second : Lagging{holder.version, now};
+        still[place] = is_same ? last->second : Lagging{holder.version, now};
     }
     lagging_ = std::move(still);
-    for (const auto& [node, lag] : lagging_) {
-        if (now > lag.since + options_.hold + options_.hold / 10) keys.nodes.erase(node);
+    for (const auto& [place, lag] : lagging_) {
+        if (now > lag.since + options_.hold + options_.hold / 10) keys.nodes.erase(place);
     }
 }
 
 KeyHolder KeyFollower::own_line(const SharedKeys& keys) {
-    KeyHolder own{keys.version};
+    KeyHolder own{options_.self.value, keys.version};
     if (pair_ && pair_->shown != keys.set.server()) pair_.reset();
     if (keys.set.is_closed()) {
         own.status_key = public_key_by(status_certificate, files_, folders_).value_or("");
@@ -214,9 +228,9 @@ bool KeyFollower::hand_over(const SharedKeys& keys, const std::vector<ClientFile
         if (rights && entry.name != closing_entry) next.clients[key] = {entry.name, *rights};
     }
     if (!pair_) next.clients.clear();
-    for (const auto& [node, holder] : keys.nodes) {
+    for (const auto& [place, holder] : keys.nodes) {
         if (!holder.status_key.empty()) next.status_keys.insert(holder.status_key);
-        if (!holder.trouble.empty()) next.troubles[node] = trouble_of(node, holder);
+        if (!holder.trouble.empty()) next.troubles[holder.node] = trouble_of(holder);
     }
     handed_ = keys;
     handed_secrets_ = std::move(secret_keys);
@@ -261,7 +275,7 @@ void KeyFollower::leave() {
     for (int tries = 0; tries < tries_max; ++tries) {
         const auto seen = value_.read();
         auto keys = seen.and_then([](const SharedValue::Seen& one) { return parse_shared_keys(one.text); });
-        if (!keys || keys->nodes.erase(options_.self.value) == 0) return;
+        if (!keys || keys->nodes.erase(place_) == 0) return;
         if (value_.replace(seen->position, to_text(*keys)).value_or(true)) return;
     }
 }

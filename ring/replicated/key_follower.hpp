@@ -71,10 +71,11 @@ private:
     Options options_;
     FileSystem files_;
     Folders folders_;
-    KeySet brought_;     ///< the keys that the folder had before it first followed a ring
-    KeySet known_;       ///< all that this folder has seen of the ring's keys
-    SharedKeys stored_;  ///< in the folder
-    SharedKeys handed_;  ///< to the ports
+    std::uint64_t place_ = 0;  ///< of this node's line among those of all nodes
+    KeySet brought_;           ///< the keys that the folder had before it first followed a ring
+    KeySet known_;             ///< all that this folder has seen of the ring's keys
+    SharedKeys stored_;        ///< in the folder
+    SharedKeys handed_;        ///< to the ports
     std::vector<std::string> handed_secrets_;
     std::optional<KeyPair> pair_;
     std::map<std::uint64_t, Lagging> lagging_;

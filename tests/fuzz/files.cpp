@@ -248,7 +248,7 @@ void read_keys(BytesView input) {
 std::vector<Bytes> key_files() {
     const std::string key(40, 'a');
     const auto text = text_of({key, key, {{"ids", "alice, alice/*"}, {"rights", "push, read"}, {"rate", "100000"}}});
-    const SharedKeys keys{2, {{{key, {"alice", key}}}, {std::string(40, 'b')}}, {{0, {2, key, "a trouble"}}}};
+    const SharedKeys keys{2, {{{key, {"alice", key}}}, {std::string(40, 'b')}}, {{9, {0, 2, key, "a trouble"}}}};
     return inputs({text, to_text(keys)});
 }
 

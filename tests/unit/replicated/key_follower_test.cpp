@@ -1,6 +1,7 @@
 // The keys of a ring on several machines: real folders and followers, and an engine in memory that can go back in time.
 #include "ring/replicated/key_follower.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <boost/test/unit_test.hpp>
 #include <fstream>
@@ -26,6 +27,9 @@ struct KeyServers {
         value = old;
     }
     SharedKeys keys() { return parse_shared_keys(snapshot().text).value_or(SharedKeys{}); }
+    std::ptrdiff_t lines_of(std::uint64_t node) {
+        return std::ranges::count_if(keys().nodes, [&](const auto& line) { return line.second.node == node; });
+    }
 };
 
 /// A folder, its way to the servers, and its node while that runs.
@@ -51,7 +55,7 @@ public:
     std::size_t bytes_max() override { return room; }
 
     void start() {
-        auto started = KeyFollower::start(*this, {folder_.path(), NodeId{id_}, std::chrono::milliseconds{300}});
+        auto started = KeyFollower::start(*this, {folder_.path(), NodeId{id_}, hold});
         BOOST_REQUIRE_MESSAGE(started, why(started));
         node_ = std::move(*started);
     }
@@ -73,6 +77,7 @@ public:
 
     FileSystem files;
     Folders folders;
+    std::chrono::milliseconds hold{300};
     std::atomic<bool> is_cut_off = false;
     std::atomic<std::size_t> room = 1'000'000;
 
@@ -108,7 +113,7 @@ BOOST_AUTO_TEST_CASE(their_text_is_read_as_it_was_written_and_no_part_of_it_is) 
     auto set = adding(alice, "alice");
     set.entries[bob] = entry_of("bob", ring.shown, {.ids = {"a\tb", "bob/*"}, .read = false, .rate = 50'000});
     set.removed = {std::string(40, 'r')};
-    const SharedKeys keys{7, set, {{0, {7, bob, ""}}, {2, {6, "", "a trouble"}}}};
+    const SharedKeys keys{7, set, {{8, {0, 7, bob, ""}}, {~0ULL, {2, 6, "", "a trouble"}}}};
     const auto text = to_text(keys);
     BOOST_TEST((parse_shared_keys(text) == keys));
     for (std::size_t bytes = 0; bytes + 1 < text.size(); ++bytes) BOOST_TEST(!parse_shared_keys(text.substr(0, bytes)));
@@ -128,7 +133,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_was_away_has_the_present_keys_when_it_has_start
     one.start();
     BOOST_TEST(one.lets_in(alice));
     one.stop();
-    BOOST_TEST(!servers.keys().nodes.contains(1), "nobody waits for a node that has left");
+    BOOST_TEST(servers.lines_of(1) == 0, "nobody waits for a node that has left");
     zero.change(adding(bob, "bob"));
     zero.change({.removed = {alice}});
     one.start();
@@ -142,12 +147,38 @@ BOOST_AUTO_TEST_CASE(a_node_that_is_cut_off_serves_nobody_by_the_time_that_the_r
     one.start();
     one.is_cut_off = true;
     zero.change({.removed = {alice}});
-    wait_until([&] { return zero.has_passed_on() && !servers.keys().nodes.contains(1); });
+    wait_until([&] { return zero.has_passed_on() && servers.lines_of(1) == 0; });
     BOOST_TEST(one.serves_by().are_stale());
     one.is_cut_off = false;
     ClientKeys back;
     wait_until([&] { return !(back = one.serves_by()).are_stale(); });
     BOOST_TEST((back.needed && back.clients.empty()));
+}
+
+BOOST_AUTO_TEST_CASE(a_newcomer_with_the_id_of_a_node_that_is_cut_off_neither_answers_nor_leaves_for_it) {
+    zero.start();
+    zero.is_cut_off = true;
+    const auto first = servers.keys().nodes.begin()->first;
+    KeyMachine twin{servers, 0};
+    twin.hold = std::chrono::minutes{10};
+    twin.start();
+    BOOST_TEST(servers.lines_of(0) == 2);
+    twin.stop();
+    BOOST_TEST((servers.lines_of(0) == 1 && servers.keys().nodes.contains(first)));
+}
+
+BOOST_AUTO_TEST_CASE(the_line_of_a_dead_node_goes_when_another_one_starts_or_one_on_its_folder) {
+    const auto live_and_die = [&] {
+        one.start();
+        const auto while_it_lived = servers.snapshot();
+        one.stop();
+        servers.put_back(while_it_lived);
+    };
+    live_and_die();
+    live_and_die();
+    BOOST_TEST(servers.lines_of(1) == 1);
+    zero.start();
+    wait_until([&] { return zero.has_passed_on() && servers.lines_of(1) == 0; });
 }
 
 BOOST_AUTO_TEST_CASE(servers_that_go_back_neither_let_a_removed_key_in_nor_open_the_ring) {
