@@ -69,6 +69,11 @@ struct RepairReport {
     [[nodiscard]] bool needs_adoption() const {
         return !has_all_text() || restored() || sums_lost_from || appended_at || !index_lost.empty();
     }
+    /// A node of a replicated ledger takes such a folder over as it is. Text that only the journal has is no loss: a
+    /// backup of a running node may end before the last text.
+    [[nodiscard]] bool is_whole_copy() const {
+        return ledger_copied && has_all_text() && !after && !appended_at && !sums_lost_from && index_lost.empty();
+    }
     /// Something differs that the journal has.
     [[nodiscard]] bool needs_rewrite() const { return !rewritten.empty() || !index_rewritten.empty(); }
 };

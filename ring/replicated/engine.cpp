@@ -35,7 +35,7 @@ const EngineKind& engine_of(const EngineAddress& address) {
 
 bool has_engine(const EngineAddress& address) { return find_engine(address) != engines.end(); }
 
-Result<std::string> check_servers(const EngineAddress& address) { return engine_of(address).check(address); }
+Result<ServersFound> check_servers(const EngineAddress& address) { return engine_of(address).check(address); }
 
 Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& new_log, OutputFormat format) {
     return engine_of(address).open(address, new_log, format);

@@ -43,10 +43,15 @@ struct Engine {
 /// Whether some engine has the scheme of this address.
 [[nodiscard]] bool has_engine(const EngineAddress& address);
 
+struct ServersFound {
+    std::string warnings;            ///< empty: all is well
+    std::optional<LedgerId> ledger;  ///< the one that they keep under the name in the address; none: they have none
+};
+
 /// Asks the servers all that a starting node asks, and changes nothing: whether they take this node, have room, and
 /// whether an ack of theirs means that an entry is on the disks of a majority.
-/// @return warnings; empty: all is well. `unreachable`, `bad_configuration`: why a node would not start
-[[nodiscard]] Result<std::string> check_servers(const EngineAddress& address);
+/// `unreachable`, `bad_configuration`: why a node would not start
+[[nodiscard]] Result<ServersFound> check_servers(const EngineAddress& address);
 
 /// Waits up to a minute for the engine, and makes the log if there is none. `unreachable`, `bad_configuration`.
 /// @param new_log  what the log begins with if it has to be made; none: it must be there already

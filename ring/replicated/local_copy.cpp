@@ -33,10 +33,7 @@ bool LocalCopy::take_over() const {
     options.boot = options_.boot;
     options.dry_run = true;
     const auto found = repair(options);
-    // Text that only the journal has is no loss: a backup of a running node may end before the last text.
-    const bool whole = found && found->ledger_copied && found->has_all_text() && !found->after && !found->appended_at &&
-                       !found->sums_lost_from && found->index_lost.empty();
-    if (!whole) return false;
+    if (!found || !found->is_whole_copy()) return false;
     // The note comes first: without it, the folder would have the right to continue the ledger alone.
     FileSystem files;
     const auto opened = open_to_look(files, options_.folder);

@@ -229,6 +229,29 @@ class EngineTest(unittest.TestCase):
             doctor = ask_doctor(ring.nodes[0].environment, ring.data_of(0))
             self.assertRegex(doctor, r"(?m)^ok +ledger .*sync what they ack$")
 
+    def test_the_doctor_says_of_a_folder_what_a_node_would_do_with_it(self):
+        with Ring(BINARIES, nodes=1) as other, EngineRing(BINARIES, nodes=1) as ring:
+            for one in other, ring:
+                one.wait_healthy()
+                one.nodes[0].stop()
+
+            def doctor(folder, name):
+                return ask_doctor(dict(ring.nodes[0].environment, ANEL_LEDGER=f"{ring.engine.address}/{name}"), folder)
+
+            copy, first, second = (os.path.join(ring.folder, name) for name in ("copy", "first", "second"))
+            shutil.copytree(ring.data, copy)
+            self.assertRegex(told := doctor(copy, "orders"), r"(?m)^ok +ledger .*a copy; the node takes it over")
+            self.assertNotRegex(told, r"(?m)^fail")
+            with open(os.path.join(copy, "output.txt"), "ab") as output:
+                output.write(b"a line by hand\n")
+            self.assertRegex(doctor(copy, "orders"), r"(?m)^fail +ledger ")
+            self.assertRegex(doctor(ring.data, "typo"), r"(?m)^fail +ledger .*no ledger typo.*check the name")
+            self.assertRegex(doctor(other.data, "orders"), r"(?m)^fail +ledger .*a copy of another ledger")
+            self.assertRegex(doctor(other.data, "new"), r"(?m)^fail +ledger .*has a ring of its own")
+            other.anel("migrate", other.data, first, second).check_returncode()
+            self.assertRegex(doctor(first, "new"), r"(?m)^ok +ledger +nats")
+            self.assertRegex(doctor(second, "new"), r"(?m)^warn +ledger .*a node here waits")
+
     def test_the_status_page_of_one_machine_shows_the_nodes_of_all_and_misses_one_that_is_killed(self):
         ring = EngineRing(BINARIES, settings={"ANEL_NODES_EXPECTED": "3"})
         port, = free_ports(1)
@@ -277,6 +300,8 @@ class EngineTest(unittest.TestCase):
             node.kill()
             self.assertIn("has too few replicas, 1", refusal(ring.engine.address + "/small"))
             ring.engine.servers[2].stop()
+            shutil.rmtree(ring.data)
+            os.mkdir(ring.data)
             wait_until(lambda: re.search(rf"(?m)^warn +ledger .*sync each write: s2 \({ring.engine.hosts[2]}:8222",
                                          ask_doctor(dict(node.environment, ANEL_LEDGER=ring.engine.address + "/orders"))),
                        "the doctor names the server that does not say")

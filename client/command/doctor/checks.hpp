@@ -36,9 +36,10 @@ using Findings = std::vector<Finding>;
 [[nodiscard]] Findings check_network(const Settings& settings, const std::vector<std::string>& clients,
                                      const StatusAccess& access, int timeout_ms);
 
-/// Checks that the servers which keep the ledger of a ring on several machines can keep Anel's promises.
+/// Checks that the servers which keep the ledger of a ring on several machines can keep Anel's promises, and that
+/// the data folder belongs to that ledger.
 /// @param address  the value of ANEL_LEDGER
-[[nodiscard]] Finding check_ledger(const std::string& address);
+[[nodiscard]] Finding check_ledger(const std::string& address, const std::string& data);
 
 /// Checks that this machine's clock runs steadily, and is not behind the last change of output.txt in this data folder.
 /// @param before  read when the command began

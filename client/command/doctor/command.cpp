@@ -65,7 +65,7 @@ int run(const DoctorOptions& options) {
     for (auto& one : doctor::check_network(*settings, *clients, *access, options.timeout_ms)) {
         findings.push_back(std::move(one));
     }
-    if (!settings->ledger.empty()) findings.push_back(doctor::check_ledger(settings->ledger));
+    if (!settings->ledger.empty()) findings.push_back(doctor::check_ledger(settings->ledger, settings->data));
     findings.push_back(doctor::check_clock(before, moment_now(), settings->data));
     return report(findings, options);
 }

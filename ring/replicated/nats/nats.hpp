@@ -34,7 +34,7 @@ inline constexpr auto how_to_make_room =
 }
 
 /// As check_servers().
-[[nodiscard]] Result<std::string> check_nats_servers(const EngineAddress& address);
+[[nodiscard]] Result<ServersFound> check_nats_servers(const EngineAddress& address);
 
 /// As open_engine().
 [[nodiscard]] Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogStart>& new_log,

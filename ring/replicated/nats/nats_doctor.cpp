@@ -55,7 +55,7 @@ Result<void> try_new_stream(NatsConnection& connection, const EngineAddress& add
 
 }  // namespace
 
-Result<std::string> check_nats_servers(const EngineAddress& address) {
+Result<ServersFound> check_nats_servers(const EngineAddress& address) {
     ANEL_TRY(check_hosts(address));
     NatsConnection connection{address, std::make_shared<Troubles>()};
     ANEL_TRY(check_connection(connection, address));
@@ -70,7 +70,9 @@ Result<std::string> check_nats_servers(const EngineAddress& address) {
     for (const auto& line : {verdict.unsafe, verdict.unknown}) {
         if (!line.empty()) warnings.push_back(line);
     }
-    return fmt::format("{}", fmt::join(warnings, ". "));
+    ServersFound found{fmt::format("{}", fmt::join(warnings, ". ")), std::nullopt};
+    if (stream) found.ledger = ANEL_TRY(description_of(*stream, address)).start.id;
+    return found;
 }
 
 }  // namespace anel

@@ -9,7 +9,7 @@ constexpr auto built_without =
 
 }  // namespace
 
-Result<std::string> check_nats_servers(const EngineAddress&) { return wrong_ledger(built_without); }
+Result<ServersFound> check_nats_servers(const EngineAddress&) { return wrong_ledger(built_without); }
 
 Result<Engine> open_nats(const EngineAddress&, const std::optional<LogStart>&, OutputFormat) {
     return wrong_ledger(built_without);
