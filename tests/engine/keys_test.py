@@ -57,6 +57,8 @@ class Keys(unittest.TestCase):
             self.assertRegex(ring.anel("doctor", ring.data_of(1)).stdout, r"(?m)^fail +secret key .*it lacks")
             for asker in ("--data", ring.data_of(1)), ("--key", os.path.join(ring.folder, "alice.key_secret")):
                 wait_until(lambda: "node 1 serves nobody" in ring.anel("status", *asker).stdout, "the status says why")
+            for command in ("status", "--data", ring.data), ("doctor", ring.data):
+                wait_until(lambda: ring.anel(*command).stdout.count("node 1 serves nobody") == 1, "it is said once")
             ring.give_secret(1, 2)
             ring.wait_healthy()  # by the key for the status of machine 0
 

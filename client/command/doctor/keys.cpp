@@ -23,11 +23,10 @@ void check_who_reads(const std::filesystem::path& path, Findings& findings) {
 void check_shared_keys(const Folders& folders, const SharedKeys& keys, Findings& findings) {
     const auto data = folders.path.string();
     const auto pair = keys.set.is_closed() ? read_ring_pair(folders, keys.set.server()) : KeyPair{};
+    // What other nodes lack is told by the node that runs here, which knows who lives.
     if (!pair) {
-        findings.push_back({Level::fail, "secret key", data, "a node here serves nobody: " + pair.error().text});
-    } else {
-        for (const auto& trouble : key_troubles_in(data))
-            findings.push_back({Level::warn, "secret key", data, trouble});
+        findings.push_back(
+            {Level::fail, "secret key", data, "a node that starts here would serve nobody: " + pair.error().text});
     }
     if (const auto changes = key_changes(folders); changes && !changes->empty()) {
         findings.push_back({Level::warn, "client keys", data,

@@ -156,13 +156,11 @@ int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& ans
                 std::max(exit_usage, exit_code_of(health_of(answers))));
 }
 
-/// A node without the ring's secret key cannot answer, and perhaps no other one was asked. The folder knows, too.
+/// A node without the ring's secret key cannot answer, and the others say why. If none answers, the folder does.
 std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::string& data) {
     auto lines = warning_of(answers);
-    if (std::ranges::all_of(answers, is_serving)) return lines;
-    for (const auto& trouble : key_troubles_in(data)) {
-        if (lines.find(trouble) == std::string::npos) lines += fmt::format("warning: {}\n", trouble);
-    }
+    if (std::ranges::any_of(answers, [](const NodeAnswer& one) { return one.status.has_value(); })) return lines;
+    for (const auto& trouble : key_troubles_in(data)) lines += fmt::format("warning: {}\n", trouble);
     return lines;
 }
 
