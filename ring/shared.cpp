@@ -40,7 +40,8 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options,
     slow.waits_for("the servers of ANEL_LEDGER to pass on its claim to an id");
     const auto self = ANEL_TRY(engine.nodes->take_id(settings.id));
     slow.waits_for("the ring's keys, from the servers of ANEL_LEDGER");
-    auto key_follower = ANEL_TRY(KeyFollower::start(*engine.keys, {settings.data, self}));
+    auto key_follower = ANEL_TRY(
+        KeyFollower::start(*engine.keys, {.folder = settings.data, .self = self, .troubles = engine.troubles}));
     return Shared{.ledger = std::move(ledger),
                   .nodes = std::move(engine.nodes),
                   .troubles = engine.troubles,

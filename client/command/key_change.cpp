@@ -85,8 +85,13 @@ Result<KeySet> with_waiting_changes(const Folders& folders, KeySet set) {
 }
 
 Result<SharedKeys> change_ring_keys(FileSystem& files, const Folders& folders, const KeySet& change) {
-    const auto name = ANEL_TRY(add_key_change(files, folders, change));
-    return wait_until_passed_on(folders, name)
+    const auto name = add_key_change(files, folders, change);
+    if (!name) {
+        return failure(name.error().code,
+                       fmt::format("{} cannot take the change ({}): run the command on another machine",
+                                   folders.path.string(), name.error().text));
+    }
+    return wait_until_passed_on(folders, *name)
         .and_then([&] { return wait_for_all_nodes(folders); })
         .map_error([](const Error& error) {
             return Error{ErrorCode::unreachable, "not done yet: " + error.text};

@@ -265,8 +265,12 @@ void KeyFollower::store(const SharedKeys& keys, const std::map<std::string, KeyS
         for (const auto& [name, change] : changes) ANEL_TRY(remove_key_change(files_, folders_, name));
         return {};
     }();
-    if (is_new_trouble(folder_trouble_, stored ? "" : stored.error().text) && !stored)
-        spdlog::warn("the folder lacks the newest keys, by which this node serves all the same: {}", folder_trouble_);
+    options_.troubles->set(
+        "keys in the folder",
+        stored ? ""
+               : fmt::format("{} takes no changes of the keys: {}. This node serves by the newest ones all the same. "
+                             "Make room there, or mend what is named; until then run anel key on another machine",
+                             folders_.path.string(), stored.error().text));
 }
 
 /// If this fails, the next change of the keys waits for as long as they hold.

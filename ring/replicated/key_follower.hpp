@@ -21,6 +21,7 @@
 #include "ring/keys/client_keys.hpp"
 #include "ring/keys/shared_key_files.hpp"
 #include "ring/replicated/shared_value.hpp"
+#include "ring/replicated/troubles.hpp"
 #include "ring/transport/mailbox.hpp"
 
 namespace anel {
@@ -31,6 +32,7 @@ public:
         std::filesystem::path folder;  ///< the data folder, which has its ledger
         NodeId self;
         std::chrono::milliseconds hold = keys_hold_for;  ///< the same for all nodes; the other times follow from it
+        std::shared_ptr<Troubles> troubles = std::make_shared<Troubles>();  ///< is told if the folder takes no keys
     };
     /// Returns when it has the ring's present keys, however long the engine takes; the log says what it waits for.
     /// @param value  must outlive the follower   @return `folder_unusable`, `io_failed`: the folder's keys cannot be read
@@ -63,7 +65,7 @@ private:
     /// Waits until read() has returned them. @return false: the node ends
     [[nodiscard]] bool hand_over(const SharedKeys& keys, const std::vector<ClientFile>& secrets);
     void hold_until(Clock::time_point until);
-    /// Writes them into the folder, and then removes the changes. A failure is logged; the next cycle tries again.
+    /// Writes them into the folder, and then removes the changes. A failure is a trouble, and is tried again.
     void store(const SharedKeys& keys, const std::map<std::string, KeySet>& changes);
     void leave();
 
@@ -81,9 +83,8 @@ private:
     std::map<std::uint64_t, Lagging> lagging_;
     Clock::time_point renew_at_{};
     Clock::time_point warn_at_;   ///< from then on, a cycle that fails is logged
-    std::string engine_trouble_;  ///< this and the next two: as last logged
+    std::string engine_trouble_;  ///< this and the next: as last logged
     std::string pair_trouble_;
-    std::string folder_trouble_;
     bool engine_answers_ = false;
     bool started_ = false;
 

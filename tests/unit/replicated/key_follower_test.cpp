@@ -55,7 +55,7 @@ public:
     std::size_t bytes_max() override { return room; }
 
     void start() {
-        auto started = KeyFollower::start(*this, {folder_.path(), NodeId{id_}, hold});
+        auto started = KeyFollower::start(*this, {folder_.path(), NodeId{id_}, hold, troubles});
         BOOST_REQUIRE_MESSAGE(started, why(started));
         node_ = std::move(*started);
     }
@@ -78,6 +78,7 @@ public:
     FileSystem files;
     Folders folders;
     std::chrono::milliseconds hold{300};
+    std::shared_ptr<Troubles> troubles = std::make_shared<Troubles>();
     std::atomic<bool> is_cut_off = false;
     std::atomic<std::size_t> room = 1'000'000;
 
@@ -235,6 +236,19 @@ BOOST_AUTO_TEST_CASE(files_that_are_removed_by_hand_open_nothing_and_come_back) 
         BOOST_REQUIRE(zero.serves_by().needed);
         return !clients_let_in(zero.folders).value_or(std::vector<std::string>{}).empty();
     });
+}
+
+BOOST_AUTO_TEST_CASE(a_folder_that_takes_no_keys_is_a_trouble_until_it_does) {
+    const auto in_the_way = zero.folders.path / ledger_folder / shared_keys_file;
+    zero.start();
+    wait_until([&] {
+        std::error_code ignored;  // the node may put its file back in between
+        std::filesystem::remove(in_the_way, ignored);
+        return std::filesystem::create_directory(in_the_way, ignored);
+    });
+    wait_until([&] { return zero.has_passed_on() && !zero.troubles->all().empty(); });
+    std::filesystem::remove(in_the_way);
+    wait_until([&] { return zero.has_passed_on() && zero.troubles->all().empty(); });
 }
 
 BOOST_AUTO_TEST_CASE(a_key_for_which_the_servers_have_no_room_is_refused_and_a_removal_never_is) {
