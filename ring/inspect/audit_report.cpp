@@ -41,7 +41,8 @@ std::vector<std::string> describe(const AuditReport& report) {
         say(fmt::format("not covered: output from byte {} to {}", from, report.exact_from));
     }
     if (report.adopted_bytes > 0) {
-        say(fmt::format("adopted: the first {} bytes were there before the ledger was made", report.adopted_bytes));
+        say(fmt::format("adopted: the first {} bytes were there before this folder's journal began",
+                        report.adopted_bytes));
     }
     if (report.filler_lines > 0) {
         say(fmt::format("blanks: {} lines, {} bytes, left by power cuts", report.filler_lines, report.filler_bytes));

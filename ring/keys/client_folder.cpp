@@ -38,7 +38,7 @@ ClientKeys ClientFolder::read() {
         for (const auto& problem : problems) spdlog::warn("{}", problem);
     }
     if (problems.empty() && !problems_.empty()) {
-        if (keys.needed) spdlog::info("the keys are in order now: {} clients have one", keys.clients.size());
+        if (keys.needed) spdlog::info("the keys are in order now; clients that have one: {}", keys.clients.size());
         else spdlog::info("the ring needs no keys now");
     }
     problems_ = std::move(problems);

@@ -29,7 +29,7 @@ Result<std::string> public_key_by(Find find, FileSystem& files, const Folders& f
     return ANEL_TRY(find(files, folders, Certificate{fresh.shown, fresh.secret, {}})).public_key;
 }
 
-/// The number of a folder's line. A node that starts again there replaces its own line, and nobody waits for the old one.
+/// The number of a folder's line. A node that starts again there replaces its line, so nobody waits for the old one.
 /// No other node has that number: not one with the same id, and not one on a copy of the folder or of the whole disk.
 Result<std::uint64_t> place_of(const Folders& folders) {
     const auto boot = ANEL_TRY(this_boot());

@@ -17,8 +17,10 @@ public:
     /// All that was refused is tried again well within this time.
     static constexpr std::chrono::seconds noted_for{5};
 
-    /// @param say  gets a line when a trouble begins, and one when it is over
-    explicit Troubles(std::function<void(const std::string&)> say = [](const std::string&) {});
+    using Say = std::function<void(const std::string&)>;
+    Troubles() = default;
+    /// @param begins  gets the line of a new trouble   @param ends  gets only its first words, without the cure
+    Troubles(Say begins, Say ends);
 
     /// For what has just happened, such as a refusal. The trouble lasts until it has not been noted for `noted_for`.
     void note(const std::string& text, Clock::time_point now = Clock::now());
@@ -29,7 +31,8 @@ public:
     [[nodiscard]] std::vector<std::string> all(Clock::time_point now = Clock::now());
 
 private:
-    std::function<void(const std::string&)> say_;
+    Say begins_ = [](const std::string&) {};
+    Say ends_ = begins_;
     std::mutex mutex_;  ///< guards all that follows
     std::map<std::string, Clock::time_point> noted_;
     std::map<std::string, std::string> states_;  ///< by topic

@@ -92,7 +92,8 @@ void Outlook::add_copy_troubles(std::vector<std::string>& lines) const {
 void Outlook::add_node_troubles(std::vector<std::string>& lines) const {
     constexpr auto cure =
         "set ANEL_ADVERTISE to an address that the other machines reach, leave ANEL_BIND out or set it to that "
-        "address, and restart the node. If the address is right, open its CLUSTER_PORT in the firewall";
+        "address, and restart the node. If the address is right, open its CLUSTER_PORT in the firewall. A machine that "
+        "is overloaded looks the same: then take load off it";
     for (const auto node : unreached()) {
         lines.push_back(fmt::format("node {} runs, but cannot be reached at {}, which it announces. On its machine, {}",
                                     node.value, outsiders_.at(node).address, cure));

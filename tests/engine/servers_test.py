@@ -104,7 +104,7 @@ class ServersTest(unittest.TestCase):
             ring.serve("authorization { user: anel, password: secret }")
             push_text(ring, 0, "after")
             wait_until(lambda: ring.anel("status").returncode == 0, "the trouble is over", 0.5)
-            self.assertRegex(ring.said(), "this is over: .*Authorization Violation")
+            self.assertRegex(ring.said(), " I node .: no longer true: no connection to ")
             self.assertNotIn("secret", ring.said() + status.stdout)
 
     def test_tls_with_a_private_authority_and_a_client_certificate_works_and_what_is_missing_is_named(self):

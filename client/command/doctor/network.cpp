@@ -138,7 +138,7 @@ std::optional<Finding> judge_keys(const std::string& data, const std::string& li
     }
     if (usable > 0) {
         return Finding{Level::ok, "client keys", data,
-                       fmt::format("{} clients have one, and only they are served", clients->size())};
+                       fmt::format("only clients with a key are served; keys: {}", clients->size())};
     }
     if (keys_are_needed(*folders).value_or(true)) return Finding{Level::warn, "client keys", data, nobody_has_a_key};
     const bool reached_by_others = listens_on_network(listens_at);
@@ -189,8 +189,8 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
     return findings;
 }
 
-/// Whether a node on this folder would start with the ledger that the servers keep, as in open_own_log(). None: it would,
-/// or the folder cannot be read, which another check reports. The caller says where.
+/// Whether a node on this folder would start with the ledger that the servers keep, as in open_own_log(). None: it
+/// would, or the folder cannot be read, which another check reports. The caller says where.
 std::optional<Finding> judge_folder(const std::string& data, const std::string& name, std::optional<LedgerId> kept) {
     FileSystem files;
     auto folders = open_folder_to_read(data);

@@ -104,7 +104,8 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
     ANEL_TRY(check_hosts(address));
     Engine engine;
     engine.troubles =
-        std::make_shared<Troubles>([](const std::string& text) { spdlog::warn("ledger (ANEL_LEDGER): {}", text); });
+        std::make_shared<Troubles>([](const std::string& text) { spdlog::warn("ledger (ANEL_LEDGER): {}", text); },
+                                   [](const std::string& text) { spdlog::info("no longer true: {}", text); });
     auto for_log = std::make_unique<NatsConnection>(address, engine.troubles);
     StreamSearch search{*for_log, address, new_log ? std::optional{StreamDescription{*new_log, format}} : std::nullopt};
     const auto about = ANEL_TRY(keep_trying(*engine.troubles, [&] { return search.look(); }));

@@ -70,18 +70,18 @@ BOOST_AUTO_TEST_CASE(an_address_has_options_although_a_password_or_a_path_looks_
 
 BOOST_AUTO_TEST_CASE(a_trouble_is_said_once_and_lasts_while_it_is_noted) {
     std::vector<std::string> said;
-    Troubles troubles{[&](const std::string& line) { said.push_back(line); }};
+    Troubles troubles{[&](const std::string& line) { said.push_back(line); },
+                      [&](const std::string& line) { said.push_back("over: " + line); }};
     const Troubles::Clock::time_point first;
     const auto again = first + std::chrono::seconds{1};
     troubles.note("refused", first);
     troubles.note("refused", again);
-    troubles.set("settings", "no sync");
+    troubles.set("settings", "no sync: set it");
     BOOST_TEST(troubles.all(first + Troubles::noted_for).size() == 2U);
     BOOST_TEST(troubles.all(again + Troubles::noted_for).size() == 1U);
     troubles.set("settings", "");
     BOOST_TEST(troubles.all().empty());
-    BOOST_TEST(
-        (said == std::vector<std::string>{"refused", "no sync", "this is over: refused", "this is over: no sync"}));
+    BOOST_TEST((said == std::vector<std::string>{"refused", "no sync: set it", "over: refused", "over: no sync"}));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
