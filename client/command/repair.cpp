@@ -93,7 +93,7 @@ Command repair_command() {
         "Rewrites the parts of output.txt that differ from the journal. All nodes must be stopped.\n"
         "If there is no ledger, --adopt makes one in the format of ANEL_FORMAT, or else of the text.\n"
         "Exit code: 0 repaired, adopted or nothing to do, 1 something cannot be restored,\n"
-        "2 the folder has nothing to repair, or a node is running.\n\n"
+        "2 the folder has nothing to repair, a node is running, or --adopt on one machine's folder of several.\n\n"
         "Examples:\n  anel repair --dry-run shared_data\n"
         "  anel repair --adopt shared_data    # after restoring a backup";
     return command;

@@ -10,6 +10,7 @@
 #include "ring/inspect/audit_sessions.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/folder_notes.hpp"
 #include "ring/reading/folder_reader.hpp"
 
 namespace anel {
@@ -104,7 +105,7 @@ private:
             return modified_externally(
                 ".anel/blocks was removed or shortened: it has no checksums for the output from byte {} on: put it "
                 "back, or {}",
-                *blocks.sums_end, remedy::adopt(view_.folders.path));
+                *blocks.sums_end, remedy_for(view_.folders, remedy::adopt(view_.folders.path)));
         }
         if (!report_.faults.empty()) {
             return output_differs(fmt::format("the output differs somewhere in bytes {} to {} (checksum of the MiB)",

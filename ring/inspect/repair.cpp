@@ -330,6 +330,13 @@ Result<RepairReport> repair(const RepairOptions& options) {
         ANEL_TRY(finish_replacement(files, folders));
     }
     const bool inner = ANEL_TRY(open_inner_folders(folders));
+    const bool is_bound = ANEL_TRY(is_bound_to_log(folders));
+    if (is_bound && options.mode == RepairMode::adopt && !options.keep_id) {
+        return unusable(
+            fmt::format("{} belongs to a ring on several machines, and would ack other messages with the same numbers: "
+                        "{}. For a ring of its own, make a copy of it with anel backup, and adopt that",
+                        options.folder.string(), start_on_backup));
+    }
     const auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, !options.dry_run)) : std::nullopt;
     if (!file) {
         ANEL_TRY(check_no_remains(files, folders));
@@ -342,6 +349,7 @@ Result<RepairReport> repair(const RepairOptions& options) {
     auto output = ANEL_TRY(open_output(files, folders, options));
     auto report = ANEL_TRY(Repairer{options, {files, folders, *file, boot}, output}.run());
     report.output_missing = missing;
+    report.is_bound_to_log = is_bound;
     return report;
 }
 

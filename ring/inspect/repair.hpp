@@ -50,6 +50,7 @@ struct RepairReport {
     bool output_missing = false;
     bool output_replaced = false;
     bool ledger_copied = false;
+    bool is_bound_to_log = false;    ///< so it cannot be adopted
     std::uint64_t journal_from = 0;  ///< the journal has all text from this byte on
     std::uint64_t output_end = 0;    ///< where the last round ends
     Round last_round;
@@ -78,8 +79,8 @@ struct RepairReport {
     [[nodiscard]] bool needs_rewrite() const { return !rewritten.empty() || !index_rewritten.empty(); }
 };
 
-/// `folder_unusable`: there is nothing to repair here, or a node is running. `ledger_damaged`: nothing on the volume
-/// can restore it; the text says what to do. Nothing was changed then.
+/// `folder_unusable`: there is nothing to repair here, a node is running, or the folder is to be adopted and follows a
+/// log. `ledger_damaged`: nothing on the volume can restore it; the text says what to do. Nothing was changed then.
 [[nodiscard]] Result<RepairReport> repair(const RepairOptions& options);
 
 /// The report for people, line by line; the last one says how it ended.

@@ -2,6 +2,7 @@
 
 #include "ring/inspect/repair.hpp"
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/folder_notes.hpp"
 
 namespace anel {
 namespace {
@@ -42,6 +43,12 @@ void say_after(const ByteRange& after, const RepairReport& report, Lines& lines)
 
 std::string ending(const RepairReport& report, const RepairOptions& options) {
     if (!report.adopted && report.needs_adoption()) {
+        if (report.is_bound_to_log) {
+            return fmt::format(
+                "CANNOT be restored here, and the folder belongs to a ring on several machines. If its node refuses "
+                "it, {}",
+                start_on_backup);
+        }
         const std::string accept = fmt::format("anel repair --adopt {}", options.folder.string());
         if (report.appended_at) {
             return fmt::format(

@@ -39,6 +39,11 @@ const FileIdentity& output_of(const LedgerIdentity& identity, const OutputFile& 
 Result<void> check_files(const Folders& folders, const LedgerFile& file, const Output& output) {
     const std::string where = folders.path.string();
     if (!same_file(file.present(), file.identity().file)) {
+        if (ANEL_TRY(is_bound_to_log(folders))) {
+            return modified_externally(
+                "{}/.anel was copied or restored: a node with ANEL_LEDGER takes it over if it is whole; otherwise {}",
+                where, start_on_backup);
+        }
         return modified_externally(
             "{}/.anel was copied or restored (.anel/ledger is not the file that was made here): to continue with it, "
             "{}",
@@ -47,9 +52,8 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
     auto finished = ANEL_TRY(is_named(folders.data.get(), finished_name(output.newest().number)));
     if (!same_file(output.identity(), output_of(file.identity(), output.newest()))) {
         if (finished) return series_is_cut(folders.path);
-        return modified_externally(
-            "{}/output.txt was replaced by another file: put the old file back, or, to continue with this one, {}",
-            where, remedy::adopt(folders.path));
+        return modified_externally("{}/output.txt was replaced by another file: put the old file back, or {}", where,
+                                   remedy_for(folders, "accept this one: " + remedy::adopt(folders.path)));
     }
     return {};
 }
@@ -64,6 +68,9 @@ Result<void> check_no_remains(FileSystem& files, const Folders& folders) {
         if (!folder->valid() || ANEL_TRY(list_numbers(folder->get(), name)).empty()) continue;
         // Another node may have made the ledger since we looked for it.
         if (!ANEL_TRY(LedgerFile::open(files, folders, true))) {
+            if (ANEL_TRY(is_bound_to_log(folders))) {
+                return ledger_damaged("{}/.anel/ledger is missing: {}", folders.path.string(), start_on_backup);
+            }
             return ledger_damaged(
                 "{}/.anel/ledger is missing, but .anel/{} is there: {}; a copy of that file will do if it is not older "
                 "than the last repair with --adopt (then anel repair --adopt {})",
@@ -79,7 +86,7 @@ Result<void> check_inner_folders(Folders& folders) {
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid()) {
             return ledger_damaged("{}/.anel/{} is missing: {}", folders.path.string(), name,
-                                  remedy::put_back(folders.path));
+                                  remedy_for(folders, remedy::put_back(folders.path)));
         }
     }
     return {};
@@ -95,7 +102,7 @@ Result<void> check_start(FileSystem& files, const Folders& folders, const Ledger
     if (sums < finished) {
         return ledger_damaged(
             "{}/.anel/blocks has checksums of {} MiB of output.txt, {} are finished: put it back, or {}",
-            folders.path.string(), sums, finished, remedy::adopt(folders.path));
+            folders.path.string(), sums, finished, remedy_for(folders, remedy::adopt(folders.path)));
     }
     return {};
 }
@@ -134,7 +141,8 @@ Result<void> check_follows_no_log(const Folders& folders) {
 
 tl::unexpected<Error> output_is_missing(const Folders& folders) {
     return modified_externally("{} is missing, but its ledger is there: put it back, or {}",
-                               (folders.path / Output::name).string(), remedy::adopt(folders.path));
+                               (folders.path / Output::name).string(),
+                               remedy_for(folders, remedy::adopt(folders.path)));
 }
 
 }  // namespace anel

@@ -55,6 +55,16 @@ Result<void> copy_notes(FileSystem& files, const Folders& from, const Folders& t
     return {};
 }
 
+Result<bool> is_bound_to_log(const Folders& folders) {
+    if (ANEL_TRY(has_note(folders, FolderNote::moved))) return false;
+    return has_note(folders, FolderNote::follower);
+}
+
+std::string remedy_for(const Folders& folders, std::string usual) {
+    if (is_bound_to_log(folders).value_or(false)) return start_on_backup;
+    return usual;
+}
+
 Result<void> check_not_closed(const Folders& folders) {
     if (ANEL_TRY(has_note(folders, FolderNote::unfinished))) {
         return unusable(

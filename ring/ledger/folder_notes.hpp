@@ -4,6 +4,8 @@
 // founder. Its node makes the log, the node on `b` waits for that, and then both are only followers.
 #pragma once
 
+#include <string>
+
 #include "ring/ledger/disk/folder.hpp"
 
 namespace anel {
@@ -25,6 +27,14 @@ enum class FolderNote {
 [[nodiscard]] Result<void> remove_note(FileSystem& files, const Folders& folders, FolderNote note);
 /// Gives `to` the notes that tie `from` to a log.
 [[nodiscard]] Result<void> copy_notes(FileSystem& files, const Folders& from, const Folders& to);
+
+/// Whether a log still decides what is in this folder. An adoption would then make a second ledger beside that log.
+[[nodiscard]] Result<bool> is_bound_to_log(const Folders& folders);
+/// What to do with such a folder if it cannot be restored.
+inline constexpr const char* start_on_backup =
+    "move the folder aside and keep it, and start its node on a backup of another machine's folder (anel backup)";
+/// `usual`, which is advice to adopt the folder, unless it is bound to a log.
+[[nodiscard]] std::string remedy_for(const Folders& folders, std::string usual);
 
 /// Checks that the folder is neither moved nor unfinished. `folder_unusable`.
 [[nodiscard]] Result<void> check_not_closed(const Folders& folders);

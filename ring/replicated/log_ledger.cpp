@@ -8,6 +8,8 @@
 
 #include "common/random_number.hpp"
 #include "common/try.hpp"
+#include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/folder_notes.hpp"
 
 namespace anel {
 namespace {
@@ -157,6 +159,11 @@ void LogLedger::fail(Error error) {
     // Nobody else writes this copy, so it is fenced only where it finds no room in the middle of a step. The node hears
     // of the error here, before any call returns it, so its core never takes it for a round that was not decided.
     if (error.code == ErrorCode::fenced) error.code = ErrorCode::disk_full;
+    // The files of a ledger do not know that a log decides here.
+    for (const auto& adoption : {remedy::adopt(folder_), remedy::put_back(folder_)}) {
+        const auto at = error.text.find(adoption);
+        if (at != std::string::npos) error.text.replace(at, adoption.size(), start_on_backup);
+    }
     error_ = error;
     options_.durable(tl::unexpected{std::move(error)});
     moved_.notify_all();

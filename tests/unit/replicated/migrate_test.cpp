@@ -53,6 +53,22 @@ BOOST_FIXTURE_TEST_CASE(a_move_that_is_taken_back_continues_under_another_name, 
     BOOST_TEST((ledger_in(old) != ledger_in(first)));
 }
 
+BOOST_FIXTURE_TEST_CASE(the_folder_of_a_follower_is_not_adopted_and_nothing_advises_that, StoppedRing) {
+    BOOST_REQUIRE(move().has_value());
+    BOOST_REQUIRE(open_copy(second).has_value());
+    const auto ledger = ledger_in(second);
+    std::filesystem::remove(second.path() / "output.txt");
+    RepairOptions options{.folder = second.path(), .boot = {}};
+    std::vector<std::string> lines{why(open_copy(second)), describe(repair(options).value(), options).back()};
+    options.mode = RepairMode::adopt;
+    lines.push_back(why(repair(options)));
+    for (const auto& line : lines) {
+        BOOST_TEST(line.find("a backup of another machine's folder") != std::string::npos, line);
+        BOOST_TEST(line.find("--adopt") == std::string::npos, line);
+    }
+    BOOST_TEST((ledger_in(second) == ledger));
+}
+
 BOOST_FIXTURE_TEST_CASE(a_backup_begins_no_log_and_no_ring_with_the_same_name_whatever_was_tried_on_it, StoppedRing) {
     BOOST_REQUIRE(backup(old.path(), first.path()).has_value());
     BOOST_TEST(!may_begin_log(first));
