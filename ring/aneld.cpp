@@ -228,6 +228,7 @@ Result<Ending> run(Settings settings) {
     Daemon daemon{{.node = node,
                    .ledger = *ledger,
                    .ledger_thread = ledger_thread ? &*ledger_thread : nullptr,
+                   .check_path = shared.check_path,
                    .places = places,
                    .nodes = *nodes,
                    .transport = *transport,

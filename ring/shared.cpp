@@ -14,8 +14,11 @@ Result<Shared> share_folder(const Settings& settings, const LedgerOptions& optio
     auto ledger = ANEL_TRY(FileLedger::open(options));
     auto nodes = ANEL_TRY(RegisterFiles::open(options.folder));
     const auto self = ANEL_TRY(nodes.take_id(settings.id));
-    return Shared{
-        .ledger = std::move(ledger), .nodes = std::make_unique<RegisterFiles>(std::move(nodes)), .self = self};
+    const auto check_path = [files = ledger.get()] { return files->check_path(); };
+    return Shared{.ledger = std::move(ledger),
+                  .nodes = std::make_unique<RegisterFiles>(std::move(nodes)),
+                  .check_path = check_path,
+                  .self = self};
 }
 
 Result<Shared> share_log(const Settings& settings, const LedgerOptions& options, SlowStart& slow) {
@@ -34,6 +37,7 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options,
     auto engine = ANEL_TRY(open_own_log(address, copy.get(), options.format));
     copy_options.id = engine.start.id;
     if (!copy) copy = ANEL_TRY(LocalCopy::open(copy_options));
+    const auto check_path = [files = copy.get()] { return files->check_path(); };  // the ledger will own the copy
     slow.waits_for("the servers of ANEL_LEDGER to take an entry, and to give out earlier ones");
     auto ledger = ANEL_TRY(LogLedger::open(std::move(engine.log), std::move(copy), engine.start,
                                            {.rotation = options.rotation, .durable = options.durable}));
@@ -44,6 +48,7 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options,
         KeyFollower::start(*engine.keys, {.folder = settings.data, .self = self, .troubles = engine.troubles}));
     return Shared{.ledger = std::move(ledger),
                   .nodes = std::move(engine.nodes),
+                  .check_path = check_path,
                   .troubles = engine.troubles,
                   .self = self,
                   .watch = engine.watch,

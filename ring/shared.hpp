@@ -1,6 +1,7 @@
 // What the nodes of a ring share: on one machine the data folder, on several a log and what its engine keeps beside it.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,6 +18,7 @@ namespace anel {
 struct Shared {
     std::unique_ptr<Ledger> ledger;
     std::unique_ptr<NodeRegister> nodes;
+    std::function<Result<void>()> check_path;  ///< FileLedger::check_path() of the data folder
     std::shared_ptr<Troubles> troubles = std::make_shared<Troubles>();
     NodeId self{};  ///< the id that this node has taken
 

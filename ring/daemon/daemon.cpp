@@ -14,12 +14,10 @@ constexpr std::size_t client_bytes_per_cycle = 4 * 1024 * 1024;
 /// A `status` or `nodes` request is never longer, however it is packed. Longer frames are not decoded twice.
 constexpr std::size_t question_bytes_max = 32;
 constexpr std::chrono::milliseconds close_linger{200};
+constexpr std::chrono::seconds check_path_every{1};
 
-std::optional<std::chrono::milliseconds> time_until(std::optional<Instant> wakeup, Instant now) {
-    if (!wakeup) return std::nullopt;
-    constexpr std::chrono::milliseconds longest{3'600'000};
-    return std::clamp(std::chrono::ceil<std::chrono::milliseconds>(*wakeup - now), std::chrono::milliseconds{0},
-                      longest);
+std::chrono::milliseconds time_until(Instant wakeup, Instant now) {
+    return std::max(std::chrono::ceil<std::chrono::milliseconds>(wakeup - now), std::chrono::milliseconds{0});
 }
 
 }  // namespace
@@ -39,9 +37,9 @@ Ending Daemon::run() {
 }
 
 void Daemon::run_cycle() {
-    auto until = parts_.node.next_wakeup();
-    if (reload_keys_at_) until = std::min(until.value_or(*reload_keys_at_), *reload_keys_at_);
-    if (pause_) until = std::min(until.value_or(pause_->look_at), pause_->look_at);
+    auto until = std::min(parts_.node.next_wakeup().value_or(check_path_at_), check_path_at_);
+    if (reload_keys_at_) until = std::min(until, *reload_keys_at_);
+    if (pause_) until = std::min(until, pause_->look_at);
     parts_.transport.wait(time_until(until, steady_now()),
                           {{parts_.signals.descriptor(), &ready_.signals},
                            {parts_.answers.descriptor(), &ready_.answers},
@@ -50,6 +48,8 @@ void Daemon::run_cycle() {
                            {parts_.nodes.descriptor(), &ready_.nodes},
                            {parts_.keys_descriptor, &ready_.keys},
                            {parts_.transport.refusals().descriptor(), &ready_.refusals}});
+    if (check_path_at_ <= steady_now()) check_path();  // first, because the node may have slept
+    if (ending_) return;
     if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
     if (const auto signal = ready_.signals ? parts_.signals.take() : ""; !signal.empty()) stop_asked(signal);
     if (ready_.answers) {
@@ -83,6 +83,11 @@ void Daemon::run_cycle() {
         const auto for_all = report();
         for (auto& request : parts_.report_requests.take()) request.set_value(for_all);
     }
+}
+
+void Daemon::check_path() {
+    check_path_at_ = steady_now() + check_path_every;
+    if (const auto same = parts_.check_path(); !same) end(same.error());
 }
 
 void Daemon::reload_keys() {
@@ -299,9 +304,12 @@ void Daemon::perform(const Beat&) { parts_.nodes.beat(); }
 void Daemon::perform(const SignOff&) { parts_.nodes.sign_off(); }
 
 void Daemon::ask_ledger(LedgerAction action) {
-    if (parts_.ledger_thread != nullptr) return parts_.ledger_thread->ask(std::move(action));
     // No node takes part in an epoch without one of these two.
-    if (std::holds_alternative<AskGrant>(action) || std::holds_alternative<CatchUp>(action)) {
+    const bool begins_epoch = std::holds_alternative<AskGrant>(action) || std::holds_alternative<CatchUp>(action);
+    if (begins_epoch) check_path();
+    if (begins_epoch && ending_) return;
+    if (parts_.ledger_thread != nullptr) return parts_.ledger_thread->ask(std::move(action));
+    if (begins_epoch) {
         if (const auto same = parts_.ledger.check_contains(parts_.node.status().tip); !same) return end(same.error());
     }
     auto answer = ledger_.perform(std::move(action));

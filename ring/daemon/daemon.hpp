@@ -48,7 +48,8 @@ public:
     struct Parts {
         Node& node;
         Ledger& ledger;
-        LedgerThread* ledger_thread;  ///< none: the ledger answers at once
+        LedgerThread* ledger_thread;               ///< none: the ledger answers at once
+        std::function<Result<void>()> check_path;  ///< whether the data folder is still where the node found it
         PlaceChecks& places;
         NodeRegister& nodes;
         Transport& transport;
@@ -85,6 +86,8 @@ private:
     };
     /// One cycle of the loop: waits, takes inputs from the ledger, the ring and the clients, and then starts the sync.
     void run_cycle();
+    /// Ends the node if somebody has moved its folder. It would ack what no reader of that path ever sees.
+    void check_path();
     void take_clients();
     /// Gives the core the hellos whose places the ledger contains, and refuses the others.
     void take_verdicts();
@@ -141,6 +144,7 @@ private:
     std::string keys_trouble_;               ///< why the port for clients is closed; empty: it is open
     bool serves_keys_ = true;                ///< that port is open, and some client may use it
     bool was_open_ = false;                  ///< when the keys were last read
+    Instant check_path_at_{};
     std::vector<Connection> status_asked_;
     std::set<Connection> listeners_;  ///< clients that are told when the list of living nodes changes
     std::size_t listeners_max_ = 1024;

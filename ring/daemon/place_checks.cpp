@@ -114,6 +114,9 @@ void PlaceChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
         std::optional<Reject> refusal;
         if (const auto looked = reader.look(); !looked) {
             refusal = unchecked(one.hello, looked.error());
+        } else if (reader.identity().id != ledger_) {
+            // The reader goes by the path. This node ends as soon as it looks there itself.
+            refusal = Reject{one.hello.client_id, {}, RejectCode::no_ring, "the folder of this node was replaced"};
         } else if (is_behind && is_beyond(one)) {
             refusal = Reject{one.hello.client_id,
                              {},

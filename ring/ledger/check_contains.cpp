@@ -3,7 +3,10 @@
 // For example, node 1 has applied round 70 and is paused. A copy with 50 rounds is written over the same files, and
 // new nodes decide other rounds 51 to 90. If node 1 simply read on from round 71, it would know sessions and messages
 // that the ledger does not have.
+#include <fcntl.h>
+
 #include <algorithm>
+#include <cerrno>
 
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/file_ledger.hpp"
@@ -48,6 +51,17 @@ Result<bool> FileLedger::contains(const Tip& known) {
 Result<void> FileLedger::check_contains(const Tip& known) {
     if (ANEL_TRY(contains(known))) return {};
     return was_put_back(fmt::format("round {}, sequence {}", known.round.value, known.sequence.value));
+}
+
+Result<void> FileLedger::check_path() const {
+    const auto own = ANEL_TRY(status_of(folders_.data.get(), "the data folder"));
+    const auto named = status_at(AT_FDCWD, (folders_.path / ".").c_str());  // with the dot, a link is followed
+    if (!named && errno != ENOENT && errno != ENOTDIR) return {};           // nobody can tell now
+    if (named && named->inode == own.inode && named->device == own.device) return file_.check_name(folders_);
+    return modified_externally(
+        "{} was moved, removed or replaced while this node ran: keep the old folder, which has what this node has "
+        "acked, and start this node again to continue with what is there now",
+        folders_.path.string());
 }
 
 tl::unexpected<Error> FileLedger::was_put_back(std::string_view known) const {

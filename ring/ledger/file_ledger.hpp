@@ -82,6 +82,8 @@ public:
         return sync_->wait_durable(segment, round);
     }
     [[nodiscard]] const Folders& folders() const { return folders_; }
+    /// Checks that the folder's path still leads to this ledger. `modified_externally`. Any thread may call this.
+    [[nodiscard]] Result<void> check_path() const;
     /// The error of a sync or a checkpoint, if there was one. Any thread may call this.
     [[nodiscard]] Result<void> check() const { return sync_->check(); }
 

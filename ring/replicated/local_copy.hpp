@@ -50,6 +50,7 @@ public:
     // As in FileLedger.
     [[nodiscard]] Result<void> make_durable() { return ledger_->make_durable(segment_, round()); }
     [[nodiscard]] Result<void> check() const { return ledger_->check(); }
+    [[nodiscard]] Result<void> check_path() const { return ledger_->check_path(); }
     [[nodiscard]] Result<History> read(Round applied) { return ledger_->read(applied); }
     [[nodiscard]] bool has_room(std::size_t bytes) { return ledger_->has_room(bytes); }
     [[nodiscard]] const FileLedger::End& end() const { return end_; }

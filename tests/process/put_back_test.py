@@ -55,6 +55,24 @@ class PutBack(unittest.TestCase):
     def test_a_node_ends_if_the_segment_that_it_knows_is_gone(self):
         self.check_sleeper(same_segment=False)
 
+    def test_a_node_ends_if_its_folder_is_moved_away_and_a_backup_takes_its_place(self):
+        with Ring(BINARIES, nodes=1) as ring:
+            node, = ring.nodes
+            ring.wait_healthy()
+            push_text(ring, 0, "first")
+            node.pause()
+            os.rename(ring.data, ring.data + ".old")
+            self.assertEqual(ring.anel("backup", ring.data + ".old", ring.data).returncode, 0)
+            self.assertEqual(ring.anel("repair", "--adopt", ring.data).returncode, 0)
+            node.resume()
+            wait_until(lambda: not node.running, "the node that slept has ended")
+            self.assertEqual(node.exit_code, 12)
+            self.assertIn("was moved, removed or replaced while this node ran", ring.log_tail(0))
+            node.start()
+            ring.wait_healthy()
+            push_text(ring, 0, "last")
+            self.assertEqual(ring.output().messages, [b"first", b"last"])
+
     def test_a_ring_that_only_restarts_does_not_pile_up_segments(self):
         with Ring(BINARIES, nodes=1) as ring:
             journal = os.path.join(ring.data, ".anel", "journal")
