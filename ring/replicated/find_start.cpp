@@ -116,6 +116,12 @@ Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const C
 }
 
 Error explain_other_log(ReplicatedLog& log, const LogStart& start, const CopyEnd& copy) {
+    if (const auto there = log.ledger(); there && *there != start.id) {
+        return {ErrorCode::folder_unusable,
+                fmt::format("the servers have lost the log of ledger {:016x}, and another ledger, {:016x}, has its "
+                            "name now: {}",
+                            start.id.value, there->value, keep_this_folder)};
+    }
     const std::string lost = "the replicated log has lost entries that this node has read; ";
     LogSearch search{log, LogSearch::Node::runs};
     const auto found =

@@ -49,9 +49,12 @@ void LogLedger::look_for_end(Lock& lock) {
     const auto position = position_;
     lock.unlock();
     const auto range = log_->range();
+    const bool is_shorter = range && range->last < position;
+    const bool is_foreign = is_shorter && log_->ledger().value_or(start_.id) != start_.id;  // it takes no barrier
     lock.lock();
-    // A server that is cut off may be behind, so a barrier has to prove it.
-    if (range && range->last < position && check()) append_barrier(lock);
+    if (!is_shorter || !check()) return;
+    if (is_foreign) return leave_other_log(lock);
+    append_barrier(lock);  // a server that is cut off may be behind, so a barrier has to prove it
 }
 
 void LogLedger::leave_other_log(Lock& lock) {

@@ -51,6 +51,8 @@ public:
 
     /// Which entries there are. Others may have been added since.
     [[nodiscard]] virtual std::optional<Range> range() = 0;
+    /// Whose log the engine has under this name now. None: it has none, or does not say.
+    [[nodiscard]] virtual std::optional<LedgerId> ledger() { return std::nullopt; }
     /// Reads one entry. None: it could not be read now.
     [[nodiscard]] virtual std::optional<Entry> read(std::uint64_t position) = 0;
     /// From now on next() begins at this position.

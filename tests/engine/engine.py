@@ -91,6 +91,18 @@ class Engine:
                 server.resume()
                 server.kill()
 
+    def remove_stream(self, stream):
+        def is_gone():
+            try:
+                with socket.create_connection((self.hosts[0], 4222), 5) as link, link.makefile("rb") as lines:
+                    link.sendall(b'CONNECT {"verbose":false}\r\nSUB answer 1\r\n'
+                                 b"PUB $JS.API.STREAM.DELETE.%s answer 0\r\n\r\n" % stream.encode())
+                    answer = json.loads(next(line for line in lines if line.startswith(b"{")))
+            except OSError:
+                return False
+            return answer.get("success") or answer["error"]["code"] == 404
+        wait_until(is_gone, "the stream is removed", step=0.1)
+
     def wait_leader(self, stream):
         """The server that leads this stream."""
         return wait_until(lambda: self._leader(stream), "a server leads the stream")

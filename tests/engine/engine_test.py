@@ -177,6 +177,27 @@ class EngineTest(unittest.TestCase):
             ring.wait_same(push_text(ring, 1, "after"))
             self.assertEqual(ring.output().messages[0], b"before")
 
+    def test_an_empty_folder_begins_no_ledger_beside_a_node_that_has_lost_its_log_and_they_form_no_ring(self):
+        with EngineRing(BINARIES, nodes=2) as ring:
+            old, new = ring.nodes
+            ring.wait_healthy()
+            ring.wait_same(push_text(ring, 0, "before"))
+            new.kill()
+            shutil.rmtree(ring.data_of(1))
+            os.mkdir(ring.data_of(1))
+            ring.engine.remove_stream("ANEL_orders")
+            new.start()
+            wait_until(lambda: "nodes of it still run" in ring.log_tail(1), "the new node waits")
+            self.assertEqual(os.listdir(ring.data_of(1)), [])
+            old.pause()
+            ring.wait_healthy([1])
+            epoch = ring.status(1)["epoch"]
+            old.resume()
+            wait_until(lambda: not old.running, "the old node has ended")
+            self.assertEqual(old.exit_code, 12)
+            self.assertRegex(ring.log_tail(0), "another ledger.*If the servers lose the log")
+            self.assertEqual(ring.status(1)["epoch"], epoch)
+
     def test_every_reader_works_on_each_machine(self):
         """New files of the output begin at the same byte; the feed, exports and the audit say the same everywhere."""
         ring = EngineRing(BINARIES, settings={"ANEL_FORMAT": "jsonl", "ANEL_OUTPUT_BYTES": "2000",

@@ -5,7 +5,6 @@ ANEL_TURNS: so many faults (13: each kind once) in an order from ANEL_SEED.
 
 import json
 import os
-import socket
 import sys
 import unittest
 import urllib.request
@@ -72,18 +71,6 @@ class Machines(Campaign):
             ends = set(map(self.end_of_log_at, self.engine.hosts))
             return len(ends) == 1 and None not in ends
         wait_until(are_level, "all servers have the whole log", step=0.1)
-
-    def remove_log(self):
-        def is_gone():
-            try:
-                with socket.create_connection((self.engine.hosts[0], 4222), 5) as link, link.makefile("rb") as lines:
-                    link.sendall(b'CONNECT {"verbose":false}\r\nSUB answer 1\r\n'
-                                 b"PUB $JS.API.STREAM.DELETE.ANEL_%s answer 0\r\n\r\n" % self.name.encode())
-                    answer = json.loads(next(line for line in lines if line.startswith(b"{")))
-            except OSError:
-                return False
-            return answer.get("success") or answer["error"]["code"] == 404
-        wait_until(is_gone, "the stream is removed", step=0.1)
 
     # --- snapshots ----------------------------------------------------------------------------------
     def take_snapshot(self):
@@ -168,7 +155,7 @@ class Machines(Campaign):
         self.while_down()
         copies = [self.new_name("copy") for _ in self.nodes]
         self.must("migrate", source, *copies)
-        self.remove_log()
+        self.engine.remove_stream(f"ANEL_{self.name}")
         self.name = os.path.basename(self.new_name("orders"))
         self.snapshots, self.kept = {}, []
         for node, copy in zip(self.nodes, copies):

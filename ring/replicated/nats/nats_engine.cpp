@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
+#include <functional>
 #include <thread>
 #include <utility>
 
@@ -44,12 +45,41 @@ auto keep_trying(Troubles& troubles, Attempt attempt) {
     }
 }
 
+/// All but the log has a second connection: the register must be heard while the log sends megabytes.
+struct SecondConnection {
+    std::shared_ptr<NatsConnection> connection;
+    std::unique_ptr<NatsRegister> nodes;
+
+    /// May be called again. The errors are those of NatsConnection::wait_until_tried().
+    Result<void> open(const EngineAddress& address, const std::shared_ptr<Troubles>& troubles) {
+        if (!connection) connection = std::make_shared<NatsConnection>(address, troubles);
+        ANEL_TRY(connection->wait_until_tried());
+        if (!nodes) nodes = std::make_unique<NatsRegister>(connection, register_subject_of(address));
+        return {};
+    }
+};
+
+/// A node signs on only when it has found its stream. So if one lives and there is no stream, the servers have lost it.
+Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& address) {
+    if (!nodes.hears_any_node()) return {};
+    return failure(ErrorCode::unreachable,
+                   fmt::format("the servers have no ledger {}, but nodes of it still run, so this one begins no new "
+                               "one: see SCALE.md, \"If the servers lose the log\"",
+                               address.name));
+}
+
 /// One look for the stream after the other, until it is there and can be trusted.
 class StreamSearch {
 public:
     /// @param new_log  if there is no stream, one is made with this description; none: the stream must exist
-    StreamSearch(NatsConnection& connection, const EngineAddress& address, std::optional<StreamDescription> new_log)
-        : connection_{connection}, address_{address}, new_log_{new_log}, pages_{address.ca} {}
+    /// @param may_make  is asked before that
+    StreamSearch(NatsConnection& connection, const EngineAddress& address, std::optional<StreamDescription> new_log,
+                 std::function<Result<void>()> may_make)
+        : connection_{connection},
+          address_{address},
+          new_log_{new_log},
+          may_make_{std::move(may_make)},
+          pages_{address.ca} {}
 
     Result<StreamDescription> look() {
         const auto denials = std::exchange(denials_, 0);
@@ -61,7 +91,9 @@ public:
             if (!verdict.unsafe.empty()) return wrong_ledger(verdict.unsafe);
             if (verdict.none_says) return failure(ErrorCode::unreachable, verdict.unknown);
         }
-        return stream ? description_of(*stream, address_) : make_stream();
+        if (stream) return description_of(*stream, address_);
+        ANEL_TRY(may_make_());
+        return make_stream();
     }
 
 private:
@@ -94,6 +126,7 @@ private:
     NatsConnection& connection_;
     const EngineAddress& address_;
     std::optional<StreamDescription> new_log_;
+    std::function<Result<void>()> may_make_;
     NatsPages pages_;
     int denials_ = 0;  ///< in a row
 };
@@ -107,7 +140,13 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
         std::make_shared<Troubles>([](const std::string& text) { spdlog::warn("ledger (ANEL_LEDGER): {}", text); },
                                    [](const std::string& text) { spdlog::info("no longer true: {}", text); });
     auto for_log = std::make_unique<NatsConnection>(address, engine.troubles);
-    StreamSearch search{*for_log, address, new_log ? std::optional{StreamDescription{*new_log, format}} : std::nullopt};
+    SecondConnection other;
+    const auto open_second = [&] { return other.open(address, engine.troubles); };
+    const auto may_make = [&] {
+        return open_second().and_then([&] { return check_no_node_lives(*other.nodes, address); });
+    };
+    const auto described = new_log ? std::optional{StreamDescription{*new_log, format}} : std::nullopt;
+    StreamSearch search{*for_log, address, described, may_make};
     const auto about = ANEL_TRY(keep_trying(*engine.troubles, [&] { return search.look(); }));
     if (about.format != format) {
         return failure(
@@ -115,11 +154,11 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
             fmt::format("format (ANEL_FORMAT): it must be that of the replicated ledger: {}", name_of(about.format)));
     }
     engine.start = about.start;
-    // All else has a second connection: the register must be heard while the log sends megabytes.
-    const auto second = std::make_shared<NatsConnection>(address, engine.troubles);
-    ANEL_TRY(keep_trying(*engine.troubles, [&] { return second->wait_until_tried(); }));
+    ANEL_TRY(keep_trying(*engine.troubles, open_second));
+    const auto second = other.connection;
     engine.troubles->end_noted();
-    engine.nodes = std::make_unique<NatsRegister>(second, register_subject_of(address));
+    other.nodes->belong_to(about.start.id);
+    engine.nodes = std::move(other.nodes);
     engine.log =
         std::make_unique<NatsLog>(std::move(for_log), stream_of(address), log_subject_of(address, about.start.id));
     engine.keys = std::make_unique<NatsValue>(second, address, about.start.id);

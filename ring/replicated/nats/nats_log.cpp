@@ -76,6 +76,13 @@ std::optional<ReplicatedLog::Range> NatsLog::range() {
     return stream && stream->has_leader ? std::optional{stream->range} : std::nullopt;
 }
 
+std::optional<LedgerId> NatsLog::ledger() {
+    const auto answer = connection_->ask("STREAM.INFO." + name_);
+    const auto stream = answer ? stream_facts_of(*answer) : std::nullopt;
+    const auto about = stream && stream->has_leader ? parse_description(stream->description) : std::nullopt;
+    return about ? std::optional{about->start.id} : std::nullopt;
+}
+
 std::optional<ReplicatedLog::Entry> NatsLog::read(std::uint64_t position) {
     const auto get = [&](std::chrono::milliseconds patience) {
         return connection_->ask("STREAM.MSG.GET." + name_, {{"seq", position}}, patience);

@@ -21,6 +21,7 @@ public:
     [[nodiscard]] std::size_t finish_appends() override;
     [[nodiscard]] std::optional<std::uint64_t> append(const Blob& entry) override;
     [[nodiscard]] std::optional<Range> range() override;
+    [[nodiscard]] std::optional<LedgerId> ledger() override;
     [[nodiscard]] std::optional<Entry> read(std::uint64_t position) override;
     void follow_from(std::uint64_t position) override { follower_.follow_from(position); }
     [[nodiscard]] std::optional<Entry> next(std::chrono::milliseconds patience) override {

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <utility>
+
 #include "common/limits.hpp"
 #include "common/random_number.hpp"
 #include "ring/replicated/nats/nats_text.hpp"
@@ -57,7 +60,7 @@ void NatsRegister::tell(std::string_view what) {
     {
         const std::lock_guard lock{mutex_};
         if (!self_) return;
-        text = to_text(Announcement{std::string{what}, *self_, number_, own_});
+        text = to_text(Announcement{std::string{what}, *self_, number_, own_, ledger_.value_or(LedgerId{})});
     }
     connection_->publish({.subject = subscriber_.subject(), .text = text});
 }
@@ -65,7 +68,8 @@ void NatsRegister::tell(std::string_view what) {
 void NatsRegister::take(std::string_view text) {
     const auto told = parse_announcement(text);
     if (!told) return;
-    const auto& [what, node, number, registration] = *told;
+    const auto& [what, node, number, registration, ledger] = *told;
+    if (ledger_ && ledger != *ledger_) return;
     heard_something_.notify_all();
     if (what == "beats") {
         ++beats_;
@@ -81,7 +85,7 @@ void NatsRegister::take(std::string_view text) {
     } else {
         const auto known = heard_.find(node);
         const bool is_news = known == heard_.end() || !(known->second.node == registration);
-        heard_[node] = {registration, Clock::now()};
+        heard_[node] = {registration, Clock::now(), ledger};
         if (is_news) changes_.put({});
     }
 }
@@ -91,19 +95,37 @@ bool NatsRegister::is_taken(NodeId node) const {
     return known != heard_.end() && Clock::now() < known->second.at + silent_max;
 }
 
+void NatsRegister::listen(std::unique_lock<std::mutex>& lock, Clock::duration time) {
+    for (const auto until = Clock::now() + time; Clock::now() < until;) heard_something_.wait_until(lock, until);
+}
+
+void NatsRegister::hear_all(std::unique_lock<std::mutex>& lock) {
+    const auto present = connection_->openings();
+    if (std::exchange(heard_all_on_, present) != present) listen(lock, listen_first);
+}
+
+bool NatsRegister::hears_any_node() {
+    std::unique_lock lock{mutex_};
+    hear_all(lock);
+    return std::ranges::any_of(heard_, [this](const auto& one) { return is_taken(one.first); });
+}
+
+void NatsRegister::belong_to(LedgerId ledger) {
+    const std::lock_guard lock{mutex_};
+    ledger_ = ledger;
+    std::erase_if(heard_, [&](const auto& one) { return one.second.ledger != ledger; });
+}
+
 Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
     std::unique_lock lock{mutex_};
-    const auto listen = [&](Clock::duration time) {
-        for (const auto until = Clock::now() + time; Clock::now() < until;) heard_something_.wait_until(lock, until);
-    };
     number_ = number_ >> 1U | (wanted ? 0 : std::uint64_t{1} << 63U);
-    listen(listen_first);
+    hear_all(lock);
     while (true) {
         NodeId node = wanted.value_or(NodeId{0});
         while (!wanted && node.value < limits::nodes_max && is_taken(node)) node = node.next();
         // The node that had the wanted id may have died a moment ago.
         for (const auto until = Clock::now() + silent_max; wanted && is_taken(node) && Clock::now() < until;) {
-            listen(claim_settles);
+            listen(lock, claim_settles);
         }
         if (node.value == limits::nodes_max || is_taken(node)) {
             return failure(
@@ -116,10 +138,10 @@ Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
         has_news_ = true;
         claimed_ = lost_ = false;
         heard_something_.wait(lock, [this] { return claimed_ || lost_; });
-        listen(claim_settles);
+        listen(lock, claim_settles);
         if (!lost_) return node;
         self_.reset();
-        listen(claim_settles);  // and hears which node has it
+        listen(lock, claim_settles);  // and hears which node has it
     }
 }
 

@@ -17,6 +17,11 @@ class NatsRegister final : public NodeRegister {
 public:
     NatsRegister(std::shared_ptr<NatsConnection> connection, std::string subject);
 
+    /// Whether a node of any ledger lives. The first call on a connection listens for 0.7 s, and take_id() then does not.
+    [[nodiscard]] bool hears_any_node();
+    /// From now on, nodes of other ledgers are not heard. It must be called before take_id().
+    void belong_to(LedgerId ledger);
+
     /// Takes the id when this node has heard its own claim and no better one. Of two nodes that claim an id in the same
     /// moment, the one with the lower number keeps it. A node that wants its id has a lower number than any that does not.
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
@@ -35,9 +40,13 @@ private:
     struct Heard {
         Registration node;  ///< without addresses: it has taken the id and still reads the ledger
         Clock::time_point at;
+        LedgerId ledger;
     };
     /// Speaks and listens, so that no other thread ever waits for the connection.
     void run(const std::stop_token& stop);
+    void listen(std::unique_lock<std::mutex>& lock, Clock::duration time);
+    /// Waits until all living nodes have been heard on the present connection.
+    void hear_all(std::unique_lock<std::mutex>& lock);
     void take(std::string_view text);
     void tell(std::string_view what);
     [[nodiscard]] bool is_taken(NodeId node) const;
@@ -49,6 +58,8 @@ private:
     std::condition_variable heard_something_;
     std::map<NodeId, Heard> heard_;  ///< other nodes
     std::uint64_t number_;           ///< random, names this register to others
+    std::optional<LedgerId> ledger_;
+    std::optional<std::uint64_t> heard_all_on_;  ///< a connection, by NatsConnection::openings()
     std::optional<NodeId> self_;
     Registration own_;
     bool has_news_ = false;   ///< to be told at once

@@ -57,16 +57,16 @@ std::optional<StreamDescription> parse_description(std::string_view text) {
 
 std::string to_text(const Announcement& told) {
     const auto word = [](const std::string& text) { return text.empty() ? "-" : text; };
-    return fmt::format("{} {} {:016x} {:016x} {} {} {}", told.what, told.id.value, told.number,
-                       told.node.incarnation.value, word(told.node.nodes), word(told.node.clients),
-                       word(told.node.key));
+    return fmt::format("{} {} {:016x} {:016x} {} {} {} {:016x}", told.what, told.id.value, told.number,
+                       told.node.incarnation.value, word(told.node.nodes), word(told.node.clients), word(told.node.key),
+                       told.ledger.value);
 }
 
 std::optional<Announcement> parse_announcement(std::string_view text) {
     std::istringstream words{std::string{text}};
     Announcement told;
     words >> told.what >> told.id.value >> std::hex >> told.number >> told.node.incarnation.value >> told.node.nodes >>
-        told.node.clients >> told.node.key;
+        told.node.clients >> told.node.key >> told.ledger.value;
     if (!words || told.id.value >= limits::nodes_max) return std::nullopt;
     return told;
 }
