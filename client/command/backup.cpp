@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "client/command/commands.hpp"
+#include "client/command/moved_folder.hpp"
 #include "client/command/progress_line.hpp"
 #include "client/command/report_json.hpp"
 #include "ring/inspect/backup.hpp"
@@ -32,10 +33,12 @@ void print_report(const BackupReport& report, const BackupFlags& flags) {
     fmt::print("copied: {} rounds, {} messages, {} bytes of output, {} segments of the journal\n",
                report.last_round.value, report.last_sequence.value, report.output_bytes, report.segments);
     if (report.sound()) {
+        const auto* state = report.check.gap ? "has all that is left" : "is whole";
+        if (was_moved(flags.folder)) return fmt::print("read back: the copy {}\n", state);
         const auto* use = report.is_of_follower ? "A node with ANEL_LEDGER starts on it as it is. For a ring of its own"
                                                 : "To use it";
-        fmt::print("read back: the copy {}. {}: anel repair --adopt {}, then start the ring on it\n",
-                   report.check.gap ? "has all that is left" : "is whole", use, flags.target);
+        fmt::print("read back: the copy {}. {}: anel repair --adopt {}, then start the ring on it\n", state, use,
+                   flags.target);
     }
 }
 
@@ -43,6 +46,7 @@ int run(const BackupFlags& flags) {
     const auto report = backup(flags.folder, flags.target, ProgressLine{"backup"}.callback());
     if (!report) return fail("backup", report.error());
     print_report(*report, flags);
+    warn_if_moved("backup", flags.folder);
     if (report->check.gap) fmt::print(stderr, "anel backup: in the copy as in the original, {}\n", *report->check.gap);
     if (!report->sound()) return fail("backup", unsound_copy_of(flags.folder).value());
     return exit_success;
@@ -57,8 +61,12 @@ int run(const MigrateFlags& flags) {
     const auto copied =
         migrate(flags.folder, {flags.targets.begin(), flags.targets.end()}, ProgressLine{"migrate"}.callback());
     if (!copied) return fail("migrate", copied.error());
-    fmt::print("copied and read back: {} rounds, {} messages, {} bytes of output\n", copied->copy.last_round.value,
-               copied->copy.last_sequence.value, copied->copy.output_bytes);
+    if (copied->was_copied_before) {
+        fmt::print("finished: an earlier run had made these copies\n");
+    } else {
+        fmt::print("copied and read back: {} rounds, {} messages, {} bytes of output\n", copied->copy.last_round.value,
+                   copied->copy.last_sequence.value, copied->copy.output_bytes);
+    }
     if (copied->is_adopted) {
         fmt::print("{} is one of several copies of its ledger, so a new ledger continues it in these.\n", flags.folder);
     }

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "client/command/commands.hpp"
+#include "client/command/moved_folder.hpp"
 #include "client/command/progress_line.hpp"
 #include "client/command/report_json.hpp"
 #include "ring/inspect/audit.hpp"
@@ -46,14 +47,16 @@ nlohmann::json report_as_json(const AuditReport& report) {
 }
 
 int run(const VerifyFlags& flags) {
-    const auto report = audit(flags.folder.empty() ? default_data_folder() : flags.folder,
-                              flags.journal ? AuditScope::journal : AuditScope::all, ProgressLine{"verify"}.callback());
+    const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
+    const auto report =
+        audit(folder, flags.journal ? AuditScope::journal : AuditScope::all, ProgressLine{"verify"}.callback());
     if (!report) return fail("verify", report.error().text, exit_usage);
     if (flags.json) {
         print_json(report_as_json(*report));
     } else if (!flags.quiet) {
         for (const auto& line : describe(*report)) fmt::print("{}\n", line);
     }
+    warn_if_moved("verify", folder);
     if (report->difference) return fail("verify", *report->difference, exit_differs);
     return exit_success;
 }

@@ -54,6 +54,30 @@ Result<void> adopt_copy(const std::filesystem::path& copy, const Progress& progr
     return {};
 }
 
+/// What the note `moved` says: which files the ledgers of the copies are. Their id would not do, because the copies of
+/// an earlier attempt have it, too.
+Result<std::string> names_of_copies(FileSystem& files, const std::vector<std::filesystem::path>& targets) {
+    std::string names;
+    for (const auto& target : targets) {
+        const auto copy = ANEL_TRY(open_to_look(files, target));
+        names += fmt::format("{} {}\n", copy.file.present().inode, copy.file.present().born_ns);
+    }
+    return names;
+}
+
+/// Opens the copies for which `source` was closed. @return false: these are others, or all were open
+Result<bool> open_copies(FileSystem& files, const Folders& source, const std::vector<std::filesystem::path>& targets) {
+    const auto names = names_of_copies(files, targets);
+    if (!names || !ANEL_TRY(note_says(files, source, FolderNote::moved, *names))) return false;
+    bool was_unfinished = false;
+    for (const auto& target : targets) {
+        const auto copy = ANEL_TRY(open_folder_to_read(target));
+        if (ANEL_TRY(has_note(copy, FolderNote::unfinished))) was_unfinished = true;
+        ANEL_TRY(remove_note(files, copy, FolderNote::unfinished));
+    }
+    return was_unfinished;
+}
+
 }  // namespace
 
 Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::vector<std::filesystem::path>& targets,
@@ -63,9 +87,11 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
     ANEL_TRY(take_folder_lock_alone(locked.data.get(), locked));
     ANEL_TRY(check_not_closed(locked));
     const auto source = ANEL_TRY(open_to_look(files, folder));
+    MigrationReport report;
+    report.was_copied_before = ANEL_TRY(open_copies(files, source.folders, targets));
+    if (report.was_copied_before) return report;
     ANEL_TRY(check_not_closed(source.folders));
     const bool is_follower = ANEL_TRY(has_note(source.folders, FolderNote::follower));
-    MigrationReport report;
     report.is_adopted = is_follower || !same_file(source.file.present(), source.file.identity().file);
 
     auto copies = ANEL_TRY(prepare_targets(files, targets));
@@ -80,7 +106,8 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
         if (is_first) ANEL_TRY(put_note(files, copy, FolderNote::founder));
     }
     // In this order, there is no moment at which both the source and a copy may continue.
-    ANEL_TRY(put_note(files, source.folders, FolderNote::moved));
+    const auto names = ANEL_TRY(names_of_copies(files, targets));
+    ANEL_TRY(put_note(files, source.folders, FolderNote::moved, names));
     for (const auto& copy : copies) ANEL_TRY(remove_note(files, copy, FolderNote::unfinished));
     return report;
 }

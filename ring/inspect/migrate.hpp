@@ -14,10 +14,12 @@ struct MigrationReport {
     /// The folder was a copy itself, or followed a log. Others may still continue its ledger, so the targets have a new
     /// one that continues it, as after `anel repair --adopt`.
     bool is_adopted = false;
+    /// An earlier call had done all but open the copies. The other fields say nothing then.
+    bool was_copied_before = false;
 };
 
 /// Makes identical copies, and then closes `folder`. Only the first copy may begin the log. If this fails or is
-/// interrupted before `folder` is closed, no node starts on a copy, and it may be called again with the same targets.
+/// interrupted, it may be called again with the same targets. No node starts on a copy before `folder` is closed.
 ///
 /// Nothing is copied if a node is running or the folder is closed (`folder_unusable`), or if a target is not empty
 /// (`bad_configuration`). `modified_externally`: a copy is unsound.

@@ -1,5 +1,6 @@
 #include "ring/ledger/folder_notes.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 
 #include <cerrno>
@@ -30,11 +31,11 @@ Result<bool> has_note(const Folders& folders, FolderNote note) {
     return is_named(folder.get(), name_of(note));
 }
 
-Result<void> put_note(FileSystem& files, const Folders& folders, FolderNote note) {
+Result<void> put_note(FileSystem& files, const Folders& folders, FolderNote note, std::string_view text) {
     if (ANEL_TRY(has_note(folders, note))) return {};
     const int folder = folder_with(folders, note).get();
     const auto file = ANEL_TRY(open_unnamed(files, folder, name_of(note)));
-    ANEL_TRY(name_file(files, file.get(), {}, folder, name_of(note), "note", name_of(note)));
+    ANEL_TRY(name_file(files, file.get(), {as_bytes(text)}, folder, name_of(note), "note", name_of(note)));
     return {};
 }
 
@@ -46,6 +47,14 @@ Result<void> remove_note(FileSystem& files, const Folders& folders, FolderNote n
         return io_failure(fmt::format("remove the file {} in {}", name_of(note), folders.path.string()), error);
     }
     return fsync_folder(files, folder, name_of(note));
+}
+
+Result<bool> note_says(FileSystem& files, const Folders& folders, FolderNote note, std::string_view text) {
+    if (!ANEL_TRY(has_note(folders, note))) return false;
+    const auto file = ANEL_TRY(open_existing(files, folder_with(folders, note).get(), name_of(note), O_RDONLY));
+    Bytes there(text.size() + 1);
+    there.resize(ANEL_TRY(read_at(file.get(), there, 0, name_of(note))));
+    return as_text(there) == text;
 }
 
 Result<void> copy_notes(FileSystem& files, const Folders& from, const Folders& to) {

@@ -1,10 +1,11 @@
-// Empty files that say who may continue the ledger of a folder. A folder without any has that right itself.
+// Small files that say who may continue the ledger of a folder. A folder without any has that right itself.
 //
 // For example, `anel migrate old a b` leaves `old` moved. `a` and `b` are followers and newcomers, and `a` is the
 // founder. Its node makes the log, the node on `b` waits for that, and then both are only followers.
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "ring/ledger/disk/folder.hpp"
 
@@ -23,8 +24,11 @@ enum class FolderNote {
 
 [[nodiscard]] Result<bool> has_note(const Folders& folders, FolderNote note);
 /// Both are durable, and may be repeated.
-[[nodiscard]] Result<void> put_note(FileSystem& files, const Folders& folders, FolderNote note);
+[[nodiscard]] Result<void> put_note(FileSystem& files, const Folders& folders, FolderNote note,
+                                    std::string_view text = {});
 [[nodiscard]] Result<void> remove_note(FileSystem& files, const Folders& folders, FolderNote note);
+/// Whether the note is there, with just this text.
+[[nodiscard]] Result<bool> note_says(FileSystem& files, const Folders& folders, FolderNote note, std::string_view text);
 /// Gives `to` the notes that tie `from` to a log.
 [[nodiscard]] Result<void> copy_notes(FileSystem& files, const Folders& from, const Folders& to);
 

@@ -73,6 +73,20 @@ class PutBack(unittest.TestCase):
             push_text(ring, 0, "last")
             self.assertEqual(ring.output().messages, [b"first", b"last"])
 
+    def test_the_readers_of_a_folder_that_was_migrated_are_told_and_a_watch_ends(self):
+        with Ring(BINARIES, nodes=1) as ring:
+            ring.wait_healthy()
+            push_text(ring, 0, "first")
+            ring.stop()
+            self.assertEqual(ring.anel("migrate", ring.data, ring.data + ".new").returncode, 0)
+            for code, command, *more in ((1, "watch", "--sequence", "1.."), (0, "read"), (0, "verify"),
+                                         (0, "backup", ring.data + ".copy")):
+                done = ring.anel(command, ring.data, *more)
+                self.assertEqual(done.returncode, code, done.stderr)
+                self.assertIn("was moved by anel migrate", done.stderr)
+                self.assertEqual("first" in done.stdout, command in ("watch", "read"))
+                self.assertNotIn("--adopt", done.stdout)
+
     def test_a_ring_that_only_restarts_does_not_pile_up_segments(self):
         with Ring(BINARIES, nodes=1) as ring:
             journal = os.path.join(ring.data, ".anel", "journal")

@@ -92,6 +92,7 @@ Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
     const auto folder = path.filename() == Output::name ? (path.has_parent_path() ? path.parent_path() : ".") : path;
     if (std::error_code ignored; std::filesystem::is_directory(folder, ignored)) {
         options.source = std::make_unique<FolderSource>(folder);
+        options.folder = folder;
         return {};
     }
     const auto feeds = client::parse_nodes(where);

@@ -1,7 +1,9 @@
 // What `anel read` and `anel watch` are asked to do. They are one command with two names.
 #pragma once
 
+#include <filesystem>
 #include <memory>
+#include <optional>
 
 #include "client/command/read/cursor_file.hpp"
 #include "client/command/read/rows.hpp"
@@ -12,6 +14,7 @@ namespace anel::command {
 struct ReadOptions {
     const char* command = "read";
     std::unique_ptr<MessageSource> source;
+    std::optional<std::filesystem::path> folder;  ///< of the source; none: it is feeds
     Selection selection;
     std::optional<std::uint64_t> last_messages;  ///< begin with so many before the end of the selection
     std::optional<std::uint64_t> messages_max;

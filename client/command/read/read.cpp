@@ -5,6 +5,7 @@
 #include <deque>
 
 #include "client/command/commands.hpp"
+#include "client/command/moved_folder.hpp"
 #include "client/command/print_json.hpp"
 #include "client/command/progress_line.hpp"
 #include "client/command/read/client_filter.hpp"
@@ -37,6 +38,7 @@ public:
         progress_.clear();
         if (const auto saved = save_cursor(); read && !saved) read = tl::unexpected<ReadError>{saved.error()};
         if (!read) return report(read.error());
+        if (options_.folder) warn_if_moved(options_.command, *options_.folder);
         if (is_complete_ && !is_cut_) return exit_code_;
         if (has_lost_reader()) std::raise(SIGPIPE);  // as the next write would
         if (is_cut_ && !signalled())
@@ -192,6 +194,7 @@ private:
         RowWriter writer{options_.format, options_.show_cursor ? std::optional{shown_->ledger} : std::nullopt};
         const std::uint64_t begin = shown_->sequence.value;
         const bool shows_progress = !selection_.follow && isatty(STDOUT_FILENO) == 0;
+        bool is_moved = false;
         while (!tailer.is_done() && !has_enough()) {
             // No round of that time can come any more, unless the ring's clock is behind this one.
             const bool is_over = selection_.search.is_late(moment_now().wall_us - WallTime{1'000'000});
@@ -207,6 +210,12 @@ private:
             if (shows_progress)
                 progress_.show("reading", shown_->sequence.value - begin, tailer.extent().last.value - begin);
             if (is_over && tailer.has_caught_up()) break;
+            if (!selection_.follow || !options_.folder || !rounds->empty() || !tailer.has_caught_up()) continue;
+            // The last messages may have come just before the note, so it counts only after one more look.
+            if (std::exchange(is_moved, was_moved(*options_.folder))) {
+                exit_code_ = exit_incomplete;
+                break;
+            }
         }
         is_complete_ = true;
         return {};

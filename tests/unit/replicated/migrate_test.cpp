@@ -105,6 +105,21 @@ BOOST_AUTO_TEST_CASE(a_migration_that_fails_at_any_note_leaves_only_the_source_o
     }
 }
 
+BOOST_FIXTURE_TEST_CASE(a_migration_that_has_closed_its_source_is_finished_with_its_own_copies_only, StoppedRing) {
+    const Folder earlier;
+    {
+        const test::Armed armed{"note.write=error:EIO@5"};  // the one that closes the source
+        BOOST_REQUIRE(!migrate(old.path(), {earlier.path()}).has_value());
+    }
+    BOOST_REQUIRE(move().has_value());
+    FileSystem files;
+    BOOST_REQUIRE(put_note(files, open_folder_to_read(second.path()).value(), FolderNote::unfinished).has_value());
+    BOOST_TEST(why(migrate(old.path(), {earlier.path()})).find("was moved") != std::string::npos);
+    BOOST_TEST(is_refused_alone(earlier, "has not finished"));
+    BOOST_TEST(move().value().was_copied_before);
+    BOOST_TEST(open_copy(second).has_value());
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace anel::testing
