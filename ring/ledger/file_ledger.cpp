@@ -135,7 +135,7 @@ Result<void> FileLedger::write_output(Round round) {
     ANEL_ASSERT(written_.header.round == round.value);
     if (written_.text.empty()) return {};
     auto done = output_.write(written_.text, written_.header.output_offset);
-    if (!done && done.error().code == ErrorCode::disk_full) {
+    if (!done && done.error().code == ErrorCode::disk_full && !is_copy_) {
         // The round is decided and cannot be taken back. The next grant writes its text.
         done.error().code = ErrorCode::fenced;
     }

@@ -23,6 +23,7 @@ struct LedgerOptions {
     bool adopt = false;  ///< a new ledger may begin after the text of an output.txt that is not empty
     /// The folder is one machine's copy of this replicated ledger, and has its id. After a power cut, what was written
     /// after the last whole round is cut off instead of becoming blanks, because the same text will be written again.
+    /// And a lack of room is always `disk_full`, never `fenced`.
     std::optional<LedgerId> copy_of;
     DurableCallback durable;  ///< called on a thread of the ledger, or by sync() before it returns
     SyncTookCallback sync_took;

@@ -72,7 +72,7 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
     fail_points::pass("rotate.sealed");
     const Epoch epoch = newest()->epoch();
     auto next = make_next(std::move(prepared), epoch);
-    if (!next && next.error().code == ErrorCode::disk_full) {
+    if (!next && next.error().code == ErrorCode::disk_full && !is_copy_) {
         next.error().code = ErrorCode::fenced;  // it is sealed now, and only a grant can continue after that
     }
     return next;

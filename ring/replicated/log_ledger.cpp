@@ -156,9 +156,13 @@ Result<void> LogLedger::take_part(const LogEntry& part) {
 
 void LogLedger::fail(Error error) {
     if (!check()) return;
-    // Nobody else writes this copy, so it is fenced only where it finds no room in the middle of a step. The node hears
-    // of the error here, before any call returns it, so its core never takes it for a round that was not decided.
-    if (error.code == ErrorCode::fenced) error.code = ErrorCode::disk_full;
+    // No other node writes this copy, so it is fenced only if somebody has changed its files. The node hears of the
+    // error here, before any call returns it, so its core never takes it for a round that was not decided.
+    if (error.code == ErrorCode::fenced) {
+        error = {ErrorCode::modified_externally,
+                 fmt::format("{} was put back to an earlier state while this node ran ({}): {}", folder_.string(),
+                             error.text, start_again)};
+    }
     // The files of a ledger do not know that a log decides here.
     for (const auto& adoption : {remedy::adopt(folder_), remedy::put_back(folder_)}) {
         const auto at = error.text.find(adoption);

@@ -198,6 +198,25 @@ class EngineTest(unittest.TestCase):
             self.assertRegex(ring.log_tail(0), "another ledger.*If the servers lose the log")
             self.assertEqual(ring.status(1)["epoch"], epoch)
 
+    def test_a_node_whose_folder_is_put_back_while_it_sleeps_says_so_and_catches_up_after_a_start(self):
+        with EngineRing(BINARIES, nodes=1) as ring:
+            node, = ring.nodes
+            snapshot = os.path.join(ring.folder, "snapshot")
+            ring.wait_healthy()
+            ring.wait_same(push_text(ring, 0, "first"))
+            shutil.copytree(ring.data, snapshot)
+            ring.wait_same(push_text(ring, 0, "second"))
+            node.pause()
+            subprocess.run(["cp", "-rT", snapshot, ring.data], check=True)
+            node.resume()
+            with Load(ring):
+                wait_until(lambda: not node.running, "the node has ended")
+            self.assertEqual(node.exit_code, 12)
+            self.assertIn("was put back to an earlier state", ring.log_tail(0))
+            node.start()
+            ring.wait_healthy()
+            ring.wait_same(2)
+
     def test_every_reader_works_on_each_machine(self):
         """New files of the output begin at the same byte; the feed, exports and the audit say the same everywhere."""
         ring = EngineRing(BINARIES, settings={"ANEL_FORMAT": "jsonl", "ANEL_OUTPUT_BYTES": "2000",
