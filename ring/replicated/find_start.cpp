@@ -55,8 +55,7 @@ Result<Sequence> last_shared(LogSearch& search, ReplicatedLog::Range range, cons
 /// A folder may be given up only if it is proved that all its messages are in the log.
 std::string advice_for(const CopyEnd& copy, Sequence shared) {
     if (shared >= copy.at.sequence) {
-        return "it has no message of its own, so move it aside, and start on a copy of another machine's folder (anel "
-               "backup)";
+        return "it has no message of its own, so move it aside, and start on a backup of another machine's folder";
     }
     const auto from = shared.value == 0 ? std::string{} : fmt::format(" --sequence {}..", shared.next().value);
     return fmt::format(

@@ -31,8 +31,7 @@ Result<Engine> open_own_log(const EngineAddress& address, const LocalCopy* copy,
             "{0} is a copy of another ledger ({1:016x}, {2} has {3:016x}): check the name in ANEL_LEDGER. "
             "If it is right, give the node another folder, and keep this one: it may have the last copy of "
             "acked messages, which anel read {0} shows (SCALE.md, \"A folder that does not fit\"). But if that ledger "
-            "was "
-            "begun by mistake, on servers that had lost this one, see \"If the servers lose the log\" there",
+            "was begun by mistake, on servers that had lost this one, see \"If the servers lose the log\" there",
             folder, copy->id().value, address.name, engine->start.id.value));
     }
     return engine;
