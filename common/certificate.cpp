@@ -158,13 +158,18 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
             (right == "push" ? rights.push : rights.read) = true;
         }
     }
+    // Ids that are the same up to their first slash leave sessions for others (may_add_session). Several such families
+    // together would not.
+    std::string family;
     for (const auto& id : rights.ids) {
-        // Ids that are the same up to their first slash leave sessions for others (may_add_session).
-        if (!rights.push || !id.ends_with('*') || id.find('/') != std::string::npos) continue;
-        return malformed(
-            fmt::format("ids '{}': they could take all sessions of the ring; a * is allowed only after a "
-                        "/, as in '{}/*'",
-                        id, name));
+        if (!rights.push || !id.ends_with('*')) continue;
+        const auto slash = id.find('/');
+        if (family.empty() && slash != std::string::npos) family = id.substr(0, slash + 1);
+        if (!family.empty() && id.starts_with(family)) continue;
+        return malformed(fmt::format(
+            "ids '{}': they could take all sessions of the ring; a * is allowed only after a /, as in '{}/*', and "
+            "all ids with a * must be the same up to their first /",
+            id, name));
     }
     if (const auto rate = metadata.find("rate"); rate != metadata.end()) {
         const auto& text = rate->second;

@@ -97,10 +97,10 @@ BOOST_DATA_TEST_CASE(rights_that_cannot_be_read_are_refused,
 }
 
 BOOST_AUTO_TEST_CASE(no_key_may_push_under_ids_that_could_take_all_sessions) {
-    for (const std::string ids : {"*", "web-*", "alice/*, web*"}) {
+    for (const std::string ids : {"*", "web-*", "alice/*, web*", "alice/*, web/*"}) {
         BOOST_TEST(!rights_of(*parse_certificate(with("    ids = " + ids)), "alice"), ids);
     }
-    BOOST_TEST(rights("    ids = web/*, alice/web-*").may_use("alice/web-7"));
+    BOOST_TEST(rights("    ids = web, alice/db/*, alice/web-*").may_use("alice/web-7"));
 }
 
 BOOST_AUTO_TEST_CASE(a_client_name_is_the_name_of_a_file) {
