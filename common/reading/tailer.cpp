@@ -15,13 +15,14 @@ constexpr std::size_t portion_bytes = 256 * 1024;
 
 ReadResult<bool> Tailer::start(std::chrono::milliseconds wait) {
     // The check of a cursor leads past the feeds of other rings. So it comes first, or one of those would name the end.
-    if (const auto* given = std::get_if<Cursor>(&selection_.start); given != nullptr) {
+    if (const auto* given = std::get_if<Cursor>(&selection_.start); given != nullptr && !extent_) {
         if (!ANEL_TRY(check(*given, wait))) return false;
     }
     if (!extent_) {
         extent_ = ANEL_TRY(source_.find(selection_.search, wait));
         if (!extent_) return false;
         place_in(*extent_);
+        is_started_ = false;  // the source has looked at its ledger anew, which may have gone back
     }
     return check(cursor_, wait);
 }
