@@ -11,6 +11,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "interop"), os.path.join(HERE, "..", "process")]
 
 from harness import skip_file  # noqa: E402
+from ports import free_ports  # noqa: E402
 from ring import IMPATIENT, Node, Ring, output_bytes, wait_until  # noqa: E402
 
 CONFIGURATION = """
@@ -161,3 +162,12 @@ class EngineRing(Ring):
             return not others and first.count(b"\n" if first.startswith(b"{") else b"\nMensagem: ") >= messages
 
         wait_until(same, "all machines have the same output")
+
+
+def ring_with_feeds(binaries, settings=None):
+    """@return an EngineRing, which is not started yet, and the address of each node's feed"""
+    ring = EngineRing(binaries, settings=settings or {})
+    ports = free_ports(len(ring.nodes))
+    for node, port in zip(ring.nodes, ports):
+        node.environment["ANEL_FEED_PORT"] = str(port)
+    return ring, [f"127.0.0.1:{port}" for port in ports]

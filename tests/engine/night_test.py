@@ -8,8 +8,8 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
-from engine import EngineRing, find_server  # noqa: E402
-from common import BINARIES, PATIENCE, PATIENCE_MS, Dealer, enter_namespaces, free_ports, main, push_text, wait_until  # noqa: E402
+from engine import EngineRing, find_server, ring_with_feeds  # noqa: E402
+from common import BINARIES, PATIENCE, PATIENCE_MS, Dealer, enter_namespaces, main, push_text, wait_until  # noqa: E402
 from full_disk_test import SmallDisk  # noqa: E402
 
 PATIENT = ["--timeout-ms", str(PATIENCE_MS)]
@@ -24,14 +24,6 @@ def findings(node):
                      if one["level"] != "ok" and one["what"] not in ("volume", "space", "clock"))
 
 
-def ring_with_feeds(**settings):
-    ring = EngineRing(BINARIES, settings=settings)
-    feeds = free_ports(len(ring.nodes))
-    for node, port in zip(ring.nodes, feeds):
-        node.environment["ANEL_FEED_PORT"] = str(port)
-    return ring, [f"127.0.0.1:{port}" for port in feeds]
-
-
 def wait_green(ring):
     wait_until(lambda: ring.anel("status", *PATIENT).returncode == 0, "anel status is green")
 
@@ -39,7 +31,7 @@ def wait_green(ring):
 class Night(unittest.TestCase):
     def test_a_machine_with_a_full_disk_pauses_and_says_so_and_catches_up_when_there_is_room(self):
         """The others bear any silence, so they go on only because the node has left them."""
-        ring, feeds = ring_with_feeds(ANEL_SILENCE_MS="600000")
+        ring, feeds = ring_with_feeds(BINARIES, dict(ANEL_SILENCE_MS="600000"))
         full = ring.nodes[2]
         with SmallDisk(48) as disk:
             os.rmdir(ring.data_of(2))
@@ -80,7 +72,7 @@ class Night(unittest.TestCase):
                 ring.wait_same(sent)
 
     def test_a_missing_copy_of_the_log_is_told_and_without_a_majority_feeds_say_that_they_cannot_know(self):
-        ring, feeds = ring_with_feeds()
+        ring, feeds = ring_with_feeds(BINARIES)
         with ring:
             ring.wait_healthy()
             wait_until(lambda: ring.status(0)["copies"] == 3, "all copies are up to date")

@@ -5,25 +5,17 @@ import sys
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
-from engine import EngineRing  # noqa: E402
-from common import BINARIES, free_ports, main, wait_until  # noqa: E402
+from engine import ring_with_feeds  # noqa: E402
+from common import BINARIES, main, wait_until  # noqa: E402
 from parts.reading import FORMATS, lines, numbered, run  # noqa: E402
 from parts.round_trip import SHORT_FILES, RoundTrip, payloads  # noqa: E402
 
 
 class Reading(RoundTrip):
-    def ring_with_feeds(self, settings):
-        """@return the ring, which is not started yet, and the address of each node's feed"""
-        ring = EngineRing(BINARIES, settings=settings)
-        ports = free_ports(len(ring.nodes))
-        for node, port in zip(ring.nodes, ports):
-            node.environment["ANEL_FEED_PORT"] = str(port)
-        return ring, [f"127.0.0.1:{port}" for port in ports]
-
     def test_real_files_and_random_bytes_come_back_the_same_from_each_machine_across_new_files_and_kills(self):
         messages = payloads()
         for output_format in FORMATS:
-            ring, feeds = self.ring_with_feeds(SHORT_FILES | {"ANEL_FORMAT": output_format})
+            ring, feeds = ring_with_feeds(BINARIES, SHORT_FILES | {"ANEL_FORMAT": output_format})
             with self.subTest(output_format), ring:
                 ring.wait_healthy()
                 folders = [ring.data_of(node.id) for node in ring.nodes]
@@ -40,7 +32,7 @@ class Reading(RoundTrip):
                 self.assertEqual(len({self.must("read", folder, "--json", "--show-cursor") for folder in folders}), 1)
 
     def test_a_cursor_goes_from_machine_to_machine_and_one_that_is_behind_says_so(self):
-        ring, feeds = self.ring_with_feeds({})
+        ring, feeds = ring_with_feeds(BINARIES, {})
         with ring:
             ring.wait_healthy()
             options = ["--raw", "--cursor-file", os.path.join(ring.folder, "cursor")]
