@@ -1,7 +1,6 @@
 #include "ring/inspect/audit.hpp"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
 
@@ -155,7 +154,7 @@ private:
         auto found = ANEL_TRY(output_.difference(record.text, header.output_offset));
         // The last round may have been decided just now. Its text gets 200 ms to appear.
         for (int attempt = 0; found && last && attempt < 20; ++attempt) {
-            ::usleep(10'000);
+            env().sleep(std::chrono::milliseconds{10});
             found = ANEL_TRY(output_.difference(record.text, header.output_offset));
         }
         if (!found) return {};

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "common/random_number.hpp"
 #include "common/reading/cursor.hpp"
 #include "ring/core/sessions.hpp"
 #include "ring/inspect/audit_output.hpp"
@@ -252,7 +251,7 @@ private:
         if (report_.after && (report_.restored() || report_.appended_at)) {
             end_.unnumbered_bytes = report_.after->end - report_.after->begin;
         }
-        const auto id = options_.keep_id ? view_.id() : descendant_of(view_.id(), random_number());
+        const auto id = options_.keep_id ? view_.id() : descendant_of(view_.id(), env().random());
         report_.old_ledger = ANEL_TRY(replace_ledger(view_, *output_, end_, id));
         return {};
     }

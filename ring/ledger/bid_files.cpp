@@ -30,8 +30,7 @@ Descriptor BidFiles::open(NodeId node, int flags) {
 
 bool BidFiles::put(std::span<const Blob> chunks) {
     // The others find the file by its name, so make a new one if it was removed.
-    struct stat status {};
-    if (!own_.valid() || ::fstat(own_.get(), &status) != 0 || status.st_nlink == 0) {
+    if (!own_.valid() || status_at(own_.get(), "").value_or(FileStatus{}).names == 0) {
         own_ = open(self_, O_WRONLY | O_CREAT);
     }
     if (!own_.valid()) return false;
@@ -60,9 +59,9 @@ Blob BidFiles::get(NodeId node, std::size_t bytes) {
     const auto file = open(node, O_RDONLY);
     if (!file.valid()) return {};
     // The requested size came over the network and cannot be trusted, so allocate no more than the file has.
-    struct stat status {};
-    if (::fstat(file.get(), &status) != 0) return {};
-    bytes = std::min(bytes, static_cast<std::size_t>(status.st_size));
+    const auto status = status_at(file.get(), "");
+    if (!status) return {};
+    bytes = std::min<std::size_t>(bytes, status->bytes);
     const std::shared_ptr<std::byte[]> room{new std::byte[bytes]};  // not zeroed first
     const auto read = read_at(file.get(), {room.get(), bytes}, 0, "a bid");
     return {room, {room.get(), read.value_or(0)}};

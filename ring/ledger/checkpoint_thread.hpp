@@ -79,14 +79,14 @@ private:
     Output output_;
     Bytes buffer_;
     Freeing freeing_;
-    std::mutex mutex_;
-    std::condition_variable changed_;
+    Mutex mutex_;
+    Condition changed_;
     std::optional<Job> waiting_;
     std::vector<std::unique_ptr<Segment>> unneeded_;
     std::vector<Output> newer_outputs_;
     bool busy_ = false;
     bool stop_ = false;
-    std::thread thread_;
+    Thread thread_;
 };
 
 }  // namespace anel

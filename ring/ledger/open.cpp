@@ -1,7 +1,6 @@
 // Opens the ledger of a data folder, or makes one, and checks it.
 #include <fmt/format.h>
 
-#include "common/random_number.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
@@ -69,7 +68,7 @@ Result<void> FileLedger::make(FileSystem& files, Folders& folders, const LedgerO
     ANEL_TRY(Output::create(files, folders));
     const auto output = ANEL_TRY(Output::reopen(files, folders));
     identity.output = output.identity();
-    identity.id = options.copy_of ? *options.copy_of : LedgerId{random_number()};
+    identity.id = options.copy_of ? *options.copy_of : LedgerId{env().random()};
     ANEL_TRY(LedgerFile::create(files, folders, identity));
     return {};
 }

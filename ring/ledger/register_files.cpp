@@ -10,7 +10,6 @@
 #include <chrono>
 #include <cstring>
 #include <sstream>
-#include <thread>
 
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/files.hpp"
@@ -79,7 +78,7 @@ bool RegisterFiles::has_node(const std::filesystem::path& folder) {
 }
 
 Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
-    const auto until = std::chrono::steady_clock::now() + lock_wait_max;
+    const auto until = env().now() + lock_wait_max;
     for (NodeId node = wanted.value_or(NodeId{0}); node.value < limits::nodes_max;) {
         const auto name = std::to_string(node.value);
         Descriptor file{open_at(folder_.get(), name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
@@ -94,8 +93,8 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
         }
         if (!wanted) {
             node = node.next();
-        } else if (std::chrono::steady_clock::now() < until) {
-            std::this_thread::sleep_for(lock_retry_interval);
+        } else if (env().now() < until) {
+            env().sleep(lock_retry_interval);
         } else {
             return failure(ErrorCode::id_taken,
                            fmt::format("id = {}: a living node has it, perhaps a paused one ({}/{} says where); "
@@ -108,7 +107,7 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
 }
 
 void RegisterFiles::watch_folder() {
-    watch_ = Descriptor{::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)};
+    watch_ = Descriptor{file_call({.kind = FileCall::watch}, [] { return ::inotify_init1(IN_NONBLOCK | IN_CLOEXEC); })};
     constexpr auto changes = IN_MODIFY | IN_CREATE | IN_DELETE | IN_DELETE_SELF | IN_MOVE | IN_MOVE_SELF;
     if (::inotify_add_watch(watch_.get(), path_.c_str(), changes) < 0) watch_ = Descriptor{};
 }

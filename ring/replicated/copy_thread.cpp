@@ -70,15 +70,14 @@ bool CopyThread::has_room(std::size_t bytes) {
 }
 
 void CopyThread::run() {
-    using Clock = std::chrono::steady_clock;
-    auto sync_at = Clock::now();
+    auto sync_at = env().now();
     bool has_rested = true;
     Lock lock{mutex_};
     while (!error_) {
         const auto unsynced = copy_->unsynced_bytes();
-        if (unsynced >= sync_from_bytes || (unsynced > 0 && Clock::now() >= sync_at)) {
+        if (unsynced >= sync_from_bytes || (unsynced > 0 && env().now() >= sync_at)) {
             copy_->sync();
-            sync_at = Clock::now() + sync_every;
+            sync_at = env().now() + sync_every;
         } else if (!waiting_.empty()) {
             write_next(lock);
             has_rested = false;
@@ -86,7 +85,7 @@ void CopyThread::run() {
             return;
         } else if (!std::exchange(has_rested, true)) {
             lock.unlock();
-            std::this_thread::sleep_for(rest);
+            env().sleep(rest);
             lock.lock();
         } else if (unsynced > 0) {
             changed_.wait_until(lock, sync_at);

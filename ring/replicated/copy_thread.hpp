@@ -4,10 +4,8 @@
 // decides rounds 8 and 9, and they wait here. If the node is killed now, it reads all three from the log again.
 #pragma once
 
-#include <condition_variable>
 #include <deque>
 #include <mutex>
-#include <thread>
 
 #include "ring/replicated/local_copy.hpp"
 
@@ -37,7 +35,7 @@ public:
     [[nodiscard]] bool has_room(std::size_t bytes);
 
 private:
-    using Lock = std::unique_lock<std::mutex>;
+    using Lock = std::unique_lock<Mutex>;
     void run();
     void write_next(Lock& lock);
     /// The thread does not use the copy for as long as the caller has this lock.
@@ -45,13 +43,13 @@ private:
 
     std::unique_ptr<LocalCopy> copy_;
     FileLedger::End end_;
-    mutable std::mutex mutex_;  ///< guards all that follows
-    std::condition_variable changed_;
+    mutable Mutex mutex_;  ///< guards all that follows
+    Condition changed_;
     std::deque<LoggedRound> waiting_;
     std::uint64_t waiting_bytes_ = 0;  ///< of their records, and of the one that is being written
     std::optional<Error> error_;
     bool stop_ = false;
-    std::thread thread_;  ///< last: starts after all other members are constructed
+    Thread thread_;  ///< last: starts after all other members are constructed
 };
 
 }  // namespace anel

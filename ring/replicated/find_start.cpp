@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <thread>
-
 #include "common/try.hpp"
 #include "ring/reading/durable_rounds.hpp"
 
@@ -109,7 +107,7 @@ Result<StartInLog> find_start_in(LogSearch& search, ReplicatedLog::Range range, 
 Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const CopyEnd& copy) {
     // Only an append shows where the log really ends: a server that is cut off may not know.
     std::optional<std::uint64_t> end;
-    while (!(end = log.append(encode(LogEntry{})))) std::this_thread::sleep_for(ask_again_after);
+    while (!(end = log.append(encode(LogEntry{})))) env().sleep(ask_again_after);
     LogSearch search{log, LogSearch::Node::starts};
     const auto first = ANEL_TRY(search.range()).first;
     return find_start_in(search, {first, *end - 1}, start, copy);

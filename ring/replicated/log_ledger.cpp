@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "common/random_number.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/folder_notes.hpp"
@@ -284,7 +283,7 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
 
 Result<Grant> LogLedger::grant(Epoch highest_named) {
     Lock lock{mutex_};
-    const auto writer = random_number();
+    const auto writer = env().random();
     unsigned in_vain = 0;
     while (true) {
         ANEL_TRY(check());
@@ -306,11 +305,11 @@ Result<Grant> LogLedger::grant(Epoch highest_named) {
 Result<void> LogLedger::catch_up(Lock& lock) {
     // Each barrier makes the holder append its round again, so a node with many new clients must not add one after the
     // other.
-    while (std::chrono::steady_clock::now() < next_barrier_) {
+    while (env().now() < next_barrier_) {
         ANEL_TRY(check());
         moved_.wait_until(lock, next_barrier_);
     }
-    next_barrier_ = std::chrono::steady_clock::now() + barriers_apart;
+    next_barrier_ = env().now() + barriers_apart;
     // In a quiet ring the barrier lands right after what was read here, and nothing is left to read.
     auto exact = entry(LogEntry::Kind::barrier);
     exact.exact = next_part_ == 0;  // a node that began to read inside a round would miss that round

@@ -8,11 +8,9 @@
 // which reads the grant and leaves its epoch.
 #pragma once
 
-#include <condition_variable>
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <thread>
 
 #include "ring/replicated/copy_thread.hpp"
 #include "ring/replicated/find_start.hpp"
@@ -54,7 +52,7 @@ public:
     [[nodiscard]] Result<SegmentState> segment_state(SegmentNumber segment) override;
 
 private:
-    using Lock = std::unique_lock<std::mutex>;
+    using Lock = std::unique_lock<Mutex>;
     /// When a look at the log began, and on which connection.
     struct Look {
         std::chrono::steady_clock::time_point at;
@@ -89,7 +87,7 @@ private:
     [[nodiscard]] LogEntry entry(LogEntry::Kind kind) const;
 
     // log_ledger_trust.cpp
-    [[nodiscard]] Look look() const { return {std::chrono::steady_clock::now(), log_->connections()}; }
+    [[nodiscard]] Look look() const { return {env().now(), log_->connections()}; }
     [[nodiscard]] bool is_sure() const;
     /// Called when an entry or an ack has come, and before it is taken. On a new connection, after a silence, or in
     /// doubt, it reads the last entry again, and fails the ledger if the log has another one there.
@@ -103,9 +101,9 @@ private:
     LogStart start_;
     std::filesystem::path folder_;
     Options options_;
-    std::mutex appending_;  ///< one thread appends at a time. Nobody holds this together with `mutex_`
-    std::mutex mutex_;      ///< guards all that follows
-    std::condition_variable moved_;
+    Mutex appending_;  ///< one thread appends at a time. Nobody holds this together with `mutex_`
+    Mutex mutex_;      ///< guards all that follows
+    Condition moved_;
     CopyThread copy_;
     std::uint64_t position_ = 0;  ///< of the last entry that was taken
     Epoch epoch_;                 ///< of the last grant up to there
@@ -122,7 +120,7 @@ private:
     std::chrono::steady_clock::time_point next_barrier_;
     std::optional<Error> error_;
     bool stopped_ = false;
-    std::thread follower_;  ///< reads the log; starts after all other members are constructed
+    Thread follower_;  ///< reads the log; starts after all other members are constructed
 };
 
 }  // namespace anel

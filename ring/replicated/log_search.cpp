@@ -2,9 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <thread>
-
 #include "common/try.hpp"
+#include "ring/ledger/disk/env.hpp"
 
 namespace anel {
 namespace {
@@ -20,7 +19,7 @@ Result<ReplicatedLog::Range> LogSearch::range() {
     while (true) {
         if (const auto answer = log_.range()) return *answer;
         if (node_ == Node::runs) return failure(ErrorCode::unreachable, "the replicated log does not answer");
-        std::this_thread::sleep_for(search_again_after);
+        env().sleep(search_again_after);
     }
 }
 
@@ -31,7 +30,7 @@ MaybeFound LogSearch::decode_at(std::uint64_t position, std::optional<Replicated
     for (int tries = 0; !read || read->position != position; ++tries) {
         if (position < ANEL_TRY(range()).first) return std::nullopt;
         if (tries == read_tries || node_ == Node::runs) return unreadable(ErrorCode::unreachable);
-        if (tries > 0) std::this_thread::sleep_for(search_again_after);
+        if (tries > 0) env().sleep(search_again_after);
         read = log_.read(position);
     }
     const auto entry = decode_log_entry(read->bytes.bytes());

@@ -25,7 +25,7 @@ namespace anel {
 
 std::optional<FileStatus> status_at(int fd, const char* name) {
     struct statx got {};
-    if (::statx(fd, name, AT_EMPTY_PATH, STATX_TYPE | STATX_NLINK | STATX_INO | STATX_SIZE, &got) != 0) return {};
+    if (env().status(fd, name, AT_EMPTY_PATH, STATX_TYPE | STATX_NLINK | STATX_INO | STATX_SIZE, got) != 0) return {};
     return FileStatus{.bytes = got.stx_size,
                       .names = got.stx_nlink,
                       .inode = got.stx_ino,
@@ -45,47 +45,76 @@ void Unmap::operator()(void* at) const { ::munmap(at, bytes); }
 int open_at(int folder, const char* name, int flags, mode_t mode) {
     constexpr int tries_max = 300;
     for (int tries = 1;; ++tries) {
-        const int fd = ::openat(folder, name, flags, mode);
+        const int fd = file_call({.kind = FileCall::open, .folder = folder, .name = name, .flags = flags},
+                                 [&] { return ::openat(folder, name, flags, mode); });
         if (fd >= 0 || (errno != EMFILE && errno != ENFILE) || tries == tries_max) return fd;
-        ::usleep(10'000);
+        env().sleep(std::chrono::milliseconds{10});
     }
 }
 
 int FileSystem::open(int folder, const char* name, int flags, mode_t mode) {
     return open_at(folder, name, flags, mode);
 }
-int FileSystem::make_folder(int folder, const char* name, mode_t mode) { return ::mkdirat(folder, name, mode); }
+int FileSystem::make_folder(int folder, const char* name, mode_t mode) {
+    return file_call({.kind = FileCall::make_folder, .folder = folder, .name = name},
+                     [&] { return ::mkdirat(folder, name, mode); });
+}
 ssize_t FileSystem::write(int fd, const iovec* pieces, int count, off_t offset) {
-    return ::pwritev(fd, pieces, count, offset);
+    return file_call({.kind = FileCall::write, .fd = fd, .offset = offset, .pieces = {pieces, pieces + count}},
+                     [&] { return ::pwritev(fd, pieces, count, offset); });
 }
 int FileSystem::reserve(int fd, off_t offset, off_t bytes) {
-    return ::fallocate(fd, FALLOC_FL_KEEP_SIZE, offset, bytes);
+    return file_call({.kind = FileCall::reserve, .fd = fd, .offset = offset, .bytes = bytes},
+                     [&] { return ::fallocate(fd, FALLOC_FL_KEEP_SIZE, offset, bytes); });
 }
-int FileSystem::extend(int fd, off_t offset, off_t bytes) { return ::fallocate(fd, 0, offset, bytes); }
-int FileSystem::fdatasync(int fd) { return ::fdatasync(fd); }
-int FileSystem::sync_tail(int, const MappedTail& tail) { return ::msync(tail.at_.get(), tail.bytes(), MS_SYNC); }
-int FileSystem::fsync(int fd) { return ::fsync(fd); }
+int FileSystem::extend(int fd, off_t offset, off_t bytes) {
+    return file_call({.kind = FileCall::extend, .fd = fd, .offset = offset, .bytes = bytes},
+                     [&] { return ::fallocate(fd, 0, offset, bytes); });
+}
+int FileSystem::fdatasync(int fd) {
+    return file_call({.kind = FileCall::sync, .fd = fd}, [&] { return ::fdatasync(fd); });
+}
+int FileSystem::sync_tail(int fd, const MappedTail& tail) {
+    return file_call({.kind = FileCall::sync, .fd = fd, .offset = tail.begin(), .bytes = tail.end() - tail.begin()},
+                     [&] { return ::msync(tail.at_.get(), tail.bytes(), MS_SYNC); });
+}
+int FileSystem::fsync(int fd) {
+    return file_call({.kind = FileCall::sync, .fd = fd}, [&] { return ::fsync(fd); });
+}
 void FileSystem::start_write_back(int fd, off_t offset, off_t bytes) {
     // If this fails, the next sync just has more to do.
     static_cast<void>(::sync_file_range(fd, offset, bytes, SYNC_FILE_RANGE_WRITE));
 }
 int FileSystem::link(int fd, int folder, const char* name) {
     // AT_EMPTY_PATH would need a capability; /proc needs none.
-    return ::linkat(AT_FDCWD, fmt::format("/proc/self/fd/{}", fd).c_str(), folder, name, AT_SYMLINK_FOLLOW);
+    const auto path = fmt::format("/proc/self/fd/{}", fd);
+    return file_call({.kind = FileCall::link, .fd = fd, .folder = folder, .name = name},
+                     [&] { return ::linkat(AT_FDCWD, path.c_str(), folder, name, AT_SYMLINK_FOLLOW); });
 }
-int FileSystem::unlink(int folder, const char* name) { return ::unlinkat(folder, name, 0); }
+int FileSystem::unlink(int folder, const char* name) {
+    return file_call({.kind = FileCall::unlink, .folder = folder, .name = name},
+                     [&] { return ::unlinkat(folder, name, 0); });
+}
 int FileSystem::rename(int folder, const char* from, const char* name) {
-    return ::renameat(folder, from, folder, name);
+    return file_call({.kind = FileCall::rename, .folder = folder, .name = name, .from = from},
+                     [&] { return ::renameat(folder, from, folder, name); });
 }
-int FileSystem::shorten(int fd, off_t bytes) { return ::ftruncate(fd, bytes); }
-int FileSystem::sync_all(int fd) { return ::syncfs(fd); }
+int FileSystem::shorten(int fd, off_t bytes) {
+    return file_call({.kind = FileCall::shorten, .fd = fd, .offset = bytes}, [&] { return ::ftruncate(fd, bytes); });
+}
+int FileSystem::sync_all(int fd) {
+    return file_call({.kind = FileCall::sync_all, .fd = fd}, [&] { return ::syncfs(fd); });
+}
 bool FileSystem::has_alone(int fd) {
     // The kernel grants a write lease only if nobody else has the file open, which is all we want to know, so we give
     // the lease back at once. If somebody opens the file in between, the kernel sends us a signal. We ask for SIGURG,
     // which does nothing, because its usual SIGIO would end the process.
-    if (::fcntl(fd, F_SETSIG, SIGURG) != 0 || ::fcntl(fd, F_SETLEASE, F_WRLCK) != 0) return false;
-    static_cast<void>(::fcntl(fd, F_SETLEASE, F_UNLCK));
-    return true;
+    const auto try_lease = [&] {
+        if (::fcntl(fd, F_SETSIG, SIGURG) != 0 || ::fcntl(fd, F_SETLEASE, F_WRLCK) != 0) return -1;
+        static_cast<void>(::fcntl(fd, F_SETLEASE, F_UNLCK));
+        return 0;
+    };
+    return file_call({.kind = FileCall::lock, .fd = fd}, try_lease) == 0;
 }
 
 bool no_inodes_left(int fd) {
@@ -146,7 +175,10 @@ Result<void> write_all(FileSystem& files, int fd, std::initializer_list<BytesVie
 Result<std::size_t> read_at(int fd, std::span<std::byte> into, std::uint64_t offset, std::string_view what) {
     std::size_t done = 0;
     while (done < into.size()) {
-        const ssize_t got = ::pread(fd, into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
+        const auto rest = into.subspan(done);
+        const auto at = static_cast<off_t>(offset + done);
+        const ssize_t got = file_call({.kind = FileCall::read, .fd = fd, .offset = at, .bytes = std::ssize(rest)},
+                                      [&] { return ::pread(fd, rest.data(), rest.size(), at); });
         if (got < 0 && errno == EINTR) continue;
         if (got < 0) return io_failure(fmt::format("read {}", what), errno);
         if (got == 0) break;
@@ -257,8 +289,8 @@ Result<bool> name_file(FileSystem& files, int fd, std::initializer_list<BytesVie
 }
 
 Result<bool> is_named(int folder, const std::string& name) {
-    struct stat status {};
-    if (::fstatat(folder, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0) return true;
+    struct statx status {};
+    if (env().status(folder, name.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, status) == 0) return true;
     if (errno == ENOENT) return false;
     return io_failure(fmt::format("look for {}", name), errno);
 }
@@ -280,11 +312,12 @@ Result<std::vector<std::string>> list_names(int folder, std::string_view what) {
     DIR* listing = fd < 0 ? nullptr : ::fdopendir(fd);
     if (listing == nullptr) return io_failure(fmt::format("list {}", what), errno);
     std::vector<std::string> names;
-    errno = 0;
-    while (const dirent* entry = ::readdir(listing)) {
-        names.emplace_back(entry->d_name);
-    }
-    const int problem = errno;
+    const auto read_names = [&] {
+        errno = 0;
+        while (const dirent* entry = ::readdir(listing)) names.emplace_back(entry->d_name);
+        return errno == 0 ? 0 : -1;
+    };
+    const int problem = file_call({.kind = FileCall::list, .fd = fd}, read_names) == 0 ? 0 : errno;
     ::closedir(listing);
     if (problem != 0) return io_failure(fmt::format("list {}", what), problem);
     return names;
@@ -328,7 +361,7 @@ Result<void> Reservation::ensure(FileSystem& files, int fd, std::uint64_t from, 
 
 Result<FileIdentity> identity_of(int fd, std::string_view what) {
     struct statx status {};
-    if (::statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &status) != 0) {
+    if (env().status(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, status) != 0) {
         return io_failure(fmt::format("stat {}", what), errno);
     }
     FileIdentity identity{.inode = status.stx_ino, .born_ns = 0};

@@ -1,4 +1,5 @@
-// The system calls that the ledger makes, in one small class, and the helpers built on them.
+// The system calls that the ledger makes, in one small class, and the helpers built on them. All of them pass
+// through the Env (env.hpp).
 #pragma once
 
 #include <sys/stat.h>
@@ -19,6 +20,7 @@
 #include "common/descriptor.hpp"
 #include "common/result.hpp"
 #include "common/try.hpp"
+#include "ring/ledger/disk/env.hpp"
 
 namespace anel {
 

@@ -10,7 +10,6 @@
 
 #include <cerrno>
 
-#include "common/random_number.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_trouble.hpp"
 #include "ring/ledger/disk/mapped_page.hpp"
@@ -191,7 +190,7 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
         return written.error().code == ErrorCode::disk_full ? Result<void>{} : forward_error(written);
     }
     if (files.fsync(fd.get()) != 0) return lacks("make a file durable (fsync)", errno);
-    const std::string name = fmt::format("trial-{:016x}", random_number());
+    const std::string name = fmt::format("trial-{:016x}", env().random());
     if (files.link(fd.get(), folders.anel.get(), name.c_str()) != 0) {
         return lacks("name a file that had no name (linkat)", errno);
     }
@@ -200,7 +199,7 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
     auto left = MappedPage::map(fd.get(), true, "a trial file");
     auto right = MappedPage::map(again.get(), false, "a trial file");
     if (!left || !right) return lacks("map a file that others map too (MAP_SHARED)", ENODEV);
-    const std::uint64_t pattern = random_number();
+    const std::uint64_t pattern = env().random();
     if (auto stored = left->store(0, pattern); !stored) {
         return {};  // the disk is full, as above
     }

@@ -39,10 +39,14 @@ std::string describe_holders(int fd) {
     return holders.empty() ? "in another container" : fmt::format("process {}", fmt::join(holders, ", "));
 }
 
+int lock_at_once(int fd, int how) {
+    return file_call({.kind = FileCall::lock, .fd = fd}, [&] { return ::flock(fd, how | LOCK_NB); });
+}
+
 }  // namespace
 
 Result<void> share_folder_lock(int fd, const Folders& folders) {
-    if (::flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    if (lock_at_once(fd, LOCK_SH) != 0 && errno == EWOULDBLOCK) {
         return unusable(fmt::format("anel repair or migrate is running in {} ({}): start again when it has finished",
                                     folders.path.string(), describe_holders(fd)));
     }
@@ -50,7 +54,7 @@ Result<void> share_folder_lock(int fd, const Folders& folders) {
 }
 
 Result<void> take_folder_lock_alone(int fd, const Folders& folders) {
-    if (::flock(fd, LOCK_EX | LOCK_NB) == 0) return {};
+    if (lock_at_once(fd, LOCK_EX) == 0) return {};
     const std::string where = folders.path.string();
     if (errno == EWOULDBLOCK) {
         return unusable(fmt::format(

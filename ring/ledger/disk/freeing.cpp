@@ -14,9 +14,9 @@ void Freeing::step(FileSystem& files) {
     if (waiting_.empty()) return;
     auto& file = waiting_.front();
     if (!file.alone) {
-        struct stat status {};
-        file.alone = files.has_alone(file.fd.get()) && ::fstat(file.fd.get(), &status) == 0 && status.st_nlink == 0;
-        file.bytes = status.st_size;
+        const auto status = files.has_alone(file.fd.get()) ? status_at(file.fd.get(), "") : std::nullopt;
+        file.alone = status && status->names == 0;
+        file.bytes = status ? static_cast<off_t>(status->bytes) : 0;
     }
     if (file.alone) {
         file.bytes = std::max<off_t>(file.bytes - step_bytes, 0);

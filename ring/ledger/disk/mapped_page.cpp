@@ -54,15 +54,21 @@ bool attempt(const Store& store) {
 
 Result<MappedPage> MappedPage::map(int fd, bool writable, std::string_view what) {
     [[maybe_unused]] static const bool handled = handle_sigbus();
-    void* at = ::mmap(nullptr, bytes, writable ? PROT_READ | PROT_WRITE : PROT_READ, MAP_SHARED, fd, 0);
-    if (at == MAP_FAILED) return io_failure(fmt::format("map {} for all processes", what), errno);
+    void* at = nullptr;
+    const auto make = [&] {
+        at = ::mmap(nullptr, bytes, writable ? PROT_READ | PROT_WRITE : PROT_READ, MAP_SHARED, fd, 0);
+        return reinterpret_cast<std::intptr_t>(at);
+    };
+    if (file_call({.kind = FileCall::map, .fd = fd}, make) == -1)
+        return io_failure(fmt::format("map {} for all processes", what), errno);
     MappedPage page;
     page.words_.reset(static_cast<std::uint64_t*>(at));
     return page;
 }
 
 std::uint64_t MappedPage::load(std::size_t word) const {
-    return std::atomic_ref{words_[word]}.load(std::memory_order_acquire);
+    return file_call({.kind = FileCall::load, .word = &words_[word]},
+                     [&] { return std::atomic_ref{words_[word]}.load(std::memory_order_acquire); });
 }
 
 Result<void> MappedPage::store(std::size_t word, std::uint64_t value) {
@@ -74,15 +80,20 @@ Result<void> MappedPage::store(std::size_t word, std::uint64_t value) {
 }
 
 Result<bool> MappedPage::exchange(std::size_t word, std::uint64_t& expected, std::uint64_t wanted) {
-    bool exchanged = false;
-    const bool stored = attempt([&] {
-        exchanged = std::atomic_ref{words_[word]}.compare_exchange_strong(expected, wanted, std::memory_order_seq_cst);
-    });
-    if (!stored) {
+    const auto make = [&] {
+        bool exchanged = false;
+        const bool stored = attempt([&] {
+            exchanged =
+                std::atomic_ref{words_[word]}.compare_exchange_strong(expected, wanted, std::memory_order_seq_cst);
+        });
+        return !stored ? -1 : exchanged ? 1 : 0;
+    };
+    const int outcome = file_call({.kind = FileCall::exchange, .word = &words_[word]}, make);
+    if (outcome < 0) {
         static_cast<void>(load(word));  // a page that cannot even be read ends the process here, with the reason
         return io_failure("write mapped words", ENOSPC);
     }
-    return exchanged;
+    return outcome == 1;
 }
 
 Result<void> MappedPage::raise(std::size_t word, std::uint64_t value) {

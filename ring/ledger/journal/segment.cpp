@@ -40,11 +40,10 @@ Result<std::uint64_t> bytes_to_read(int fd, std::uint64_t offset, std::uint64_t 
 }  // namespace
 
 Result<BootId> this_boot() {
-    const Descriptor fd{open_at(AT_FDCWD, "/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC)};
+    const auto id = env().boot();
+    if (!id) return io_failure("read /proc/sys/kernel/random/boot_id", errno);
     BootId boot{};
-    const ssize_t got = fd.valid() ? ::read(fd.get(), boot.data(), boot.size() - 1) : -1;
-    if (got < 36) return io_failure("read /proc/sys/kernel/random/boot_id", got < 0 ? errno : EIO);
-    boot[36] = '\0';
+    id->copy(boot.data(), boot.size() - 1);
     return boot;
 }
 

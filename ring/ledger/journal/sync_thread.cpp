@@ -24,7 +24,7 @@ SyncThread::~SyncThread() {
         const std::scoped_lock guard{mutex_};
         stop_ = true;
     }
-    asked_.notify_one();
+    asked_.notify_all();
     changed_.notify_all();
     thread_.join();
 }
@@ -53,7 +53,7 @@ void SyncThread::request(SegmentNumber segment, Round round, bool may_wait) {
         answer(lock);
     } else {
         lock.unlock();
-        asked_.notify_one();
+        asked_.notify_all();
     }
 }
 
@@ -61,7 +61,7 @@ Result<void> SyncThread::wait_durable(SegmentNumber segment, Round round) {
     std::unique_lock lock{mutex_};
     if (!error_) {
         requests_.push_back({segment, round, false});
-        asked_.notify_one();
+        asked_.notify_all();
     }
     const auto is_durable = [&] {
         const auto known = durable_.find(segment);
@@ -100,7 +100,7 @@ void SyncThread::run() {
     }
 }
 
-void SyncThread::answer(std::unique_lock<std::mutex>& lock) {
+void SyncThread::answer(std::unique_lock<Mutex>& lock) {
     busy_ = true;
     const SegmentNumber number = requests_.front().segment;
     Round wanted;
@@ -134,7 +134,7 @@ void SyncThread::answer(std::unique_lock<std::mutex>& lock) {
     }
     busy_ = false;
     changed_.notify_all();
-    if (!requests_.empty()) asked_.notify_one();
+    if (!requests_.empty()) asked_.notify_all();
 }
 
 Result<Round> SyncThread::sync(Watched& watched) {
@@ -151,13 +151,13 @@ Result<Round> SyncThread::sync(Watched& watched) {
     if (!watched.records || watched.records->end() < end) {
         watched.records = ANEL_TRY(MappedTail::map(segment.fd(), Segment::records_begin, 2 * end, name));
     }
-    const auto begun = std::chrono::steady_clock::now();
+    const auto begun = env().now();
     const auto effect = fail_points::pass("segment.sync");
     errno = effect.error;
     if (effect.error != 0 || files_.sync_tail(segment.fd(), *watched.records) != 0) {
         return sync_failure(name, errno);
     }
-    last_took_ = std::chrono::steady_clock::now() - begun;
+    last_took_ = env().now() - begun;
     if (took_) took_(std::chrono::duration_cast<std::chrono::microseconds>(last_took_));
     fail_points::pass("segment.synced");
     segment.raise_durable(slots);

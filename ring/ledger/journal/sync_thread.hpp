@@ -11,12 +11,10 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <deque>
 #include <functional>
 #include <map>
 #include <mutex>
-#include <thread>
 
 #include "ring/ledger/journal/segment.hpp"
 
@@ -66,7 +64,7 @@ private:
     };
     void run();
     /// Answers all requests of one segment by one sync, on the thread that calls.
-    void answer(std::unique_lock<std::mutex>& lock);
+    void answer(std::unique_lock<Mutex>& lock);
     [[nodiscard]] Result<Round> sync(Watched& watched);
     [[nodiscard]] Result<void> write_again(Watched& watched, std::uint64_t slots);
 
@@ -74,9 +72,9 @@ private:
     DurableCallback callback_;
     SyncTookCallback took_;
     std::atomic<bool> failed_{false};
-    std::mutex mutex_;
-    std::condition_variable asked_;    ///< for the thread: there are requests and nobody answers them
-    std::condition_variable changed_;  ///< for callers of wait_durable()
+    Mutex mutex_;
+    Condition asked_;    ///< for the thread: there are requests and nobody answers them
+    Condition changed_;  ///< for callers of wait_durable()
     bool stop_ = false;
     bool busy_ = false;  ///< a thread is in answer()
     std::chrono::steady_clock::duration last_took_{};
@@ -85,7 +83,7 @@ private:
     std::map<SegmentNumber, Round> durable_;  ///< what was made durable here, for wait_durable()
     std::optional<Error> error_;
     Bytes buffer_;
-    std::thread thread_;  ///< last, so that it starts after all other members are ready
+    Thread thread_;  ///< last, so that it starts after all other members are ready
 };
 
 }  // namespace anel

@@ -10,7 +10,6 @@
 #include <cstdio>
 
 #include "common/lines.hpp"
-#include "common/random_number.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/output/output.hpp"
@@ -83,16 +82,17 @@ void Output::forget_below(std::uint64_t offset) {
 
 void Output::forget_removed() {
     std::erase_if(open_, [&](const auto& one) {
-        struct stat status {};
-        return one.first != newest().number && ::fstat(one.second.fd.get(), &status) == 0 && status.st_nlink == 0;
+        const auto status = one.first != newest().number ? status_at(one.second.fd.get(), "") : std::nullopt;
+        return status && status->names == 0;
     });
 }
 
 Result<void> Output::check_next() const {
     ANEL_TRY(check(0));
     const auto finished = finished_name(newest().number);
-    struct stat status {};
-    if (::fstatat(data_, finished.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0 && status.st_ino != identity().inode) {
+    struct statx status {};
+    const bool is_there = env().status(data_, finished.c_str(), AT_SYMLINK_NOFOLLOW, STATX_INO, status) == 0;
+    if (is_there && status.stx_ino != identity().inode) {
         return modified_externally(
             "{} is in the way: output.txt gets that name when a new file is started; move it away",
             (path_ / finished).string());
@@ -103,7 +103,7 @@ Result<void> Output::check_next() const {
 Result<OutputFile> Output::prepare_next() const {
     OutputFile next;
     next.number = newest().number + 1;
-    next.tag = random_number();
+    next.tag = env().random();
     const auto fd = ANEL_TRY(open_unnamed(*files_, data_, "a new output.txt"));
     next.identity = ANEL_TRY(identity_of(fd.get(), "a new output.txt"));
     if (files_->fsync(fd.get()) != 0) return sync_failure("a new output.txt", errno);
@@ -169,7 +169,7 @@ Result<void> Output::show_move() {
     if (finished.valid()) {
         // The name has the number of the next file. If a crash leaves it behind, only a checkpoint in that file removes
         // it, not an earlier one.
-        const auto hidden = [&] { return waiting_name({.number = newest().number + 1, .tag = random_number()}); };
+        const auto hidden = [&] { return waiting_name({.number = newest().number + 1, .tag = env().random()}); };
         const auto first = hidden();
         const auto second = hidden();
         // If somebody removes the file at this moment, it cannot get another name: such programs see the removal

@@ -3,6 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 #include <fstream>
+#include <thread>
 
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/wait_until.hpp"
