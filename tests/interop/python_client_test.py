@@ -87,12 +87,25 @@ class AsyncPusher(Pusher):
                 await client.flush()
 
 
+class Sender(Pusher):
+    """One message at a time, so that it uses the link itself."""
+
+    def serve(self):
+        with anel.Client(self.nodes, self.name, options=self.options) as client:
+            self.client = client
+            while not self.ending:
+                future = concurrent.futures.Future()
+                future.set_result(client.send(self.text(len(self.futures) + 1)))
+                self.futures.append(future)
+                self.acked += 1
+
+
 class Load:
-    """Two clients of each kind, which begin at different nodes."""
+    """Clients of each kind, which begin at different nodes."""
 
     def __init__(self, ring):
         self.ring = ring
-        kinds = [Pusher, AsyncPusher] * 2
+        kinds = [Pusher, AsyncPusher] * 2 + [Sender]
         self.pushers = [kind(ring, f"{kind.__name__}-{number}", number) for number, kind in enumerate(kinds)]
 
     def __enter__(self):
@@ -284,8 +297,8 @@ class OnOneRing(unittest.TestCase):
 
     def test_the_examples_of_its_readme_run(self):
         blocks = re.findall(r"^```python\n(.*?)^```", (PACKAGE / "README.md").read_text(encoding="utf-8"), re.M | re.S)
-        self.assertEqual(len(blocks), 4)
-        for block in blocks[:2]:  # the others read without end; reader_test.py runs them
+        self.assertEqual(len(blocks), 5)
+        for block in blocks[:2]:  # python_logging_test.py and reader_test.py run the others
             code = re.sub(r'"127\.0\.0\.1:5000\.\.5004"|\["127.*?\]', repr(self.ring.addresses()), block)
             self.assertNotIn(":5000", code)
             done = subprocess.run([sys.executable, "-c", code], env=dict(os.environ, PYTHONPATH=str(PACKAGE)),
@@ -293,6 +306,40 @@ class OnOneRing(unittest.TestCase):
             self.assertEqual((done.returncode, done.stderr), (0, ""))
             self.assertIn("Durable(sequence=", done.stdout)
         self.assertEqual(self.times_in_output("message 999"), 2)
+
+    def test_posts_pushes_and_sends_are_written_in_the_order_of_the_calls(self):
+        async def body():
+            async with anel.aio.Client(self.ring.addresses(), options=anel.Options(window_messages=5)) as client:
+                for number in range(300, 330):
+                    await (client.post, client.push, client.send)[number % 3](f"mixed {number}")
+        with anel.Client(self.ring.addresses(), options=anel.Options(window_messages=5)) as client:
+            calls = [client.post] * 7 + [client.send] * 3 + [client.push, client.send, client.post]
+            for number in range(300):
+                calls[number % len(calls)](f"mixed {number}")
+        asyncio.run(asyncio.wait_for(body(), 60))
+        self.assertEqual([one for one in self.ring.output().messages if one.startswith(b"mixed ")],
+                         [b"mixed %d" % number for number in range(330)])
+
+    def test_a_lone_send_needs_no_other_thread(self):
+        with mock.patch("anel.loan.PATIENCE", 60), anel.Client(self.ring.addresses()) as client:
+            wait_until(lambda: client.send("until it is lent") and client._loan, "the link is lent")
+            with mock.patch.object(client, "_pump") as pump:
+                sequences = [client.send(f"lone {number}").sequence for number in range(3)]
+            pump.assert_not_called()
+        messages = self.ring.output().messages
+        self.assertEqual([messages[sequence - 1] for sequence in sequences], [b"lone 0", b"lone 1", b"lone 2"])
+
+    def test_threads_that_send_and_flush_at_once_each_get_their_own_outcome(self):
+        def send(name):
+            for number in range(100):
+                yield client.send(f"{name} {number}", timeout=60).sequence, f"{name} {number}".encode()
+                if number % 9 == 0:
+                    client.flush(60)
+        with anel.Client(self.ring.addresses()) as client, concurrent.futures.ThreadPoolExecutor() as pool:
+            told = sum(pool.map(list, [send("left"), send("right")]), [])
+        written = [one for one in enumerate(self.ring.output().messages, 1) if one[1].startswith((b"left", b"right"))]
+        self.assertEqual(sorted(text for _, text in told), sorted(text for _, text in written))
+        self.assertLessEqual({one for one in told if one[0] is not None}, set(written))
 
     def test_a_session_that_may_come_back_is_kept(self):
         client = anel.Client(self.ring.addresses(), "kept")
@@ -376,6 +423,30 @@ class OnNarrowNodes(unittest.TestCase):
             self.assertNotEqual(sent.returncode, 0)
             self.assertIn("too_large", sent.stderr)
             self.assertEqual(ring.output().messages[2:], [b"before", b"behind"])
+
+    def test_a_posted_message_that_fails_is_logged_counted_and_raised(self):
+        texts = ("before", "x" * 1500, "y" * 1500, "behind")
+
+        async def body():
+            client = anel.aio.Client(ring.addresses())
+            for text in texts:
+                await client.post(text)
+            ring.start()
+            with self.assertRaisesRegex(anel.Refused, "too_large"):
+                await client.close(60)
+            return client.failed
+        ring = Ring(BINARIES, nodes=1, settings={"ANEL_MESSAGE_BYTES": "1KiB"})
+        self.addCleanup(ring.__exit__, None, None, None)
+        with self.assertLogs("anel") as logs:
+            client = anel.Client(ring.addresses())
+            for text in texts:  # no node has told its limit yet
+                client.post(text)
+            ring.start()
+            self.assertRaisesRegex(anel.Refused, "too_large", client.close, 60)
+            ring.stop()
+            self.assertEqual((client.failed, asyncio.run(body())), (2, 2))
+        self.assertEqual(["posted messages have failed: too_large" in line for line in logs.output], [True, True])
+        self.assertEqual(ring.output().messages, [b"before", b"behind"] * 2)
 
 
 class WithoutARing(unittest.TestCase):

@@ -1,19 +1,24 @@
 """The Python client in programs of its users, which are interrupted, fork, run under gevent, or end without `close`."""
 
 import asyncio
+import collections
 import gc
 import importlib.util
+import itertools
 import os
 import pathlib
 import subprocess
 import sys
+import threading
 import unittest
+from unittest import mock
 
 PACKAGE = pathlib.Path(__file__).resolve().parents[2] / "client" / "python"
 sys.path.insert(0, str(PACKAGE))
 
 import anel  # noqa: E402
 import anel.aio  # noqa: E402
+from anel.link import Link  # noqa: E402
 
 from harness import BINARIES, report_figure  # noqa: E402
 from ports import free_ports  # noqa: E402
@@ -78,6 +83,7 @@ class OnOneRing(unittest.TestCase):
         client = anel.Client(self.ring.addresses())
         calls = {
             "push": lambda: client.push("interrupted"),
+            "post": lambda: client.post("interrupted"),
             "send": lambda: client.send("interrupted", timeout=20),
             "flush": lambda: client.flush(20),
             "result": lambda: client.push("interrupted").result(20),
@@ -98,6 +104,32 @@ class OnOneRing(unittest.TestCase):
             client.push("before close")
             place += 1
         self.assertGreater(place, 10, "close")
+
+    def test_an_exception_in_a_send_on_a_lent_link_neither_doubles_a_message_nor_loses_a_later_one(self):
+        with anel.Client(self.ring.addresses()) as client:
+            for place in itertools.count():
+                wait_until(lambda: client.send("until it is lent", timeout=20) and client._loan, "the link is lent")
+                was_interrupted = interrupt_at(place, lambda: client.send(f"cut at {place}", timeout=20))
+                client.send(f"after the cut at {place}", timeout=20)
+                if not was_interrupted:
+                    break
+        self.assertGreater(place, 20)
+        counts = collections.Counter(self.ring.output().messages)
+        self.assertEqual({counts[b"cut at %d" % one] for one in range(place)}, {0, 1})
+        self.assertEqual({counts[b"after the cut at %d" % one] for one in range(place)}, {1})
+
+    def test_a_signal_handler_may_send_while_the_send_that_it_interrupted_has_the_link(self):
+        def send_within(link, frame):
+            if threading.current_thread() is threading.main_thread():
+                client.send("inner", timeout=20)
+            real_send(link, frame)
+        real_send = Link.send
+        with anel.Client(self.ring.addresses()) as client:
+            wait_until(lambda: client.send("until it is lent", timeout=20) and client._loan, "the link is lent")
+            with mock.patch.object(Link, "send", send_within):
+                client.send("outer", timeout=20)
+            client.send("last", timeout=20)
+        self.assertEqual(self.ring.output().messages[-3:], [b"outer", b"inner", b"last"])
 
     def test_a_push_that_was_cancelled_was_not_taken(self):
         async def body():

@@ -6,7 +6,7 @@ import unittest
 
 from session_world import FakeRing, World  # first: it says where the package is
 from anel import Closed, Durable, Refused, Unknown, wire
-from anel.events import Abandon, Connected, Disconnected, Leave, State
+from anel.events import Abandon, Connected, Disconnected, Leave, Relink, Returned, State
 
 
 class Sending(unittest.TestCase):
@@ -148,6 +148,59 @@ class Sending(unittest.TestCase):
         self.assertEqual((len(world.pushes), world.opened, world.outcomes), (1, [0, 1, 2], {}))
         world.meet()
         self.assertEqual(world.pushes[1], (1, ["x" * 9000]))
+
+
+class ManyAtOnce(unittest.TestCase):
+    def test_messages_that_come_at_once_make_the_same_batches_as_one_by_one(self):
+        def batches(groups):
+            world = World(batch_bytes=300)
+            for texts in groups:
+                world.session.push([wire.message(1, text.encode()) for text in texts], texts)
+            self.assertEqual(world.session.outbox.bytes, sum(len(text) + 15 for texts in groups for text in texts))
+            world.begin().ack(6)
+            return [texts for _, texts in world.pushes]
+        wanted = [["a", "b", "c", "d"], ["e", "f" * 173], ["g" * 400]]  # full by count, just full by size, too large
+        texts = sum(wanted, [])
+        for cut in range(len(texts)):
+            self.assertEqual(batches([texts[:cut], texts[cut:]]), wanted, cut)
+        self.assertEqual(batches([[text] for text in texts]), wanted)
+
+
+class WithALentLink(unittest.TestCase):
+    def returned(self):
+        """Callers have had 1 to 5 acked, and have sent 6."""
+        world = World().begin()
+        self.assertEqual(world.session.terms().acked, 0)
+        world.step(Returned(wire.Ack("tea", 5, 105, 9), (wire.message(1, b"sixth"), "sixth")))
+        return world
+
+    def test_only_a_session_without_work_has_terms(self):
+        world = World()
+        self.assertIsNone(world.session.terms())
+        world.begin(last=41, max_message_bytes=10).push("a")
+        self.assertIsNone(world.session.terms())
+        world.ack(42)
+        self.assertEqual(world.session.terms(), ("tea", 7, 42, 10 + wire.MESSAGE_OVERHEAD))
+
+    def test_the_session_goes_on_after_what_the_callers_sent(self):
+        world = self.returned()
+        world.push("seventh")
+        self.assertEqual(world.pushes, [])
+        world.ack(6)
+        self.assertEqual((world.outcomes, world.pushes), ({"sixth": Durable(106, 9)}, [(7, ["seventh"])]))
+
+    def test_an_interrupted_send_goes_to_the_same_node_again_under_its_number(self):
+        world = self.returned()
+        world.step(Relink("interrupted"))
+        world.meet(last=5)
+        self.assertEqual((world.opened, world.hellos, world.pushes), ([0, 0], [0, 6], [(6, ["sixth"])]))
+
+    def test_a_node_that_owes_a_caller_its_ack_is_left_in_time(self):
+        world = self.returned()
+        world.tick(1.9)
+        self.assertEqual(world.opened, [0])
+        world.tick(0.2)
+        self.assertEqual(world.opened, [0, 1])
 
 
 class Leaving(unittest.TestCase):

@@ -69,7 +69,8 @@ class World:
 
     def push(self, *texts):
         for text in texts:
-            self.session.push(1, text.encode(), text)
+            self.session.check(len(text))
+            self.session.push([wire.message(1, text.encode())], [text])
         if self.session.wants_step() or self.session.state is State.WAITING:
             self.tick()
 

@@ -8,13 +8,14 @@ from time import monotonic
 from types import TracebackType
 from typing import Callable, Iterable
 
+from . import wire
 from .events import Leave
 from .key import KeyFile
 from .messages import Message
 from .options import Options, check_process
-from .outcome import Durable, Error
+from .outcome import Durable, Error, Outcome
 from .reader import ReaderShell
-from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Shell, Text, payload_of, timestamp_of
+from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Shell, Text, packed
 
 
 class Client(Shell):
@@ -43,8 +44,9 @@ class Client(Shell):
         self._loop = asyncio.get_running_loop()
         self._waiters: dict[asyncio.Future[None], None] = {}  # in the order in which they came
         self._line: OrderedDict[asyncio.Event, None] = OrderedDict()  # calls that must not overtake each other
-        self._pushed = 0  # the token of a message is this count and its future
+        self._pushed = 0  # the token of a message is this count and its future, if it has one
         self._closing = False
+        self._has_timed_out = False  # in `close`
         self._cycle_is_due = False
         self._timer: asyncio.TimerHandle | None = None
         self._cycle_soon()
@@ -56,7 +58,15 @@ class Client(Shell):
         @return a future that is done when the message is durable, or when it is known that it is not.
         @raise Refused: `too_large`, or why the session ended.
         """
-        payload, timestamp = payload_of(text), timestamp_of(time)
+        future: asyncio.Future[Durable] = self._loop.create_future()
+        await self._accept(packed(text, time), future)
+        return future
+
+    async def post(self, text: Text, time: int | None = None) -> None:
+        """Like `push`, but without a future. If the message fails, the next `flush` or `close` raises."""
+        await self._accept(packed(text, time), None)
+
+    async def _accept(self, message: bytes, future: asyncio.Future[Durable] | None) -> None:
         check_process(self._process)
         session = self._session
         if self._closing:
@@ -64,13 +74,12 @@ class Client(Shell):
         if self._line or self._cycle_is_due or not session.has_room():
             await self._wait_in_line(lambda: session.has_room() or self._ended)
         # From here on nothing is awaited, so nothing can be cancelled.
-        future: asyncio.Future[Durable] = self._loop.create_future()
+        session.check(len(message) - wire.MESSAGE_OVERHEAD)
         self._pushed += 1
-        session.push(timestamp, payload, (self._pushed, future))
+        session.push([message], [(self._pushed, future)])
         self._pending += 1
         if session.wants_step():
             self._cycle_soon()
-        return future
 
     async def send(self, text: Text, time: int | None = None) -> Durable:
         """Pushes and waits until the message is durable.
@@ -109,7 +118,7 @@ class Client(Shell):
                     self._cycle_soon()
                     await self._wait_for(lambda: self._ended)
         except TimeoutError:
-            pass  # the outcomes say so below
+            self._has_timed_out = True  # the outcomes say so below
         finally:
             self._abandon()
             self._set_timer()
@@ -193,14 +202,21 @@ class Client(Shell):
         except RuntimeError:
             return  # a look-up ended after the loop was closed
 
-    def _settle(self, futures: list[tuple[int, asyncio.Future[Durable]]], outcomes: list[Durable | Error]) -> None:
-        for (_, future), outcome in zip(futures, outcomes):
-            if future.done():
+    def _settle(self, tokens: list[tuple[int, asyncio.Future[Durable] | None]], outcomes: list[Outcome]) -> None:
+        for (_, future), outcome in zip(tokens, outcomes):
+            if future is None:
+                if isinstance(outcome, Error):
+                    self._post_failed(outcome)
+            elif future.done():
                 continue  # cancelled
-            if isinstance(outcome, Error):
+            elif isinstance(outcome, Error):
                 future.set_exception(outcome.again())
             else:
                 future.set_result(outcome)
+
+    @property
+    def _is_giving_up(self) -> bool:
+        return self._has_timed_out
 
     def _changed_now(self) -> None:
         self._wake_first_in_line()

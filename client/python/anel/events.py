@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from enum import Enum
-from typing import NamedTuple, Union
+from typing import Any, NamedTuple, Union
 
 from . import wire
 from .options import Address
@@ -44,7 +44,29 @@ class Abandon(NamedTuple):
     why: str
 
 
-Event = Union[Opening, Connected, Disconnected, Tick, Leave, Abandon, wire.Reply]
+class Terms(NamedTuple):
+    """What it takes to send the next messages of an idle session, one at a time, without the session (loan.py)."""
+
+    client_id: str
+    instance: int
+    acked: int
+    packed_bytes_max: int
+
+
+class Returned(NamedTuple):
+    """What was done under the last Terms. No other event may come between them and this one."""
+
+    ack: wire.Ack | None  # the last one that was read; each message up to it has its outcome
+    sent: tuple[bytes, Any] | None  # the packed message after these, which may have been sent, and its token
+
+
+class Relink(NamedTuple):
+    """The link is of no more use, and its node is not to blame."""
+
+    why: str
+
+
+Event = Union[Opening, Connected, Disconnected, Tick, Leave, Abandon, Returned, Relink, wire.Reply]
 
 
 # --- actions, to be performed in order ------------------------------------------------------------

@@ -9,6 +9,7 @@ from time import monotonic
 from typing import Any, Iterator, Union
 
 import zmq
+from zmq.backend import zmq_poll
 
 from . import wire
 from .events import Connected, Disconnected
@@ -25,6 +26,7 @@ GONE = (
     | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL
     | zmq.EVENT_HANDSHAKE_FAILED_AUTH
 )
+_READABLE = int(zmq.POLLIN)
 _EVENT_HEAD = struct.Struct("=Hi")
 _MECHANISM_MISMATCH = 0x11000002  # the value of an event, in zmq.h
 _GREETING_HEAD = bytes.fromhex("ff00000000000000017f03")  # signature and major version
@@ -75,7 +77,7 @@ class Link:
         return [one for one in (self._socket, self._monitor) if one is not None]
 
     def descriptors(self) -> list[int]:
-        """The descriptors to wait on while `is_ready` is false; empty while the link is closed."""
+        """The descriptors to wait on while `is_ready` is false, the socket's first; empty while the link is closed."""
         return [int(one.getsockopt(zmq.FD)) for one in self._sockets()]
 
     def send(self, frame: bytes) -> None:
@@ -86,17 +88,22 @@ class Link:
             except zmq.ZMQError:
                 return
 
+    def next_answer(self, seconds: float) -> wire.Reply | Disconnected | None:
+        """None: the link is closed, or no answer came within so many seconds."""
+        # A socket's own time-out would begin again after each signal.
+        if self._socket is None or not zmq_poll([(self._socket, _READABLE)], round(seconds * 1000)):
+            return None
+        try:
+            return wire.decode(self._socket.recv_multipart(zmq.NOBLOCK)[0])
+        except zmq.Again:
+            return None
+        except wire.Unreadable as error:
+            return Disconnected(str(error))
+
     def receive(self) -> Iterator[LinkEvent]:
         """Everything that has arrived. Answers come first: one may be an ack from before the connection dropped."""
-        while self._socket is not None:
-            try:
-                frame = self._socket.recv_multipart(zmq.NOBLOCK)[0]
-            except zmq.Again:
-                break
-            try:
-                yield wire.decode(frame)
-            except wire.Unreadable as error:
-                yield Disconnected(str(error))
+        while (answer := self.next_answer(0)) is not None:
+            yield answer
         while self._monitor is not None:
             try:
                 event = self._monitor.recv_multipart(zmq.NOBLOCK)

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from itertools import islice, repeat
-from typing import Any, Iterator
+from itertools import accumulate, islice, repeat
+from typing import Any, Iterator, Sequence
 
 from . import wire
 from .outcome import Durable, Outcome
@@ -29,11 +29,6 @@ class Batch:
     @property
     def frame_bytes(self) -> int:
         return self.size + wire.PUSH_OVERHEAD
-
-    def append(self, message: bytes, token: Any) -> None:
-        self.messages.append(message)
-        self.tokens.append(token)
-        self.size += len(message)
 
     def split_after(self, count: int) -> Batch:
         """Keeps the first `count` messages, and returns the others."""
@@ -81,10 +76,22 @@ class Outbox:
         self.bytes = 0
 
     # --- new messages ---------------------------------------------------------------------------------
-    def append(self, message: bytes, token: Any) -> None:
-        self.open.append(message, token)
-        self.messages += 1
-        self.bytes += len(message)
+    def extend(self, messages: Sequence[bytes], tokens: Sequence[Any], batch_messages: int, batch_bytes: int) -> None:
+        """Adds packed messages, and seals each batch that is full. A message that no batch can hold gets its own."""
+        sizes = list(accumulate(map(len, messages), initial=0))  # of the messages before each index
+        at = 0
+        while at < len(messages):
+            batch = self.open
+            end = bisect_right(sizes, sizes[at] + batch_bytes - batch.frame_bytes) - 1
+            end = max(min(end, at + batch_messages - len(batch.messages)), at if batch.messages else at + 1)
+            batch.messages += messages[at:end]
+            batch.tokens += tokens[at:end]
+            batch.size += sizes[end] - sizes[at]
+            if end < len(messages) or len(batch.messages) >= batch_messages:
+                self.seal()
+            at = end
+        self.messages += len(messages)
+        self.bytes += sizes[-1]
 
     def seal(self) -> None:
         """Closes the open batch and begins a new one."""
@@ -104,6 +111,17 @@ class Outbox:
     def sent_next(self) -> None:
         self.in_flight_bytes += self.batches[self.next].frame_bytes
         self.next += 1
+
+    def skip_numbers(self, last: int) -> None:
+        """The client sequences up to `last` were used for messages that are not here. The outbox must be empty."""
+        self.assigned = last
+        self.sent = max(self.sent, last)
+
+    def add_sent(self, message: bytes, token: Any) -> None:
+        """Adds a message that is in flight already, under the next client sequence. The outbox must be empty."""
+        self.extend([message], [token], batch_messages=1, batch_bytes=0)
+        self.number_next()
+        self.sent_next()
 
     # --- places ---------------------------------------------------------------------------------------
     def oldest_token(self) -> Any:

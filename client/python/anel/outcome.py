@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple, Union
+from itertools import repeat
+from typing import Iterable, Iterator, NamedTuple, Union
 
 
 class Durable(NamedTuple):
@@ -14,6 +15,11 @@ class Durable(NamedTuple):
 
     sequence: int | None  # the ledger sequence of this very message
     acked_round: int  # the round that the ack named; this message's own round may be an earlier one
+
+
+def durables(sequences: Iterable[int | None], acked_round: int) -> Iterator[Durable]:
+    """A Durable for each sequence. It avoids their constructor, which is written in Python and much slower."""
+    return map(tuple.__new__, repeat(Durable), zip(sequences, repeat(acked_round)))
 
 
 class Told(Exception):

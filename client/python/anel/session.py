@@ -10,10 +10,10 @@ from typing import Any, Callable, Iterator, Sequence
 
 from . import wire
 from .events import Abandon, Action, CloseLink, Connected, Disconnected, Ended, Event, Leave, Opening, OpenLink
-from .events import Send, State, Tick
+from .events import Relink, Returned, Send, State, Terms, Tick
 from .options import Address, Options, Timing, parse_address
 from .outbox import Batch, Outbox
-from .outcome import Closed, Durable, Error, Lost, Refused, Unknown
+from .outcome import Closed, Error, Lost, Refused, Unknown, durables
 
 PAUSE_DOUBLINGS_MAX = 2
 HELLOS_IN_ROW_MAX = 3
@@ -77,6 +77,7 @@ class Session:
         self._batch_bytes = options.batch_bytes
         self._said_hello = False
         self._leave_requested = False
+        self.has_ended = False  # the state is ENDED; each push asks, and to look up a State is slow
         self._failures_in_row = 0  # links in a row without an ack, or a welcome with nothing left to do
         self._hellos_in_row = 0  # hellos on this link since the last ack
         self._final_refusals = 0  # of messages that another node may have, since the last ack
@@ -87,21 +88,14 @@ class Session:
         self._actions: list[Action] = []
 
     # --- for the shell --------------------------------------------------------------------------------
-    def push(self, timestamp: int, payload: bytes, token: Any) -> None:
-        """Adds a message, for which there must be room. Its outcome comes in a Settled with `token`.
+    def push(self, messages: Sequence[bytes], tokens: Sequence[Any]) -> None:
+        """Adds messages that have passed `check`, packed by `wire.message`. There must be room for them.
 
-        If `wants_step()` is true after it, step with Tick.
-
-        @raise Refused: `too_large`, or why the session ended.
+        The outcome of each comes in a Settled with its token. If `wants_step()` is true after it, step with Tick.
+        @raise Refused: why the session ended.
         """
-        self.check(len(payload))
-        message = wire.message(timestamp, payload)
-        outbox = self.outbox
-        if outbox.open.messages and outbox.open.frame_bytes + len(message) > self._batch_bytes:
-            outbox.seal()
-        outbox.append(message, token)
-        if len(outbox.open.messages) >= self.options.batch_messages:
-            outbox.seal()
+        self.check(0)
+        self.outbox.extend(messages, tokens, self.options.batch_messages, self._batch_bytes)
 
     @property
     def trouble(self) -> str:
@@ -113,7 +107,7 @@ class Session:
         # The size is checked before the message gets a number, so a message that is refused leaves no gap.
         if size > self._message_bytes:
             raise Refused("too_large", f"the message has {size} bytes; the limit is {self._message_bytes}")
-        if self.state is State.ENDED or self._leave_requested:
+        if self.has_ended or self._leave_requested:
             raise self.refusal.again()
 
     @property
@@ -133,6 +127,13 @@ class Session:
     def is_idle(self) -> bool:
         """Whether no message is in flight, so that a new one would go out at once."""
         return self.state is State.PUSHING and self.outbox.next == 0
+
+    def terms(self) -> Terms | None:
+        """None: the session has work, or must see the next ack itself."""
+        if not self.is_idle() or self.outbox.messages or self._leave_requested or self.link_timing != self.timing:
+            return None
+        packed_bytes_max = min(self._message_bytes + wire.MESSAGE_OVERHEAD, self._batch_bytes - wire.PUSH_OVERHEAD)
+        return Terms(self.client_id, self.instance, self.outbox.acked, packed_bytes_max)
 
     def next_wakeup(self) -> float | None:
         """When a Tick is due at the latest; None: only another event can change anything."""
@@ -177,6 +178,11 @@ class Session:
                     self._end(self.refusal, self.refusal)  # the ring has never heard of this client
             case Abandon(code, why):
                 self._end(Unknown(code, why), Closed(code, why))
+            case Returned():
+                self._on_returned(event, now)
+            case Relink(why):
+                if self.state is State.PUSHING:
+                    self._relink(why, now)
             case _:
                 if self.state not in (State.WAITING, State.CONNECTING):
                     self._on_reply(event, now)
@@ -212,6 +218,11 @@ class Session:
         doublings = min(max(self._stalls - 1, 0), PATIENCE_DOUBLINGS_MAX)
         self.link_timing = Timing(self.timing.answer_timeout * 2**doublings)
         self._actions.append(OpenLink(self.node))
+
+    def _relink(self, why: str, now: float) -> None:
+        self._actions.append(CloseLink(why))
+        self.outbox.leave_link()
+        self._open_link(now)
 
     def _lose_link(self, why: str, now: float) -> None:
         """The node is silent or gone. Or the link is slow, and the heartbeats are queued after a large frame.
@@ -448,7 +459,7 @@ class Session:
     def _on_ack(self, ack: wire.Ack, now: float) -> None:
         if not self.outbox.acked < ack.last <= self.outbox.assigned:
             return
-        outcomes = (Durable(sequence, ack.round) for sequence in ack.sequences_after(self.outbox.acked))
+        outcomes = durables(ack.sequences_after(self.outbox.acked), ack.round)
         self._actions += self.outbox.settle_acked(ack.last, outcomes)
         self._known = wire.Place(self._ledger, ack.sequence, ack.hash)
         self._failures_in_row = 0
@@ -457,13 +468,21 @@ class Session:
         self._stalls = 0
         self._no_trouble()
         if self._proves_fast(now):  # only a new socket can have another time for heartbeats
-            self._actions.append(CloseLink("the link is not slow"))
-            self.outbox.leave_link()
-            self._open_link(now)
+            self._relink("the link is not slow", now)
             return
         self._expect_answer(now)
         self._expect_progress(now)
         self._send_pending(now)
+
+    def _on_returned(self, returned: Returned, now: float) -> None:
+        if returned.ack is not None:
+            self.outbox.skip_numbers(returned.ack.last)
+        if returned.sent is not None:
+            self.outbox.add_sent(*returned.sent)
+            self._expect_answer(now)
+            self._expect_progress(now)
+        if returned.ack is not None:
+            self._on_ack(returned.ack, now)
 
     def _on_busy(self, busy: wire.Busy, now: float) -> None:
         if self.state in (State.GREETING, State.LEAVING):
@@ -577,6 +596,7 @@ class Session:
         self.state = State.ENDED
         self.reason, self.reason_code = unsent.text, unsent.code
         self.refusal = unsent
+        self.has_ended = True
         self._actions.append(CloseLink(str(unsent)))
         self._actions += self.outbox.settle_all(sent, unsent)
         self._actions.append(Ended())

@@ -14,8 +14,8 @@ from typing import Any, Iterable, Union
 import zmq
 
 from . import wire
-from .events import Abandon, Action, CloseLink, Disconnected, Ended, Event, Opening, OpenLink, Send, State, Tick
-from .key import KeyFile, read_key
+from .events import Abandon, Action, CloseLink, Disconnected, Ended, Event, Opening, OpenLink, Send, Tick
+from .key import Key, KeyFile, read_key
 from .link import Link
 from .options import Address, Options, check_client_id, parse_nodes
 from .outbox import Settled
@@ -24,31 +24,28 @@ from .resolver import Resolver
 from .session import Session
 
 Text = Union[str, bytes, bytearray, memoryview]
-# Timestamp, payload and future of each message that the session does not have yet.
-Fresh = deque[tuple[int, bytes, Any]]
+Fresh = deque[tuple[bytes, Any]]  # each packed message that the session does not have yet, and its token
 
 NO_ACK = "no ack came in time"
 CLOSE_TIMEOUT = 10.0  # s
 INTERRUPTED_CLOSE_TIMEOUT = 1.0  # s, if a block ends by Ctrl-C or is cancelled
 
 
-def payload_of(text: Text) -> bytes:
+def packed(text: Text, time: int | None) -> bytes:
+    """A message as it appears in a push. Without a time it gets the present one, in microseconds since 1970."""
     if isinstance(text, str):
-        return text.encode()
-    if isinstance(text, (bytes, bytearray, memoryview)):
-        return bytes(text)
-    raise TypeError(f"a message is str or bytes, not {type(text).__name__}")
-
-
-def timestamp_of(time: int | None) -> int:
-    """The time of a message; the present time, in microseconds since 1970, if none is given."""
+        text = text.encode()
+    elif not isinstance(text, bytes):
+        if not isinstance(text, (bytearray, memoryview)):
+            raise TypeError(f"a message is str or bytes, not {type(text).__name__}")
+        text = bytes(text)
     if time is None:
-        return time_ns() // 1000
-    if not isinstance(time, int):
+        time = time_ns() // 1000
+    elif not isinstance(time, int):
         raise TypeError(f"a time is an integer (microseconds since 1970), not {type(time).__name__}")
-    if not wire.TIMESTAMP_MIN <= time <= wire.TIMESTAMP_MAX:
+    elif not wire.TIMESTAMP_MIN <= time <= wire.TIMESTAMP_MAX:
         raise ValueError(f"time {time} does not fit into 64 bits")
-    return time
+    return wire.message(time, text)
 
 
 def _new_instance() -> int:
@@ -71,10 +68,10 @@ class Shell:
     """
 
     def __init__(
-        self, nodes: str | Iterable[str], client_id: str | None, key: KeyFile | None, options: Options
+        self, nodes: str | Iterable[str], client_id: str | None, key: KeyFile | Key | None, options: Options
     ) -> None:
         named = parse_nodes(nodes)
-        self._key = None if key is None else read_key(key)
+        self._key = key if key is None or isinstance(key, Key) else read_key(key)
         if client_id is None:
             client_id = f"python-{secrets.token_hex(8)}" if self._key is None else self._key.fresh_client_id()
         check_client_id(client_id)
@@ -83,12 +80,14 @@ class Shell:
         self._pending = 0  # messages that the session has and whose futures are not done
         self._errors: list[Error] = []  # the first error since the last flush; at most one
         self._losses: list[Lost] = []
-        self._link = Link(zmq.Context.instance(), options.timing, self._key)
+        self._failed = 0
+        self._warned = ""  # why a posted message has failed, as the last warning since the last flush told it
+        self._link = self._new_link()
         self._watched: list[int] = []  # descriptors of the link
         self._resolver = Resolver(self._wake)
         self._wanted: Address | None = None  # the node to connect to, while its name is being looked up
         self._process = os.getpid()
-        weakref.finalize(self, _warn_at_end, self._process, self._fresh, self._session)
+        self._end_warning = weakref.finalize(self, _warn_at_end, self._process, self._fresh, self._session)
 
     @property
     def client_id(self) -> str:
@@ -111,6 +110,11 @@ class Shell:
         return len(self._fresh) + self._pending
 
     @property
+    def failed(self) -> int:
+        """How many of the messages that this client has accepted had an outcome other than Durable."""
+        return self._failed
+
+    @property
     def trouble(self) -> str:
         """Why there is no progress now, with the node's name; empty if all is well."""
         return self._with_node(self._session.trouble)
@@ -120,7 +124,8 @@ class Shell:
         """Makes sure that `_pump` is called soon. Called on any thread."""
         raise NotImplementedError
 
-    def _settle(self, futures: list[Any], outcomes: list[Durable | Error]) -> None:
+    def _settle(self, tokens: list[Any], outcomes: list[Durable | Error]) -> None:
+        """Tells each message's outcome to its caller. All are Durable, or all the same error."""
         raise NotImplementedError
 
     def _changed_now(self) -> None:
@@ -135,8 +140,22 @@ class Shell:
         raise NotImplementedError
 
     @property
+    def _is_giving_up(self) -> bool:
+        """Whether `close` waits no longer, and is about to raise if messages are left."""
+        raise NotImplementedError
+
+    def _warn(self, text: str) -> None:
+        logging.getLogger("anel").warning("anel: client '%s': %s", self.client_id, text)
+
+    def _post_failed(self, error: Error) -> None:
+        """A posted message has no future, and its program may never flush. So each new reason is logged."""
+        if not self._is_giving_up and self._warned != str(error):
+            self._warned = str(error)
+            self._warn(f"posted messages have failed: {error}")
+
+    @property
     def _ended(self) -> bool:
-        return self._session.state is State.ENDED
+        return self._session.has_ended
 
     def _is_inherited(self) -> bool:
         return os.getpid() != self._process
@@ -167,7 +186,7 @@ class Shell:
         """errors: `_errors` when the caller began to wait. Callers that wait together share it, and all raise."""
         if errors:
             if self._errors is errors:
-                self._errors = []
+                self._errors, self._warned = [], ""
             raise errors[0].again()
 
     # --- actions ----------------------------------------------------------------------------------------
@@ -180,6 +199,8 @@ class Shell:
             case Send(frame):
                 self._link.send(frame)
             case Settled():
+                if isinstance(action.outcomes[0], Error):
+                    self._failed += len(action.tokens)
                 self._settle(action.tokens, action.outcomes)
                 self._note(action.outcomes[0])
                 self._pending -= len(action.tokens)
@@ -187,7 +208,7 @@ class Shell:
             case Lost():
                 self._losses.append(action)
                 self._errors[:] = [action.again()]  # it matters more than the outcome of one message
-                logging.getLogger("anel").warning("anel: client '%s': %s", self.client_id, action.text)
+                self._warn(action.text)
             case OpenLink(node):
                 self._wanted = node
                 self._connect()
@@ -195,9 +216,7 @@ class Shell:
                     self._step(Opening(f"the name '{node.host}' was not resolved in time"))
             case CloseLink():
                 self._wanted = None
-                for descriptor in self._watched:
-                    self._unwatch(descriptor)
-                self._watched = []
+                self._watch_only([])
                 self._link.close()
             case Ended():
                 self._changed_now()
@@ -205,6 +224,16 @@ class Shell:
     def _note(self, outcome: Durable | Error) -> None:
         if isinstance(outcome, Error) and not self._errors:
             self._errors.append(outcome.again())
+
+    def _new_link(self) -> Link:
+        return Link(zmq.Context.instance(), self._session.timing, self._key)
+
+    def _watch_only(self, descriptors: list[int]) -> None:
+        for descriptor in self._watched:
+            self._unwatch(descriptor)
+        self._watched = descriptors
+        for descriptor in descriptors:
+            self._watch(descriptor)
 
     def _connect(self) -> None:
         if self._wanted is None:
@@ -219,7 +248,5 @@ class Shell:
             self._wanted = None
             self._step(Disconnected(str(error)))
         else:
-            self._watched = self._link.descriptors()
-            for descriptor in self._watched:
-                self._watch(descriptor)
+            self._watch_only(self._link.descriptors())
             self._step(Opening("no connection in time"))

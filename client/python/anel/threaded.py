@@ -1,0 +1,241 @@
+"""The thread of `anel.Client`, which speaks to the ring, and how other threads give it messages and wait for it."""
+
+from __future__ import annotations
+
+import queue
+import selectors
+import socket
+import threading
+from concurrent.futures import Future
+from time import monotonic
+from typing import Callable, Iterable, Union
+
+from . import loan, wire
+from .events import Leave
+from .key import Key, KeyFile
+from .options import Options, check_process
+from .outbox import Settled
+from .outcome import Durable, Error, Outcome, Refused
+from .shell import Shell
+
+Token = Union["Future[Durable]", "queue.SimpleQueue[Outcome]", None]  # of a `push`, a `send` and a `post`
+
+
+class Threaded(Shell):
+    # Standard modules are used by their full names, because gevent replaces what is in them.
+
+    def __init__(
+        self, nodes: str | Iterable[str], client_id: str | None, key: KeyFile | Key | None, options: Options
+    ) -> None:
+        super().__init__(nodes, client_id, key, options)
+        self._waiters: set[queue.SimpleQueue[None]] = set()
+        self._idle = False  # the thread waits and no message is under way, so a new one would go out at once
+        self._loan: loan.Loan | None = None
+        self._acked_sends: list[tuple[queue.SimpleQueue[Outcome], Durable]] = []  # their callers are not told yet
+        self._leaving = False
+        self._stopping = False
+        self._finished = False
+        self._waker, self._woken_by = socket.socketpair()
+        self._waker.setblocking(False)
+        self._maker = threading.get_native_id()
+        self._thread = threading.Thread(target=self._run, name=f"anel-{self.client_id}", daemon=True)
+        self._thread.start()
+
+    @property
+    def unsettled(self) -> int:
+        """How many messages have no outcome yet."""
+        lent = self._loan
+        return int(lent is not None and lent.sent is not None) + super().unsettled
+
+    # --- for the threads of the user ------------------------------------------------------------------
+    def _accept(self, message: bytes, token: Token, timeout: float | None) -> None:
+        check_process(self._process)
+        session, size = self._session, len(message)
+        if not self._has_room(size):
+            if self._is_own_thread() or not self._wait_for(lambda: self._has_room(size) or self._ended, timeout):
+                raise Refused("would_block", "the window is full")
+        session.check(size - wire.MESSAGE_OVERHEAD)
+        # This one step accepts the message, so an exception of a signal handler leaves nothing half done.
+        self._fresh.append((message, token))
+        fresh = len(self._fresh)
+        if self._idle or fresh >= session.options.batch_messages or fresh * size >= session.options.batch_bytes:
+            self._wake()
+        if session.has_ended:
+            self._refuse_fresh()
+
+    def _outcome_of(self, message: bytes, timeout: float | None) -> Outcome:
+        """@raise Refused: the message was not accepted.   @raise TimeoutError: it was, and has no outcome yet."""
+        check_process(self._process)
+        begin = monotonic()
+        told: queue.SimpleQueue[Outcome] = queue.SimpleQueue()
+        lent = None if self._fresh else self._loan  # in this order, so that no earlier message is overtaken
+        if lent is None or timeout is not None and timeout < loan.PATIENCE or not lent.send((message, told)):
+            self._accept(message, told, timeout)
+        try:
+            return told.get(timeout=None if timeout is None else max(0.0, begin + timeout - monotonic()))
+        except queue.Empty:
+            raise TimeoutError(f"no ack after {timeout} s; {self._why_no_ack()}") from None
+
+    def _has_room(self, size: int) -> bool:
+        """Whether a message of `size` bytes fits. Sums the queue only if that many of this size would not fit."""
+        options, outbox, fresh = self._session.options, self._session.outbox, len(self._fresh)
+        if fresh + outbox.messages >= options.window_messages:
+            return False
+        room = options.window_bytes - outbox.bytes
+        return fresh * size < room or sum([len(message) for message, _ in self._fresh.copy()]) < room
+
+    def _is_own_thread(self) -> bool:
+        return threading.current_thread() is self._thread
+
+    def _refuse_own_thread(self) -> None:
+        if self._is_own_thread():
+            raise RuntimeError("a callback of a future cannot wait for the client: it runs on the client's own thread")
+
+    def _wait_for(self, condition: Callable[[], bool], timeout: float | None) -> bool:
+        """@return whether the condition became true within `timeout` seconds."""
+        until = None if timeout is None else monotonic() + timeout
+        news: queue.SimpleQueue[None] = queue.SimpleQueue()
+        self._waiters.add(news)
+        try:
+            self._wake()
+            while not condition():
+                news.get(timeout=None if until is None else max(0.0, until - monotonic()))
+            return True
+        except queue.Empty:
+            return condition()
+        finally:
+            self._waiters.discard(news)
+
+    def _wake(self) -> None:
+        try:
+            self._waker.send(b"\0")
+        except OSError:
+            return  # the thread has not read the last wake yet, or it has ended
+
+    # --- the client's own thread ----------------------------------------------------------------------
+    def _run(self) -> None:
+        try:
+            self._selector = selectors.DefaultSelector()  # under gevent it belongs to the thread that creates it
+            self._watch(self._woken_by.fileno())
+            # Under gevent this is a greenlet, which survives a fork. There it must leave the parent's sockets alone.
+            while not (self._stopping or self._ended or self._is_inherited()):
+                self._take_fresh()
+                self._pump()
+                if self._leaving:
+                    self._step(Leave())
+                self._idle = self._session.is_idle()
+                self._lend()
+                self._tell_sends()
+                self._wait()
+                self._idle = False
+                self._recall()
+        finally:
+            if not self._is_inherited():
+                self._finish()
+
+    def _finish(self) -> None:
+        self._recall()
+        self._abandon()
+        self._tell_sends()
+        self._refuse_fresh()
+        self._finished = True
+        self._changed_now()
+        self._selector.close()
+        self._woken_by.close()
+        self._waker.close()
+
+    def _lend(self) -> None:
+        """A caller that was alone with its `send` is likely to come again, so it may use the link itself."""
+        is_greenlet = self._thread.native_id == self._maker  # then a caller that waits on the socket stops all others
+        if len(self._acked_sends) != 1 or self._fresh or self._waiters or is_greenlet:
+            return
+        terms = self._session.terms()
+        if terms is not None and not self._link.is_ready():
+            self._watch_only(self._watched[1:])  # a connection that drops still wakes this thread, and an ack does not
+            self._loan = loan.Loan(self._link, terms, self._wake)
+
+    def _recall(self) -> None:
+        if self._loan is None:
+            return
+        self._watch_only([])
+        returned, answer = self._loan.recall(self._session.timing.heartbeat_timeout)
+        if self._loan.is_written_off:
+            self._link = self._new_link()
+        self._watch_only(self._link.descriptors())
+        self._pending += returned.sent is not None
+        self._loan = None
+        self._step(returned)
+        self._step(answer)
+        self._changed_now()
+
+    def _tell_sends(self) -> None:
+        """This comes after `_lend`, or a caller's next message would always be here before the loan."""
+        while self._acked_sends:
+            told, durable = self._acked_sends.pop()
+            told.put(durable)
+
+    def _take_fresh(self) -> None:
+        fresh = self._fresh
+        count = len(fresh)
+        if count == 0:
+            return
+        self._pending += count
+        taken = list(fresh.copy())[:count]
+        tokens = [token for _, token in taken]
+        try:
+            self._session.push([message for message, _ in taken], tokens)
+        except Refused as error:  # another thread is closing the client
+            self._perform(Settled(tokens, [error] * count))
+        for _ in range(count):  # only now, so that `_has_room` never misses them
+            fresh.popleft()
+        self._changed_now()
+
+    def _refuse_fresh(self) -> None:
+        """Refuses what was pushed while the thread ended. Called on any thread; each message is popped once."""
+        try:
+            while self._fresh:
+                self._note(self._session.refusal)  # before a flush can find that no message is left
+                token = self._fresh.popleft()[1]
+                self._failed += 1
+                self._settle([token], [self._session.refusal])
+        except IndexError:
+            return
+
+    def _wait(self) -> None:
+        if self._ended or self._loan is None and self._link.is_ready() or self._idle and self._fresh:
+            return
+        due = self._session.next_wakeup()
+        ready = self._selector.select(None if due is None else max(0.0, due - monotonic()))
+        if not self._is_inherited() and any(key.fd == self._woken_by.fileno() for key, _ in ready):
+            self._woken_by.recv(4096)
+
+    def _settle(self, tokens: list[Token], outcomes: list[Outcome]) -> None:
+        if isinstance(outcomes[0], Error) and None in tokens:
+            self._post_failed(outcomes[0])
+        for token, outcome in zip(tokens, outcomes):
+            if token is None:
+                continue
+            if isinstance(token, Future):
+                if isinstance(outcome, Error):
+                    token.set_exception(outcome.again())
+                else:
+                    token.set_result(outcome)
+            elif isinstance(outcome, Error):
+                token.put(outcome)
+            else:
+                self._acked_sends.append((token, outcome))
+
+    @property
+    def _is_giving_up(self) -> bool:
+        return self._stopping and not self._finished
+
+    def _changed_now(self) -> None:
+        if self._waiters:
+            for news in self._waiters.copy():
+                news.put(None)
+
+    def _watch(self, descriptor: int) -> None:
+        self._selector.register(descriptor, selectors.EVENT_READ)
+
+    def _unwatch(self, descriptor: int) -> None:
+        self._selector.unregister(descriptor)
