@@ -9,6 +9,7 @@ foreach(name session session_trouble parts client)
   anel_test(python_${name})
 endforeach()
 anel_test(python_program FIGURES)
+anel_test(python_logging TIER full)
 
 # The readers of both libraries, and the programs of docs/READING.md.
 add_executable(driven_reader driven_reader.cpp)

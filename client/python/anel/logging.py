@@ -1,0 +1,205 @@
+"""A handler for Python's `logging` that makes each record one message of a ring."""
+
+from __future__ import annotations
+
+import logging
+import multiprocessing
+import multiprocessing.util
+import os
+from contextlib import suppress
+from typing import Any, Iterable, Literal, Mapping, get_args
+
+from .client import Client
+from .key import KeyFile, read_key
+from .options import Options, parse_nodes
+from .outcome import Durable, Error, Outcome, Refused
+from .shell import packed
+from .threaded import Token
+
+WhenAway = Literal["drop", "block", "raise"]
+_LAST = -1000  # the priority of our hook at exit, so that the other hooks of multiprocessing can still log
+_at_exit: Any = multiprocessing.util  # Finalize also runs in a child that ends by os._exit, where atexit does not
+
+
+def _say(text: str) -> None:
+    """Writes to standard error. Not through `logging` or `sys.stderr`: either may lead back to the handler."""
+    with suppress(OSError):
+        os.write(2, f"anel.logging, process {os.getpid()}: {text}\n".encode(errors="backslashreplace"))
+
+
+def _records(count: int) -> str:
+    return "1 record" if count == 1 else f"{count} records"
+
+
+class _Courier(Client):
+    """The client of a handler in one process. It counts the records that it could not deliver, and says so."""
+
+    def __init__(self, nodes: list[str], key: Any, options: Options) -> None:
+        self.is_away = False  # a wait has timed out, and no ack has come since
+        self.is_dismissed = False
+        self._dropped = 0  # records that were not accepted
+        self._why = ""  # the last record was lost
+        self._codes_said: set[str] = set()
+        super().__init__(nodes, key=key, options=options)
+        self._end_warning.detach()  # it would come before `dismiss` has had its turn
+
+    @property
+    def can_serve(self) -> bool:
+        # On its own thread, where a destructor may log, nobody can wait for the lock that a new client needs.
+        return not self._is_inherited() and (not (self.is_dismissed or self._ended) or self._is_own_thread())
+
+    def deliver(self, message: bytes, timeout: float | None, *, wait: bool) -> Exception | None:
+        """@return why the record was not accepted or, with `wait`, is not known to be durable."""
+        try:
+            if wait and not self._is_own_thread():
+                outcome = self._outcome_of(message, timeout)
+                return outcome.again() if isinstance(outcome, Error) else None
+            self._accept(message, None, timeout)
+            return None
+        except TimeoutError as error:
+            self._note_away()
+            return error
+        except Refused as error:
+            if error.code == "would_block":
+                self._note_away()
+            self._dropped += 1
+            self._note_loss(error)
+            return error
+
+    def wait_for_acks(self, timeout: float) -> None:
+        if not (self._is_inherited() or self._is_own_thread() or self.is_away):
+            self._wait_for(lambda: self.unsettled == 0, timeout)
+
+    def dismiss(self, timeout: float) -> None:
+        if self._is_inherited() or self._is_own_thread():
+            return
+        self.is_dismissed = True
+        with suppress(Error):  # the count below includes it
+            self.close(timeout)
+        lost, self._dropped, self._failed = self._dropped + self._failed, 0, 0
+        if lost:
+            _say(f"could not deliver {_records(lost)}; the last reason was {self._why}")
+
+    def _note_away(self) -> None:
+        if not self.is_away:
+            self.is_away = True
+            _say(f"the ring is away, and records wait in memory: {self._why_no_ack()}")
+
+    def _note_loss(self, error: Error) -> None:
+        self._why = str(error)
+        if error.code not in self._codes_said and not self._is_giving_up:
+            self._codes_said.add(error.code)
+            _say(f"records are being lost: {error}")
+
+    def _settle(self, tokens: list[Token], outcomes: list[Outcome]) -> None:
+        if not isinstance(outcomes[0], Durable):
+            self._note_loss(outcomes[0])
+        elif self.is_away:
+            self.is_away = False
+            self._codes_said.clear()
+            _say(f"the ring is back; {_records(self._dropped + self._failed)} lost so far")
+        super()._settle(tokens, outcomes)
+
+    def _post_failed(self, error: Error) -> None:
+        """`_note_loss` has said it."""
+
+    def _warn(self, text: str) -> None:
+        _say(text)
+
+
+class Handler(logging.Handler):
+    """Sends each formatted record as one message. Each process gets its own client, at its first record.
+
+        logging.getLogger().addHandler(anel.logging.Handler("127.0.0.1:5000..5004"))
+
+    A record is written at most once, and those of a thread are in order. The handler tells its own troubles on standard
+    error. At exit it delivers what is left, or says there how many records it could not.
+    """
+
+    def __init__(
+        self,
+        nodes: str | Iterable[str],
+        level: int | str = logging.NOTSET,
+        *,
+        wait: bool = True,
+        when_away: WhenAway = "drop",
+        timeout: float = 3.0,
+        key: KeyFile | None = None,
+        options: Options | Mapping[str, Any] = Options(),
+    ) -> None:
+        """`nodes`, `key` and `options` are those of `anel.Client`; the options may be a dictionary.
+
+        wait: whether `emit` waits for the ack. Without it, `emit` waits only while the window is full.
+        when_away: what `emit` does if that takes longer than `timeout` seconds. "drop": it returns, and until the next
+            ack it does not wait again; records stay in the window, and those that do not fit are dropped. "block": it
+            goes on waiting. "raise": it raises TimeoutError or `anel.Error`, as it does for any record that fails.
+        timeout: also how long `flush` waits, and `close`.
+        @raise ValueError: an argument cannot be used.
+        """
+        if when_away not in get_args(WhenAway):
+            raise ValueError(f"when_away is {when_away!r}; it must be 'drop', 'block' or 'raise'")
+        if not isinstance(wait, bool):
+            raise ValueError(f"wait is {wait!r}; it must be True or False")
+        if not isinstance(timeout, (int, float)) or not 0 < timeout <= 86_400:
+            raise ValueError(f"timeout is {timeout!r}; it must be a number of seconds above 0, and a day at most")
+        self._nodes = [str(node) for node in parse_nodes(nodes)]
+        self._key = None if key is None else read_key(key)  # now, because a worker may run as another user
+        self._options = options if isinstance(options, Options) else Options(**options)
+        self._wait, self._when_away, self._timeout = wait, when_away, timeout
+        self._courier: _Courier | None = None
+        super().__init__(level)
+
+    def handle(self, record: logging.LogRecord) -> Any:
+        """Takes no lock, unlike other handlers, so that threads which wait for their acks share a batch."""
+        passed: Any = self.filter(record)
+        if passed:
+            self.emit(passed if isinstance(passed, logging.LogRecord) else record)  # since 3.12 a filter may replace it
+        return passed
+
+    def emit(self, record: logging.LogRecord) -> None:
+        try:
+            message = packed(self.format(record).encode(errors="backslashreplace"), None)
+            courier = self._present_courier()
+        except RecursionError:
+            raise
+        except Exception:
+            self.handleError(record)
+            return
+        timeout = {"block": None, "raise": self._timeout, "drop": 0 if courier.is_away else self._timeout}
+        # In these two cases no hook at exit will come: it has run, or the process will be terminated, as a Pool does.
+        wait = self._wait or _at_exit.is_exiting() or multiprocessing.current_process().daemon
+        error = courier.deliver(message, timeout[self._when_away], wait=wait)
+        if error is not None and self._when_away == "raise":
+            raise error
+
+    def flush(self) -> None:
+        """Waits until all records have their outcome, for `timeout` seconds at most, and not if the ring is away."""
+        if self._courier is not None:
+            self._courier.wait_for_acks(self._timeout)
+
+    def close(self) -> None:
+        """Delivers what is left, or says how much it could not.
+
+        A later record starts a new client, because `dictConfig` closes all handlers, even those that stay in use.
+        """
+        if self._courier is not None:
+            self._courier.dismiss(self._timeout)
+        super().close()
+
+    def _present_courier(self) -> _Courier:
+        courier = self._courier
+        if courier is not None and courier.can_serve:
+            return courier
+        self.acquire()
+        try:
+            if self._courier is None or not self._courier.can_serve:
+                self._courier = _Courier(self._nodes, self._key, self._options)
+                self._dismiss_at_exit(self._courier)
+                # A child of a fork server forgets its hooks after it has imported the program, which may have logged.
+                _at_exit.register_after_fork(self._courier, self._dismiss_at_exit)
+            return self._courier
+        finally:
+            self.release()
+
+    def _dismiss_at_exit(self, courier: _Courier) -> None:
+        _at_exit.Finalize(None, courier.dismiss, (self._timeout,), exitpriority=_LAST)
