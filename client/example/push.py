@@ -10,5 +10,5 @@ import anel
 nodes, client_id = sys.argv[1:]
 with anel.Client(nodes, client_id) as client:
     for line in sys.stdin.buffer:
-        client.push(line.rstrip(b"\n"))
+        client.post(line.rstrip(b"\n"))
     client.flush()  # waits until all are durable, however long that takes

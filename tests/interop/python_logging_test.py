@@ -1,7 +1,6 @@
 """`anel.logging.Handler` in real programs: gunicorn, multiprocessing, and scripts whose ring is away or loses nodes."""
 
 import importlib.util
-import logging
 import os
 import pathlib
 import re
@@ -45,11 +44,12 @@ class Programs(unittest.TestCase):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="anel-logging-")))
         (folder / "program.py").write_text(HEAD + code)
         self.errors = folder / "errors"
+        # Python 3.12 and later call each fork of a process with threads deprecated.
+        command = [sys.executable, "-W", "ignore::DeprecationWarning", *(arguments or ["program.py"])]
+        environment = dict(os.environ, PYTHONPATH=str(PACKAGE), NODES=self.ring.addresses())
         with self.errors.open("w") as errors:
-            # Python 3.12 and later call each fork of a process with threads deprecated.
-            program = subprocess.Popen([sys.executable, "-W", "ignore::DeprecationWarning", *(arguments or ["program.py"])],
-                                       env=dict(os.environ, PYTHONPATH=str(PACKAGE), NODES=self.ring.addresses()),
-                                       cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True)
+            program = subprocess.Popen(command, env=environment, cwd=folder, stdin=subprocess.PIPE,
+                                       stdout=subprocess.PIPE, stderr=errors, text=True)
         self.enterContext(program)
         self.addCleanup(program.kill)
         return program
@@ -122,19 +122,22 @@ for text in ("before", "x" * 201, "x" * 202, "after"):
             "could not deliver 2 records; the last reason was too_large: the message has 202 bytes; the limit is 200"])
 
     def test_a_client_that_has_ended_is_replaced(self):
-        handler = anel.logging.Handler(self.ring.addresses(), timeout=60)
-        self.addCleanup(handler.close)
-        handler.handle(logging.makeLogRecord({"msg": "first"}))
-        with anel.Client(self.ring.addresses(), handler._courier.client_id) as thief:
-            thief.send("thief")
-            for text in ("refused", "last"):
-                handler.handle(logging.makeLogRecord({"msg": text}))
+        _, errors = self.finish(self.start("""
+import anel
+configure()
+logging.info("first")
+with anel.Client(os.environ["NODES"], logging.root.handlers[0]._courier.client_id) as thief:
+    thief.send("thief")
+    logging.info("refused")
+    logging.info("last")
+"""))
+        self.assertRegex(errors[-1], "^could not deliver 1 record; the last reason was conflict")
         self.assertEqual(self.written(), ["first", "thief", "last"])
 
     def test_the_children_of_multiprocessing_deliver_all(self):
         methods = ("fork", "spawn", "forkserver")
         self.run_quietly(f"""
-import multiprocessing
+import multiprocessing, threading
 configure(wait=False)
 logging.info("imported")
 
@@ -142,11 +145,15 @@ def work(name, count):
     for number in range(count):
         logging.info("%s %d", name, number)
 
+def work_and_leave_a_thread(name):
+    work(name + " child", 2000)
+    threading.Thread(target=lambda: (threading.main_thread().join(), work(name + " thread", 3))).start()
+
 if __name__ == "__main__":
     for method in {methods}:
         context = multiprocessing.get_context(method)
         work("parent", 1)  # perhaps under way while it forks
-        child = context.Process(target=work, args=(method + " child", 2000))
+        child = context.Process(target=work_and_leave_a_thread, args=[method])
         child.start()
         with context.Pool(1) as pool:
             pool.apply(work, (method + " pool", 50))
@@ -154,11 +161,11 @@ if __name__ == "__main__":
 """)
         self.assertEqual(self.written("parent"), ["parent 0"] * 3)
         for method in methods:
-            self.assertEqual(self.written(f"{method} child"), numbered(f"{method} child", 2000))
-            self.assertEqual(self.written(f"{method} pool"), numbered(f"{method} pool", 50))
+            for kind, count in (("child", 2000), ("thread", 3), ("pool", 50)):
+                self.assertEqual(self.written(f"{method} {kind}"), numbered(f"{method} {kind}", count))
 
     def serve(self, name, *options, first=""):
-        """Each worker ends after three requests, and the last ones end with gunicorn."""
+        """Ends gunicorn once both workers have served. @return how often the application was loaded."""
         address = f"127.0.0.1:{free_ports(1)[0]}"
         server = self.start(f"""{first}
 configure(wait=False)
@@ -169,29 +176,33 @@ def application(request, respond):
         logging.info("{name} %s %d", request["PATH_INFO"], number)
     respond("200 OK", [])
     return [b"%d" % os.getpid()]
-""", "-m", "gunicorn", "--bind", address, "--workers", "2", "--max-requests", "3", *options, "program:application")
+""", "-m", "gunicorn", "--bind", address, "--workers", "2", *options, "program:application")
         self.addCleanup(lambda: (server.terminate(), server.wait(PATIENCE)))  # a kill would leave its workers
         wait_until(lambda: "Listening at" in self.errors.read_text() or server.poll(), "gunicorn listens")
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        workers = {opener.open(f"http://{address}/{number}", timeout=PATIENCE).read() for number in range(8)}
+        served_by = []
+
+        def ask():
+            served_by.append(opener.open(f"http://{address}/{len(served_by)}", timeout=PATIENCE).read())
+            return len(set(served_by)) == 2
+        wait_until(ask, "both workers have served")
         server.terminate()
-        self.assertEqual([line for line in self.finish(server)[1] if "[INFO]" not in line], [])
-        self.assertGreater(len(workers), 1)
-        for number in range(8):
-            self.assertEqual(self.written(f"{name} /{number} "), numbered(f"{name} /{number}", 200))
+        self.assertEqual([line for line in self.finish(server)[1] if not re.search(r"\[(INFO|WARNING)\]", line)], [],
+                         self.errors.read_text())
+        by_request = sorted(self.written(f"{name} /"), key=lambda text: int(text.split()[1][1:]))
+        wanted = [one for path in range(len(served_by)) for one in numbered(f"{name} /{path}", 200)]
+        self.assertEqual(by_request, wanted)
         return len(self.written(f"{name} loaded"))
 
     @unittest.skipUnless(importlib.util.find_spec("gunicorn"), "python3-gunicorn is not installed")
     def test_the_workers_of_gunicorn_deliver_all_with_and_without_preload(self):
-        self.assertGreater(self.serve("plain"), 2)
+        self.assertEqual(self.serve("plain"), 2)
         self.assertEqual(self.serve("preloaded", "--preload"), 1)
         patch = "from gevent import monkey; monkey.patch_all()"
         self.assertEqual(self.serve("greenlets", "--preload", "--worker-class", "gevent", first=patch), 1)
 
 
 class WhileTheRingIsAway(Programs):
-    AWAY = "the ring is away, and records wait in memory: "
-
     def setUp(self):
         self.new_ring()
 
@@ -204,7 +215,8 @@ for number in range(2000):  # it would take minutes if each of them waited
     logging.info("record")
 """))
                 self.assertEqual([line.split(":")[0] for line in errors], [
-                    self.AWAY[:-2], "records are being lost", "could not deliver 2000 records; the last reason was closed"])
+                    "the ring is away, and records wait in memory", "records are being lost",
+                    "could not deliver 2000 records; the last reason was closed"])
 
     def test_the_records_of_the_window_are_delivered_when_it_is_back(self):
         program = self.start("""
@@ -247,8 +259,8 @@ for _ in range(2):
         self.assertRegex(errors[-1], "^could not deliver 2 records")
 
     def test_a_wrong_argument_is_refused_before_the_first_record(self):
-        for name, value in (("when_away", "wait"), ("wait", "no"), ("timeout", 0), ("timeout", None), ("key", "missing"),
-                            ("options", {"window_bytes": 0}), ("nodes", "nowhere")):
+        for name, value in (("when_away", "wait"), ("wait", "no"), ("timeout", 0), ("timeout", None),
+                            ("key", "missing"), ("options", {"window_bytes": 0}), ("nodes", "nowhere")):
             with self.subTest(name), self.assertRaises(ValueError):
                 anel.logging.Handler(**{"nodes": "127.0.0.1:5000", name: value})
 

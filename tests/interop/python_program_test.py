@@ -185,7 +185,9 @@ def refused(call):
         sys.exit("no error")
 
 def calls():
-    for call in (lambda: client.push("child"), lambda: client.send("child"), client.flush, client.close):
+    for call in (client.push, client.post, client.send):
+        refused(lambda: call("child"))
+    for call in (client.flush, client.close):
         refused(call)
 
 def own_client():

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import threading
 from concurrent.futures import Future
 from operator import attrgetter
@@ -14,6 +15,10 @@ from .options import Options, check_process
 from .outcome import Durable, Error
 from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Text, packed
 from .threaded import Threaded
+
+# To ask the kernel would be a fifth of the cost of a `post`. A fork that Python is not told of is seen by `flush`.
+_this_process: set[int] = set()
+os.register_at_fork(after_in_child=_this_process.clear)
 
 
 class _Condition(threading.Condition):
@@ -55,6 +60,7 @@ class Client(Threaded):
         @raise ValueError: an argument cannot be used.
         """
         super().__init__(nodes, client_id, key, options)
+        _this_process.add(self._process)
 
     def push(self, text: Text, time: int | None = None, *, timeout: float | None = None) -> Future[Durable]:
         """Adds a message. Waits while the window is full, for `timeout` seconds at most.
@@ -64,6 +70,7 @@ class Client(Threaded):
             push never waits. An accepted message cannot be cancelled.
         @raise Refused: `too_large`, `would_block` (the window is still full), or why the session ended.
         """
+        check_process(self._process)
         future: Future[Durable] = Future()
         future.set_running_or_notify_cancel()
         future._condition.__class__ = _Condition  # type: ignore[attr-defined]
@@ -76,6 +83,8 @@ class Client(Threaded):
         If the message fails, the next `flush` or `close` raises, `failed` counts it, and the logger `anel` warns.
         @raise Refused: `too_large`, `would_block` (the window is still full), or why the session ended.
         """
+        if self._process not in _this_process:
+            check_process(self._process)
         self._accept(packed(text, time), None, timeout)
 
     def send(self, text: Text, time: int | None = None, *, timeout: float | None = None) -> Durable:

@@ -94,7 +94,7 @@ class Link:
         if self._socket is None or not zmq_poll([(self._socket, _READABLE)], round(seconds * 1000)):
             return None
         try:
-            return wire.decode(self._socket.recv_multipart(zmq.NOBLOCK)[0])
+            return wire.decode(self._socket.recv(zmq.NOBLOCK))
         except zmq.Again:
             return None
         except wire.Unreadable as error:

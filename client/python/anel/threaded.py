@@ -6,6 +6,7 @@ import queue
 import selectors
 import socket
 import threading
+import time
 from concurrent.futures import Future
 from time import monotonic
 from typing import Callable, Iterable, Union
@@ -40,6 +41,7 @@ class Threaded(Shell):
         self._maker = threading.get_native_id()
         self._thread = threading.Thread(target=self._run, name=f"anel-{self.client_id}", daemon=True)
         self._thread.start()
+        time.sleep(0)  # gevent finishes the start now; after a fork it would print an error about it
 
     @property
     def unsettled(self) -> int:
@@ -49,7 +51,6 @@ class Threaded(Shell):
 
     # --- for the threads of the user ------------------------------------------------------------------
     def _accept(self, message: bytes, token: Token, timeout: float | None) -> None:
-        check_process(self._process)
         session, size = self._session, len(message)
         if not self._has_room(size):
             if self._is_own_thread() or not self._wait_for(lambda: self._has_room(size) or self._ended, timeout):
@@ -117,7 +118,6 @@ class Threaded(Shell):
         try:
             self._selector = selectors.DefaultSelector()  # under gevent it belongs to the thread that creates it
             self._watch(self._woken_by.fileno())
-            # Under gevent this is a greenlet, which survives a fork. There it must leave the parent's sockets alone.
             while not (self._stopping or self._ended or self._is_inherited()):
                 self._take_fresh()
                 self._pump()
@@ -130,8 +130,11 @@ class Threaded(Shell):
                 self._idle = False
                 self._recall()
         finally:
-            if not self._is_inherited():
-                self._finish()
+            # Under gevent this is a greenlet, which survives a fork. There it must leave the parent's sockets alone,
+            # and it cannot end, because the module `threading` has forgotten it.
+            if self._is_inherited():
+                threading.Event().wait()
+            self._finish()
 
     def _finish(self) -> None:
         self._recall()
