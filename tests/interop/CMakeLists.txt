@@ -5,7 +5,7 @@ endforeach()
 
 # The Python package of client/python: its session without sockets, then under rings that are killed and paused, then in
 # programs that are interrupted, fork, or end without a word.
-foreach(name session session_trouble parts client)
+foreach(name session session_following session_trouble parts client)
   anel_test(python_${name})
 endforeach()
 anel_test(python_program FIGURES)

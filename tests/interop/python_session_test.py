@@ -180,7 +180,7 @@ class WithALentLink(unittest.TestCase):
         world.begin(last=41, max_message_bytes=10).push("a")
         self.assertIsNone(world.session.terms())
         world.ack(42)
-        self.assertEqual(world.session.terms(), ("tea", 7, 42, 10 + wire.MESSAGE_OVERHEAD))
+        self.assertEqual(world.session.terms()[:4], ("tea", 7, 42, 10 + wire.MESSAGE_OVERHEAD))
 
     def test_the_session_goes_on_after_what_the_callers_sent(self):
         world = self.returned()

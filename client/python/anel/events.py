@@ -6,6 +6,7 @@ from enum import Enum
 from typing import Any, NamedTuple, Union
 
 from . import wire
+from .following import Following
 from .options import Address
 from .outbox import Settled
 from .outcome import Lost
@@ -51,6 +52,8 @@ class Terms(NamedTuple):
     instance: int
     acked: int
     packed_bytes_max: int
+    node: Address
+    following: Following  # it is lent, too
 
 
 class Returned(NamedTuple):

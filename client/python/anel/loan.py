@@ -9,6 +9,7 @@ from __future__ import annotations
 import queue
 import threading
 from contextlib import suppress
+from time import monotonic
 from typing import Callable
 
 from . import wire
@@ -78,11 +79,15 @@ class Loan:
     def _exchange(self, sent: Sent) -> None:
         terms, (message, told) = self._terms, sent
         acked = terms.acked if self._ack is None else self._ack.last
+        terms.following.works(monotonic())
         self._link.send(wire.push(terms.client_id, terms.instance, acked + 1, [message]))
         answer = self._link.next_answer(PATIENCE)
         if isinstance(answer, wire.Ack) and answer.last == acked + 1 and answer.client_id == terms.client_id:
+            now = monotonic()
+            terms.following.acked(answer.holder, terms.node, now)
+            terms.following.pauses(now)
             with self._lock:
-                is_done = not self._is_recalled
+                is_done = not self._is_recalled and terms.following.target is None  # a move is the session's work
                 if is_done:
                     self._ack, self.sent = answer, None
             if is_done:

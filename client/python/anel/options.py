@@ -57,6 +57,7 @@ class Options:
     window_messages: int = 64 * 1024  # messages without an outcome, sent or not
     window_bytes: int = Limits().window_bytes
     answer_timeout: float = 2.0
+    stay: bool = False  # it does not go to the node that holds the token under lasting load
 
     def __post_init__(self) -> None:
         for field in fields(self):
@@ -65,6 +66,9 @@ class Options:
             if field.name == "answer_timeout":
                 if not value > 0:
                     raise ValueError(f"answer_timeout is {value} s; it must be above 0")
+            elif field.name == "stay":
+                if not isinstance(value, bool):
+                    raise ValueError(f"stay is {value!r}; it must be True or False")
             elif not isinstance(value, int) or value < least:
                 raise ValueError(f"{field.name} is {value!r}; it must be an integer of {least} or more")
         if self.batch_messages > BATCH_MESSAGES_MAX:

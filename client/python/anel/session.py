@@ -11,6 +11,7 @@ from typing import Any, Callable, Iterator, Sequence
 from . import wire
 from .events import Abandon, Action, CloseLink, Connected, Disconnected, Ended, Event, Leave, Opening, OpenLink
 from .events import Relink, Returned, Send, State, Terms, Tick
+from .following import Following
 from .options import Address, Options, Timing, parse_address
 from .outbox import Batch, Outbox
 from .outcome import Closed, Error, Lost, Refused, Unknown, durables
@@ -29,10 +30,10 @@ ADVICE = {  # what people can do about refusals that are not final
 }
 
 
-def _readable(nodes: Sequence[str]) -> Iterator[Address]:
+def _readable(nodes: Sequence[str]) -> Iterator[tuple[str, Address]]:
     for node in nodes:
         with suppress(ValueError):
-            yield parse_address(node)
+            yield node, parse_address(node)
 
 
 class Session:
@@ -59,6 +60,7 @@ class Session:
         self._named = list(nodes)
         self._nodes = list(nodes)  # named and learned nodes, in the order in which they are tried
         self._place = options.first_node % len(nodes)  # in that list
+        self._following = Following(self._named)
         self._ledger = 0  # the ledger of the last node of this ring; 0 until a node has reported it
         self._known = wire.Place()  # after the last message that was acked
         self._living: Sequence[str] = ()  # the nodes that the last node of this ring has reported
@@ -130,10 +132,12 @@ class Session:
 
     def terms(self) -> Terms | None:
         """None: the session has work, or must see the next ack itself."""
-        if not self.is_idle() or self.outbox.messages or self._leave_requested or self.link_timing != self.timing:
+        if not self.is_idle() or self.outbox.messages or self._leave_requested:
+            return None
+        if self.link_timing != self.timing or self._following.target is not None:
             return None
         packed_bytes_max = min(self._message_bytes + wire.MESSAGE_OVERHEAD, self._batch_bytes - wire.PUSH_OVERHEAD)
-        return Terms(self.client_id, self.instance, self.outbox.acked, packed_bytes_max)
+        return Terms(self.client_id, self.instance, self.outbox.acked, packed_bytes_max, self.node, self._following)
 
     def next_wakeup(self) -> float | None:
         """When a Tick is due at the latest; None: only another event can change anything."""
@@ -215,6 +219,7 @@ class Session:
         self.state = State.CONNECTING
         self._hellos_in_row = 0
         self._timed = 0
+        self._following.start_over()
         doublings = min(max(self._stalls - 1, 0), PATIENCE_DOUBLINGS_MAX)
         self.link_timing = Timing(self.timing.answer_timeout * 2**doublings)
         self._actions.append(OpenLink(self.node))
@@ -256,11 +261,15 @@ class Session:
         self.reason, self.reason_code = "", "closed"
 
     def _fail_over(self, why: str, now: float, code: str = "closed") -> None:
-        """Moves to the next node: at once until every node has been tried, and after a growing pause from then on."""
+        """Moves to the next node: at once until every node has been tried, and after a growing pause from then on.
+
+        A client that could not follow the holder returns to the node that it came from.
+        """
         self._note_trouble(why, code)
         self._actions.append(CloseLink(why))
         self.outbox.leave_link()
-        self._place = (self._place + 1) % len(self._nodes)
+        back = self._following.way_back(self.node)
+        self._place = self._nodes.index(back) if back in self._nodes else (self._place + 1) % len(self._nodes)
         self._failures_in_row += 1
         self.state = State.WAITING
         self._pause_until = now
@@ -269,6 +278,19 @@ class Session:
             self._pause_until += self.timing.retry_pause * 2 ** min(laps - 1, PAUSE_DOUBLINGS_MAX)
         else:
             self._open_link(now)
+
+    def _follow_holder(self, now: float) -> bool:
+        """Goes to the holder if that is due, a message waits, and none is in flight. @return whether it did."""
+        if self.outbox.messages == 0:
+            return False
+        self._following.works(now)
+        target = self._following.target
+        if target is None or self.outbox.numbered > 0 or target not in self._nodes:
+            return False
+        self._following.leaves(self.node, now)
+        self._place = self._nodes.index(target)
+        self._relink("the client follows the holder", now)
+        return True
 
     def _greet(self, now: float) -> None:
         self.state = State.GREETING
@@ -290,6 +312,9 @@ class Session:
 
     def _window_open(self) -> bool:
         outbox = self.outbox
+        # New messages wait for a move to the holder, because one that is sent again may not learn its ledger sequence.
+        if self._following.target is not None and 0 < outbox.numbered <= outbox.next:
+            return False
         size = outbox.in_flight_bytes + outbox.batches[outbox.next].frame_bytes
         return outbox.in_flight_bytes == 0 or size <= self.limits.window_bytes
 
@@ -306,7 +331,7 @@ class Session:
 
     def _send_pending(self, now: float) -> None:
         outbox = self.outbox
-        if self.state is not State.PUSHING:
+        if self.state is not State.PUSHING or self._follow_holder(now):
             return
         # Resending is not progress, so the progress time-out restarts here only if no message was sent before.
         if outbox.numbered == 0:
@@ -374,7 +399,9 @@ class Session:
         """
         present = self.node
         self._nodes = list(self._named)
-        learned = [node for node in _readable(living) if node not in self._named]
+        addresses = dict(_readable(living))
+        self._following.nodes_are({} if self.options.stay else addresses)
+        learned = [node for node in addresses.values() if node not in self._named]
         for count, node in enumerate(learned):
             self._nodes += [self._named[(count - 1) % len(self._named)], node] if count else [node]
         if self._place >= len(self._nodes) or self._nodes[self._place] != present:
@@ -419,6 +446,7 @@ class Session:
         self._lacking.clear()
 
     def _on_welcome(self, welcome: wire.Welcome, now: float) -> None:
+        self._following.arrived()
         self._set_limits(welcome.limits)
         outbox = self.outbox
         if self._birth_to_name() not in (0, welcome.birth):
@@ -467,6 +495,9 @@ class Session:
         self._final_refusals = 0
         self._stalls = 0
         self._no_trouble()
+        self._following.acked(ack.holder, self.node, now)
+        if self.outbox.messages == 0:
+            self._following.pauses(now)
         if self._proves_fast(now):  # only a new socket can have another time for heartbeats
             self._relink("the link is not slow", now)
             return
@@ -479,10 +510,11 @@ class Session:
             self.outbox.skip_numbers(returned.ack.last)
         if returned.sent is not None:
             self.outbox.add_sent(*returned.sent)
+            self._following.works(now)
             self._expect_answer(now)
             self._expect_progress(now)
         if returned.ack is not None:
-            self._on_ack(returned.ack, now)
+            self._on_ack(returned.ack._replace(holder=""), now)  # its caller has counted the hint
 
     def _on_busy(self, busy: wire.Busy, now: float) -> None:
         if self.state in (State.GREETING, State.LEAVING):

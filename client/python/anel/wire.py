@@ -60,6 +60,7 @@ class Ack(NamedTuple):
     round: int
     runs: Sequence[int] = ()  # first sequence, count, first sequence, count, ... of the last messages up to `last`
     hash: str = ""  # of the round
+    holder: str = ""  # the node where a busy client is served faster; empty: the ack names none
 
     def sequences_after(self, acked: int) -> Iterator[int | None]:
         """The ledger sequence of each message after `acked`, up to `last`; None where this ack does not tell it."""
@@ -146,10 +147,10 @@ def decode(frame: bytes) -> Reply:
 
 def _reply(kind: str, fields: list[Any]) -> Reply:
     match kind, fields:
-        case "ack", [str(client_id), last, sequence, number, list(runs), str(digest)] if _are_integers(
+        case "ack", [str(client_id), last, sequence, number, list(runs), str(digest), *holder] if _are_integers(
             last, sequence, number
-        ):
-            return Ack(client_id, last, sequence, number, _runs(runs, last), digest)
+        ) and list(map(type, holder)) in ([], [str]):
+            return Ack(client_id, last, sequence, number, _runs(runs, last), digest, *holder)
         case "welcome", [str() as client_id, last, node, dict() as told] if _are_integers(last, node):
             return Welcome(client_id, last, node, _limits(told), _birth(told))
         case "busy", [str() as client_id, first, retry_after_ms] if _are_integers(first, retry_after_ms):
@@ -186,11 +187,11 @@ def _birth(told: dict[Any, Any]) -> int:
 
 
 def _is_integer(value: Any) -> bool:
-    return isinstance(value, int) and not isinstance(value, bool) and value >= 0
+    return type(value) is int and value >= 0
 
 
 def _are_integers(*values: Any) -> bool:
-    return all(_is_integer(value) for value in values)
+    return all(map(_is_integer, values))
 
 
 def _pack(fields: list[Any]) -> bytes:
