@@ -5,8 +5,9 @@ endif()
 
 # The bench beside other systems: load generators that speak the peers' own protocols, and the plain pipeline.
 anel_program_of_full(bench_load load/main.cpp load/meter.cpp load/conversation.cpp load/redis.cpp load/nats.cpp
-                     load/etcd.cpp load/anel.cpp load/processes.cpp load/files.cpp load/pair.cpp)
-target_link_libraries(bench_load PRIVATE common PkgConfig::zmq fmt::fmt CLI11::CLI11 nlohmann_json::nlohmann_json Threads::Threads)
+                     load/etcd.cpp load/anel.cpp load/library.cpp load/processes.cpp load/files.cpp load/pair.cpp)
+target_link_libraries(bench_load PRIVATE anel_client common PkgConfig::zmq fmt::fmt CLI11::CLI11
+                                         nlohmann_json::nlohmann_json Threads::Threads)
 
 anel_program_of_full(bench_pipeline pipeline/main.cpp pipeline/server.cpp pipeline/log.cpp)
 target_link_libraries(bench_pipeline PRIVATE anel_flags ring_core ring_inspect PkgConfig::zmq CLI11::CLI11)
@@ -32,6 +33,6 @@ anel_test(reading TIER none FIGURES)
 anel_test(page TIER full)
 set(bench ${python} ${CMAKE_CURRENT_SOURCE_DIR}/bench.py --quick --binaries ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 anel_test(moment TIER full COMMAND ${bench} --results ${CMAKE_CURRENT_BINARY_DIR}/results
-          --only pair,disk,flock-64-100,anel-unbatched,pipeline-unbatched,pipeline-latency,anel-idle,read-classic)
+          --only pair,disk,flock-64-100,anel-unbatched,pipeline-unbatched,pipeline-latency,anel-idle,read-classic,wait-sqlite-5)
 anel_test(clients TIER full COMMAND ${bench} --results ${CMAKE_CURRENT_BINARY_DIR}/clients
           --long --only long-clients --clients 50)

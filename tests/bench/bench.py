@@ -20,14 +20,15 @@ import pictures
 import reading
 import rows
 import tables
+import waiting
 from common import TimedOut
 from results import Results
 from servers import NotHere
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 # (runs, seconds) by group.
-FULL = {"anel": (3, 10), "lone": (9, 3), "peer": (3, 3), "sweep": (3, 3)}
-QUICK = {"anel": (1, 1), "lone": (1, 1), "peer": (1, 0.5), "sweep": (1, 0.5)}
+FULL = {"anel": (3, 10), "lone": (9, 3), "pair": (9, 1), "peer": (3, 3), "sweep": (3, 3)}
+QUICK = {"anel": (1, 1), "lone": (1, 1), "pair": (1, 0.5), "peer": (1, 0.5), "sweep": (1, 0.5)}
 
 
 class Bench:
@@ -98,10 +99,12 @@ def arguments():
     return parser.parse_args()
 
 
-def chosen(options):
+def chosen(options, bench):
     read_gigabytes = options.read_gigabytes or (0.02 if options.quick else 1)
     every = longrun.rows(options) if options.long else \
-        rows.anel_rows() + rows.peer_rows() + rows.sweep_rows(options.quick) + reading.rows(read_gigabytes)
+        waiting.rows() + rows.anel_rows() + rows.peer_rows() + rows.sweep_rows(options.quick) + reading.rows(read_gigabytes)
+    if options.before:
+        every.append(waiting.fixed_rate(bench.with_binaries(options.before)))
     if not options.only:
         return every
     patterns = options.only.split(",")
@@ -113,12 +116,12 @@ def chosen(options):
 
 def main():
     options = arguments()
-    picked = chosen(options)
+    bench = Bench(options)
+    picked = chosen(options, bench)
     if options.list:
         for row in picked:
             print(f"{row.name:24} {row.title}")
         return 0
-    bench = Bench(options)
     if not options.tables:
         bench.results.all["machine"] = {"about": machine.described(bench.place, bench.unpacked)}
         begun = time.monotonic()
@@ -131,7 +134,7 @@ def main():
             bench.take_in_turn(several)
         print(f"{len(picked)} rows in {(time.monotonic() - begun) / 60:.1f} minutes")
     made = tables.all_tables(bench.results)
-    for name in ("lone", "musts", "peers", "reading", "long" if options.long else "latency"):
+    for name in ("waiting", "lone", "musts", "peers", "reading", "long" if options.long else "latency"):
         print(f"\n{made[name]}")
     if options.before:
         print(f"\n{tables.before_table(bench.results)}")

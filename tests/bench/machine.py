@@ -3,6 +3,7 @@
 import datetime
 import os
 import platform
+import sqlite3
 import subprocess
 
 import servers
@@ -55,6 +56,7 @@ def described(place, unpacked):
         "file system": first_line(["stat", "-f", "-c", "%T", place.work]),
         "libzmq": first_line(["dpkg-query", "-W", "-f", "${Version}", "libzmq5"]),
         "Redis": peer_version(servers.Redis, unpacked),
+        "SQLite": sqlite3.sqlite_version,
         "etcd": peer_version(servers.Etcd, unpacked),
         "NATS": peer_version(servers.Nats, unpacked),
     }

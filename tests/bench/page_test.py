@@ -75,6 +75,14 @@ class Musts(unittest.TestCase):
         self.assertEqual(failing(raw_mb_s=349), ["`anel read --raw`, MB/s"])
         self.assertEqual(failing(reader_mib=21), ["memory, MiB more than at a tenth of the size"])
 
+    def test_a_pair_is_judged_by_the_median_of_its_ratios_with_a_tenth_for_their_scatter(self):
+        def line(*ratios):
+            results = made_up(1000)
+            results.put("wait-library-5", [{"ours": 1, "theirs": 1, "ratio": ratio} for ratio in ratios])
+            return next(line for line in tables.waiting_table(results).split("\n") if "| 5 clients" in line)
+        self.assertIn("PASS", line(0.1, 0.73, 0.74))
+        self.assertIn("FAIL", line(0.7, 0.71, 9))
+
     def test_a_target_that_was_not_measured_neither_passes_nor_fails(self):
         empty = Results(os.path.join(FOLDER.name, f"{next(NUMBERS)}.json"))
         self.assertEqual(set(self.verdicts(empty).values()), {"not measured"})

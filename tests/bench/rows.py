@@ -25,7 +25,7 @@ class Row:
     """`runs(bench, count, seconds)` gives back one dict of figures for each run."""
 
     name: str
-    group: str  # anel, lone, peer or sweep: how often and how long it is measured
+    group: str  # anel, lone, pair, peer or sweep: how often and how long it is measured
     title: str
     runs: Callable
 
@@ -60,7 +60,8 @@ def peer(name, title, system, group="peer", **options):
     """Fresh servers for each row; its runs follow each other on them."""
     def runs(bench, count, seconds):
         with system(bench.place.work, bench.unpacked) as started:
-            return [measure.load(bench.place, system.__name__.lower(), seconds, started.ports, **options)
+            return [measure.load(bench.place, system.__name__.lower(), seconds, started.ports, **started.load_options,
+                                 **options)
                     for _ in range(count)]
     return Row(name, group, title, runs)
 

@@ -1,7 +1,8 @@
 """The other systems, each in a folder of its own on ports that are free, started as processes and ended by pid.
 
-Debian's packages, as they are. Redis' server is a second name of a program in redis-tools; etcd and NATS are unpacked
-beside the build (`./dev bench` does it), because installing them would start them as services of this machine.
+Debian's packages, as they are, and Redis 8 where micromamba can get it. Debian's Redis server is a second name of a program
+in redis-tools. etcd and NATS are unpacked beside the build (`./dev bench` does it), because installing them would start
+them as services of this machine.
 """
 
 import json
@@ -42,6 +43,7 @@ class Servers:
         self.unpacked = unpacked
         self.processes = []
         self.ports = []
+        self.load_options = {}  # what bench_load has to know of them
 
     def __enter__(self):
         try:
@@ -84,20 +86,26 @@ class Servers:
 class Redis(Servers):
     """One server that syncs its file before it answers."""
 
-    PROGRAM = "/usr/bin/redis-check-rdb"
+    @staticmethod
+    def program(unpacked):
+        """A recent one if `./dev bench` could get it, or else Debian's."""
+        for path in (os.path.join(unpacked, "redis", "bin", "redis-server"), "/usr/bin/redis-check-rdb"):
+            if os.path.exists(path):
+                return path
+        raise NotHere("redis-tools is not installed")
 
     @classmethod
-    def version(cls, _):
-        return subprocess.run(["redis-server", "--version"], executable=cls.PROGRAM, capture_output=True, text=True,
-                              check=True).stdout.split("v=")[1].split()[0]
+    def version(cls, unpacked):
+        return subprocess.run(["redis-server", "--version"], executable=cls.program(unpacked), capture_output=True,
+                              text=True, check=True).stdout.split("v=")[1].split()[0]
 
     def start(self):
-        if not os.path.exists(self.PROGRAM):
-            raise NotHere("redis-tools is not installed")
+        if tuple(map(int, self.version(self.unpacked).split(".")[:2])) >= (8, 6):
+            self.load_options = {"idempotent": "true"}
         self.ports = free_ports(1)
         self.launch(["redis-server", "--port", str(self.ports[0]), "--bind", "127.0.0.1", "--dir", self.folder,
                      "--appendonly", "yes", "--appendfsync", "always", "--save", "",
-                     "--auto-aof-rewrite-percentage", "0"], executable=self.PROGRAM)
+                     "--auto-aof-rewrite-percentage", "0"], executable=self.program(self.unpacked))
         self.wait_serving(self.answers, "redis")
 
     def answers(self):

@@ -5,6 +5,7 @@ import re
 import musts
 import reading
 import rows
+import waiting
 
 
 def number(value):
@@ -68,7 +69,18 @@ def before_table(results):
     for what, name, path in figures:
         now, before = (results.median(row, *path) for row in (name, f"before-{name}"))
         body.append((what, number(before), number(now), number(now / before) if now and before else "-"))
+    body.append(("half of the earlier peak, p99",
+                 *(number(results.median("before-fixed-rate", key)) for key in ("theirs", "ours", "ratio"))))
     return markdown(("", "before", "now", "ratio"), body)
+
+
+def waiting_table(results):
+    body = []
+    for pair in waiting.PAIRS:
+        ours, theirs, ratio = (results.median(pair.name, key) for key in ("ours", "theirs", "ratio"))
+        body.append((pair.load, pair.peer, number(ours), number(theirs), spread(results, pair.name, "ratio"),
+                     f"{number(pair.must)} {pair.verdict(ratio)}" if pair.must else ""))
+    return markdown(("messages a second", "beside", "Anel", "peer", "ratio", "must"), body)
 
 
 def must_table(results):
@@ -187,6 +199,7 @@ def all_tables(results):
     """By the names that stand in the page's markers."""
     return {
         "machine": machine_table(results.all.get("machine", {}).get("about", {})),
+        "waiting": waiting_table(results),
         "lone": ack_table(results, "ack of a lone message, us", LONE),
         "musts": must_table(results),
         "peers": peer_table(results),

@@ -97,8 +97,6 @@ def measured(place, pairs, function, count, port="PORT", seconds=SECONDS, window
             wait_until(lambda: all(ring.status(one.id)["keys_needed"] for one in ring.nodes), "the nodes need keys")
         os.environ["ANEL_KEY"] = key  # for the clients of the measurement
         number = node.port if key else int(node.environment[port])
-        if key and not ring.status_keys():  # programs from before decision 0029, to compare with
-            number += 1000
 
         def written():
             return os.path.getsize(os.path.join(ring.data, "output.txt"))
@@ -106,8 +104,8 @@ def measured(place, pairs, function, count, port="PORT", seconds=SECONDS, window
         def rates():
             """(messages of the measuring clients, bytes of the whole output), each per second"""
             before, begun = written(), time.monotonic()
-            clients = measure.on_ring(place, ring, seconds, clients=CLIENTS, batch=256, window=window)["messages_per_second"]
-            return clients, (written() - before) / (time.monotonic() - begun)
+            clients = measure.on_ring(place, ring, seconds, clients=CLIENTS, batch=256, window=window, insist="true")
+            return clients["messages_per_second"], (written() - before) / (time.monotonic() - begun)
         rates()  # the first run has a file that is not there yet
         alone, beside, figures = [], [], []
         for turn in range(2 * pairs):

@@ -1,5 +1,5 @@
-// Anel from a plain socket: as many clients as wanted, each with a connection of its own, at the least cost. The bench of
-// ten thousand clients needs it; everything else is measured with the client library.
+// Anel from a plain socket: as many clients as wanted, each with a connection of its own, at the least cost. That is
+// how the peers' clients are, too.
 //
 // Speaks ZMTP 3.0 (rfc.zeromq.org/spec/23) with the NULL mechanism, as a DEALER.
 #include <fmt/format.h>

@@ -2,107 +2,120 @@
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
-#include <poll.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
+#include <array>
 #include <cerrno>
 #include <deque>
-#include <iostream>
+#include <span>
 #include <stdexcept>
 #include <system_error>
-#include <thread>
+
+#include "common/descriptor.hpp"
 
 namespace anel::bench {
 namespace {
 
 [[noreturn]] void fail(const char* what) { throw std::system_error{errno, std::generic_category(), what}; }
 
-/// A connected socket that never blocks in send and receive, only in wait().
-class Socket {
-public:
-    Socket(const Load& load, std::uint16_t port) : descriptor_{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)} {
-        if (descriptor_ < 0) fail("socket");
-        sockaddr_in address{};
-        address.sin_family = AF_INET;
-        address.sin_port = htons(port);
-        ::inet_pton(AF_INET, load.host.c_str(), &address.sin_addr);
-        if (::connect(descriptor_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) fail("connect");
-        const int yes = 1;
-        ::setsockopt(descriptor_, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
-    }
-    Socket(const Socket&) = delete;
-    Socket& operator=(const Socket&) = delete;
-    ~Socket() { ::close(descriptor_); }
+Descriptor connected(const Load& load, std::uint16_t port) {
+    Descriptor socket{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+    if (socket.get() < 0) fail("socket");
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_port = htons(port);
+    ::inet_pton(AF_INET, load.host.c_str(), &address.sin_addr);
+    if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) fail("connect");
+    const int yes = 1;
+    ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
+    return socket;
+}
 
-    void send(std::string& out) {
-        const auto sent = ::send(descriptor_, out.data(), out.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-        if (sent > 0) out.erase(0, static_cast<std::size_t>(sent));
-        else if (sent < 0 && errno != EAGAIN) fail("send");
+/// One client: its conversation on a socket that never blocks.
+class Talker {
+public:
+    Talker(const Load& load, std::size_t client, std::unique_ptr<Conversation> conversation, int poller)
+        : load_{load},
+          client_{client},
+          conversation_{std::move(conversation)},
+          poller_{poller},
+          socket_{connected(load, load.ports[client % load.ports.size()])},
+          out_{conversation_->greeting()} {
+        wait_for(EPOLL_CTL_ADD, EPOLLIN);
     }
-    /// Appends what has come to `in`.
-    void receive(std::string& in) {
-        const auto before = in.size();
-        in.resize(before + buffer_bytes);
-        const auto got = ::recv(descriptor_, in.data() + before, buffer_bytes, MSG_DONTWAIT);
-        in.resize(before + static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
-        if (got == 0) throw std::runtime_error{"the peer closed the connection"};
+
+    /// Fills the window, and sends as much as the socket takes.
+    void ask() {
+        while (asked_.size() < load_.window && conversation_->request(out_)) asked_.push_back(Clock::now());
+        if (!out_.empty()) {
+            const auto sent = ::send(socket_.get(), out_.data(), out_.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+            if (sent < 0 && errno != EAGAIN) fail("send");
+            if (sent > 0) out_.erase(0, static_cast<std::size_t>(sent));
+        }
+        const std::uint32_t events = out_.empty() ? EPOLLIN : EPOLLIN | EPOLLOUT;
+        if (events != events_) wait_for(EPOLL_CTL_MOD, events);
+    }
+
+    /// Reads what has come, through `buffer`, and counts the acks in it.
+    void listen(std::span<char> buffer, Meter& meter) {
+        const auto got = ::recv(socket_.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
+        if (got == 0) throw std::runtime_error{"the peer closed a connection"};
         if (got < 0 && errno != EAGAIN) fail("receive");
-    }
-    void wait(bool also_to_send, Clock::duration most) {
-        pollfd waiting{descriptor_, static_cast<short>(also_to_send ? POLLIN | POLLOUT : POLLIN), 0};
-        if (::poll(&waiting, 1,
-                   std::max(0, static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(most).count()))) < 0 &&
-            errno != EINTR)
-            fail("poll");
+        if (got < 0) return;
+        in_.append(buffer.data(), static_cast<std::size_t>(got));
+        const auto taken = conversation_->take(in_, out_);
+        in_.erase(0, taken.bytes);
+        meter.acked(client_, taken.acks * load_.batch);
+        for (std::size_t ack = 0; ack < taken.acks; ++ack) {
+            if (load_.window == 1) meter.took(client_, Clock::now() - asked_.front());
+            asked_.pop_front();
+        }
     }
 
 private:
-    static constexpr std::size_t buffer_bytes = 256 * 1024;
-    int descriptor_;
-};
-
-void converse(const Load& load, std::size_t client, Conversation& conversation, Meter& meter) {
-    Socket socket{load, load.ports[client % load.ports.size()]};
-    std::string in;
-    auto out = conversation.greeting();
-    std::deque<Clock::time_point> asked;
-    while (!meter.over()) {
-        while (asked.size() < load.window && conversation.request(out)) asked.push_back(Clock::now());
-        if (!out.empty()) socket.send(out);
-        socket.wait(!out.empty(), meter.left());
-        socket.receive(in);
-        const auto taken = conversation.take(in, out);
-        in.erase(0, taken.bytes);
-        meter.acked(client, taken.acks * load.batch);
-        const auto now = Clock::now();
-        for (std::size_t ack = 0; ack < taken.acks; ++ack) {
-            if (load.window == 1) meter.took(client, now - asked.front());
-            asked.pop_front();
-        }
+    void wait_for(int operation, std::uint32_t events) {
+        epoll_event wanted{.events = events, .data = {.ptr = this}};
+        if (::epoll_ctl(poller_, operation, socket_.get(), &wanted) != 0) fail("epoll_ctl");
+        events_ = events;
     }
-}
+
+    const Load& load_;
+    std::size_t client_;
+    std::unique_ptr<Conversation> conversation_;
+    int poller_;
+    Descriptor socket_;
+    std::string out_;
+    std::string in_;
+    std::uint32_t events_ = 0;
+    std::deque<Clock::time_point> asked_;
+};
 
 }  // namespace
 
 void run_conversations(const Load& load, const MakeConversation& make) {
+    const Descriptor poller{::epoll_create1(EPOLL_CLOEXEC)};
+    if (poller.get() < 0) fail("epoll_create1");
+    std::vector<char> buffer(256 * 1024);
+    std::array<epoll_event, 256> ready{};
     Meter meter{load};
-    std::vector<std::thread> threads;
-    std::atomic<bool> failed{false};
+    const auto serve = [&](int timeout_ms) {
+        const int count = ::epoll_wait(poller.get(), ready.data(), static_cast<int>(ready.size()), timeout_ms);
+        if (count < 0 && errno != EINTR) fail("epoll_wait");
+        for (const auto& event : std::span{ready}.first(static_cast<std::size_t>(std::max(count, 0)))) {
+            auto& talker = *static_cast<Talker*>(event.data.ptr);
+            talker.listen(buffer, meter);
+            talker.ask();
+        }
+    };
+    std::deque<Talker> talkers;
     for (std::size_t client = 0; client < load.clients; ++client) {
-        threads.emplace_back([&, client] {
-            try {
-                converse(load, client, *make(load, client), meter);
-            } catch (const std::exception& error) {
-                std::cerr << "client " << client << ": " << error.what() << '\n';
-                failed = true;
-            }
-        });
+        talkers.emplace_back(load, client, make(load, client), poller.get()).ask();
+        serve(0);  // a server may limit how many handshakes are open at once
     }
-    for (auto& thread : threads) thread.join();
-    if (failed) throw std::runtime_error{"not every client could go on to the end"};
+    while (!meter.over()) serve(100);
     meter.report();
 }
 

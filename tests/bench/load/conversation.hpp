@@ -29,7 +29,8 @@ public:
 
 using MakeConversation = std::function<std::unique_ptr<Conversation>(const Load&, std::size_t client)>;
 
-/// Drives one conversation a client, each on a thread of its own, and reports.
+/// Drives one conversation a client, and reports. One thread serves them all: on few cores, a thread for each would take
+/// half of the rate from a fast server.
 void run_conversations(const Load& load, const MakeConversation& make);
 
 }  // namespace anel::bench

@@ -20,6 +20,7 @@ struct Load {
     std::size_t batch = 1;   ///< messages of a request
     double warm_up = 1;      ///< seconds that do not count
     double seconds = 3;
+    bool idempotent = false;  ///< Redis: each message has an id, so that a repeat is dropped; from Redis 8.6 on
 };
 
 /// Counts acked messages of all clients, and each ack's latency where one request is in flight.
@@ -28,7 +29,6 @@ public:
     explicit Meter(const Load& load);
 
     [[nodiscard]] bool over() const { return Clock::now() >= end_; }
-    [[nodiscard]] Clock::duration left() const { return end_ - Clock::now(); }
     /// To be called by one thread for one `client`.
     void acked(std::size_t client, std::size_t messages);
     void took(std::size_t client, Clock::duration latency);
@@ -55,6 +55,7 @@ void run_redis(const Load& load);
 void run_nats(const Load& load);
 void run_etcd(const Load& load);
 void run_anel(const Load& load);
+void run_library(const Load& load);
 void run_flock(const Load& load);
 void run_pair(const Load& load);
 void run_disk(const Load& load);

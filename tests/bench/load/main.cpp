@@ -9,13 +9,11 @@ int main(int argc, char** argv) {
     using namespace anel::bench;
     const std::map<std::string, void (*)(const Load&)> kinds{
         {"redis", run_redis}, {"nats", run_nats}, {"etcd", run_etcd}, {"flock", run_flock},
-        {"pair", run_pair},   {"disk", run_disk}, {"anel", run_anel}};
+        {"pair", run_pair},   {"disk", run_disk}, {"anel", run_anel}, {"library", run_library}};
     CLI::App app{"Loads one of the systems that Anel is compared with, and prints what became durable as JSON."};
     std::string kind;
     Load load;
-    app.add_option("kind", kind, "redis, nats, etcd, flock, pair, disk or anel")
-        ->required()
-        ->check(CLI::IsMember({"redis", "nats", "etcd", "flock", "pair", "disk", "anel"}));
+    app.add_option("kind", kind, "What is loaded")->required()->check(CLI::IsMember(kinds));
     app.add_option("--ports", load.ports, "Ports of the servers")->delimiter(',');
     app.add_option("--path", load.path, "The file, for flock and disk");
     app.add_option("--clients", load.clients, "How many clients")->check(CLI::Range(1, 20'000))->capture_default_str();
@@ -26,6 +24,7 @@ int main(int argc, char** argv) {
     app.add_option("--batch", load.batch, "Messages of a request")->check(CLI::Range(1, 65535))->capture_default_str();
     app.add_option("--warm-up", load.warm_up, "Seconds that do not count")->capture_default_str();
     app.add_option("--seconds", load.seconds, "Seconds that count")->capture_default_str();
+    app.add_option("--idempotent", load.idempotent, "Whether Redis drops repeats")->capture_default_str();
     CLI11_PARSE(app, argc, argv);
     const bool on_file = kind == "flock" || kind == "disk";
     if (on_file ? load.path.empty() : load.ports.empty() && kind != "pair") {

@@ -1,5 +1,6 @@
 // Redis: one stream, XADD with an id that the server gives. The server says when the command is in its synced file.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <stdexcept>
 
@@ -10,12 +11,15 @@ namespace {
 
 class RedisConversation : public Conversation {
 public:
-    explicit RedisConversation(const Load& load)
-        : command_{fmt::format("*5\r\n$4\r\nXADD\r\n$3\r\nlog\r\n$1\r\n*\r\n$1\r\nm\r\n${}\r\n{}\r\n", load.size,
-                               std::string(load.size, 'x'))} {}
+    RedisConversation(const Load& load, std::size_t client)
+        : producer_{load.idempotent ? bulk(fmt::format("{}-{}", ::getpid(), client)) : ""},
+          entry_{bulk("*") + bulk("m") + bulk(std::string(load.size, 'x'))} {}
 
     bool request(std::string& out) override {
-        out += command_;
+        out += producer_.empty() ? "*5\r\n" : "*8\r\n";
+        out += "$4\r\nXADD\r\n$3\r\nlog\r\n";
+        if (!producer_.empty()) out += "$4\r\nIDMP\r\n" + producer_ + bulk(std::to_string(++sent_));
+        out += entry_;
         return true;
     }
     /// Each answer is a bulk string with the new id: "$15\r\n1700000000000-0\r\n".
@@ -34,13 +38,18 @@ public:
     }
 
 private:
-    std::string command_;
+    static std::string bulk(std::string_view text) { return fmt::format("${}\r\n{}\r\n", text.size(), text); }
+
+    std::string producer_;
+    std::string entry_;
+    std::uint64_t sent_ = 0;
 };
 
 }  // namespace
 
 void run_redis(const Load& load) {
-    run_conversations(load, [](const Load& one, std::size_t) { return std::make_unique<RedisConversation>(one); });
+    run_conversations(
+        load, [](const Load& one, std::size_t client) { return std::make_unique<RedisConversation>(one, client); });
 }
 
 }  // namespace anel::bench

@@ -202,6 +202,7 @@ int main(int argc, char** argv) {
     add("--base-port", options.base_port, "Client port of node 0");
     app.add_option("--to", options.to, "Measure these running nodes; their output is not verified");
     app.add_option("--data", options.data, "Keep the ring's files in this folder");
+    app.add_option("--insist", options.insist, "throughput: each client stays at its node")->capture_default_str();
     app.add_flag("--json", options.json, "Print JSON");
     app.footer(
         "Exit code: 0 measured and the file is right, 1 not, or acks stopped for longer than promised, 2 usage.\n\n"

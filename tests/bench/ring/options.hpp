@@ -21,8 +21,9 @@ struct Options {
     std::uint64_t times = 50;
     std::uint64_t left = 0;  ///< failover: how many nodes live on; 0: all but one
     std::uint64_t base_port = 25000;
-    std::string to;    ///< nodes that run already; empty: a ring of our own
-    std::string data;  ///< empty: a folder of our own
+    std::string to;       ///< nodes that run already; empty: a ring of our own
+    std::string data;     ///< empty: a folder of our own
+    bool insist = false;  ///< throughput: each client knows only one node, so it cannot follow the token
     bool json = false;
 };
 

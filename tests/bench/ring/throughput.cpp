@@ -10,7 +10,7 @@ namespace anel::bench_ring {
 using namespace std::chrono_literals;
 
 bool throughput(Ring& ring, const Options& options, nlohmann::json& result) {
-    Load load{ring, options, false};
+    Load load{ring, options, !options.insist};
     sleep_for(1s);  // the first second warms up and does not count
     const auto first = load.acked().messages();
     load.acked().watch_gaps();
