@@ -23,7 +23,7 @@ target_link_libraries(anel_ask PUBLIC anel_command PRIVATE anel_client PkgConfig
 add_library(anel_doctor STATIC
   command/doctor/clock.cpp command/doctor/keys.cpp command/doctor/network.cpp command/doctor/running.cpp
   command/doctor/volume.cpp)
-target_link_libraries(anel_doctor PUBLIC anel_command ring_inspect ring_settings PRIVATE anel_ask ring_engines)
+target_link_libraries(anel_doctor PUBLIC anel_command ring_inspect ring_settings PRIVATE anel_ask ring_replicated)
 
 # A ring of processes on this machine: `anel up` runs one, and the bench measures one.
 add_library(anel_local_ring STATIC

@@ -23,7 +23,8 @@ Result<Shared> share_folder(const Settings& settings, const LedgerOptions& optio
 
 Result<Shared> share_log(const Settings& settings, const LedgerOptions& options, SlowStart& slow) {
     const auto address = *parse_engine_address(settings.ledger);
-    const auto own = ANEL_TRY(LocalCopy::id_of(options.folder));
+    const auto advised = [&](Error error) { return advised_for_copy(std::move(error), options.folder); };
+    const auto own = ANEL_TRY(LocalCopy::id_of(options.folder).map_error(advised));
     LocalCopy::Options copy_options{.folder = options.folder,
                                     .id = own.value_or(LedgerId{}),
                                     .format = options.format,
@@ -32,7 +33,7 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options,
                                     .sync_took = options.sync_took,
                                     .boot = {}};
     std::unique_ptr<LocalCopy> copy;
-    if (own) copy = ANEL_TRY(LocalCopy::open(copy_options));
+    if (own) copy = ANEL_TRY(LocalCopy::open(copy_options).map_error(advised));
     slow.waits_for("the servers of ANEL_LEDGER");
     auto engine = ANEL_TRY(open_own_log(address, copy.get(), options.format));
     copy_options.id = engine.start.id;

@@ -4,9 +4,30 @@
 
 #include "common/try.hpp"
 #include "ring/inspect/repair.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/reading/opened_ledger.hpp"
 
 namespace anel {
+namespace {
+
+RepairOptions taking_over(const std::filesystem::path& folder, std::optional<BootId> boot) {
+    RepairOptions options;
+    options.folder = folder;
+    options.mode = RepairMode::adopt;
+    options.keep_id = true;
+    options.boot = boot;
+    return options;
+}
+
+}  // namespace
+
+Error advised_for_copy(Error error, const std::filesystem::path& folder) {
+    for (const auto& adoption : {remedy::adopt(folder), remedy::put_back(folder)}) {
+        const auto at = error.text.find(adoption);
+        if (at != std::string::npos) error.text.replace(at, adoption.size(), start_on_backup);
+    }
+    return error;
+}
 
 Result<std::optional<LedgerId>> LocalCopy::id_of(const std::filesystem::path& folder) {
     FileSystem files;
@@ -23,23 +44,22 @@ Result<std::unique_ptr<LocalCopy>> LocalCopy::open(Options options) {
     return copy;
 }
 
+bool LocalCopy::is_whole_copy(const std::filesystem::path& folder, std::optional<BootId> boot) {
+    auto options = taking_over(folder, boot);
+    options.dry_run = true;
+    const auto found = repair(options);
+    return found && found->is_whole_copy();
+}
+
 /// A ledger of files refuses a copied folder, because the rings on both folders would continue with the same numbers.
 /// Here the log decides for all copies.
 bool LocalCopy::take_over() const {
-    RepairOptions options;
-    options.folder = options_.folder;
-    options.mode = RepairMode::adopt;
-    options.keep_id = true;
-    options.boot = options_.boot;
-    options.dry_run = true;
-    const auto found = repair(options);
-    if (!found || !found->is_whole_copy()) return false;
+    if (!is_whole_copy(options_.folder, options_.boot)) return false;
     // The note comes first: without it, the folder would have the right to continue the ledger alone.
     FileSystem files;
     const auto opened = open_to_look(files, options_.folder);
     if (!opened || !put_note(files, opened->folders, FolderNote::follower)) return false;
-    options.dry_run = false;
-    const auto taken = repair(options);
+    const auto taken = repair(taking_over(options_.folder, options_.boot));
     if (!taken || !taken->old_ledger) return false;
     std::error_code ignored;  // it says the same as the new one
     std::filesystem::remove_all(options_.folder / *taken->old_ledger, ignored);
@@ -82,7 +102,7 @@ Result<void> LocalCopy::start() {
 }
 
 Result<std::optional<LogStart>> LocalCopy::start_of_new_log() const {
-    if (!ANEL_TRY(has(FolderNote::founder))) return std::nullopt;
+    if (!ANEL_TRY(has_note(folders(), FolderNote::founder))) return std::nullopt;
     return LogStart{options_.id, round(), end_.position.hash};
 }
 

@@ -30,12 +30,14 @@ public:
     };
     /// Which ledger the folder has; none: it has none yet.
     [[nodiscard]] static Result<std::optional<LedgerId>> id_of(const std::filesystem::path& folder);
+    /// Whether the folder was copied from another machine and is whole, so that open() takes it over.
+    [[nodiscard]] static bool is_whole_copy(const std::filesystem::path& folder, std::optional<BootId> boot = {});
     /// `folder_unusable` also if another living node writes the folder.
     [[nodiscard]] static Result<std::unique_ptr<LocalCopy>> open(Options options);
 
     [[nodiscard]] const std::filesystem::path& folder() const { return options_.folder; }
     [[nodiscard]] LedgerId id() const { return options_.id; }
-    [[nodiscard]] Result<bool> has(FolderNote note) const { return has_note(ledger_->folders(), note); }
+    [[nodiscard]] const Folders& folders() const { return ledger_->folders(); }
     /// What a new log would begin with. None: this folder does not have the right to begin one.
     [[nodiscard]] Result<std::optional<LogStart>> start_of_new_log() const;
     /// The folder has been found to fit a log. From now on it begins no other one, and no ring of its own.
@@ -75,5 +77,9 @@ private:
     std::uint64_t checkpoint_bytes_ = 0;
     std::uint64_t checkpoint_rounds_ = 0;
 };
+
+/// The files of a ledger do not know that a log decides in their folder, so their errors advise an adoption. That would
+/// begin a second ledger beside the log. Gives the error with the advice that is right for a copy.
+[[nodiscard]] Error advised_for_copy(Error error, const std::filesystem::path& folder);
 
 }  // namespace anel

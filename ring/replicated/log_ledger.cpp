@@ -162,11 +162,7 @@ void LogLedger::fail(Error error) {
                  fmt::format("{} was put back to an earlier state while this node ran ({}): {}", folder_.string(),
                              error.text, start_again)};
     }
-    // The files of a ledger do not know that a log decides here.
-    for (const auto& adoption : {remedy::adopt(folder_), remedy::put_back(folder_)}) {
-        const auto at = error.text.find(adoption);
-        if (at != std::string::npos) error.text.replace(at, adoption.size(), start_on_backup);
-    }
+    error = advised_for_copy(std::move(error), folder_);
     error_ = error;
     options_.durable(tl::unexpected{std::move(error)});
     moved_.notify_all();

@@ -8,33 +8,49 @@
 
 namespace anel {
 
-Result<Engine> open_own_log(const EngineAddress& address, const LocalCopy* copy, OutputFormat format) {
-    if (copy == nullptr) return open_engine(address, LogStart{LedgerId{random_number()}, {}, 0}, format);
-    const auto start = ANEL_TRY(copy->start_of_new_log());
-    const auto folder = copy->folder().string();
-    auto engine = open_engine(address, start, format);
-    if (!engine && is_missing_log(engine.error()) && !ANEL_TRY(copy->has(FolderNote::follower))) {
-        return unusable(
-            fmt::format("{0} has a ring of its own, and the servers have no ledger {1}: leave ANEL_LEDGER out, or move "
-                        "the ring to them with anel migrate {0} COPY..., and start the nodes on the copies",
-                        folder, address.name));
-    }
-    while (!engine && is_missing_log(engine.error()) && ANEL_TRY(copy->has(FolderNote::newcomer))) {
-        spdlog::warn(
-            "ledger (ANEL_LEDGER): the servers have no ledger {} yet: check the name, and start the node on the first "
-            "copy that anel migrate has made, which begins it",
-            address.name);
-        engine = open_engine(address, start, format);
-    }
-    if (engine && engine->start.id != copy->id()) {
-        return unusable(fmt::format(
+Result<std::optional<Misfit>> misfit_of(const Folders& folders, LedgerId own, const std::string& name,
+                                        std::optional<LedgerId> kept) {
+    const auto folder = folders.path.string();
+    if (kept == own) return std::nullopt;
+    if (kept) {
+        return Misfit{fmt::format(
             "{0} is a copy of another ledger ({1:016x}, {2} has {3:016x}): check the name in ANEL_LEDGER. "
             "If it is right, give the node another folder, and keep this one: it may have the last copy of "
             "acked messages, which anel read {0} shows (SCALE.md, \"A folder that does not fit\"). But if that ledger "
             "was begun by mistake, on servers that had lost this one, see \"If the servers lose the log\" there",
-            folder, copy->id().value, address.name, engine->start.id.value));
+            folder, own.value, name, kept->value)};
     }
-    return engine;
+    if (ANEL_TRY(has_note(folders, FolderNote::founder))) return std::nullopt;
+    if (!ANEL_TRY(has_note(folders, FolderNote::follower))) {
+        return Misfit{
+            fmt::format("{0} has a ring of its own, and the servers have no ledger {1}: leave ANEL_LEDGER out, or move "
+                        "the ring to them with anel migrate {0} COPY..., and start the nodes on the copies",
+                        folder, name)};
+    }
+    if (ANEL_TRY(has_note(folders, FolderNote::newcomer))) {
+        return Misfit{fmt::format("the servers have no ledger {} yet, so a node here waits: check the name, and start "
+                                  "the node on the first copy that anel migrate has made, which begins it",
+                                  name),
+                      true};
+    }
+    return Misfit{
+        fmt::format("the servers have no ledger {}, and {} belongs to one: check the name. If it is right, {}", name,
+                    folder, keep_this_folder),
+        false, ErrorCode::bad_configuration};
+}
+
+Result<Engine> open_own_log(const EngineAddress& address, const LocalCopy* copy, OutputFormat format) {
+    if (copy == nullptr) return open_engine(address, LogStart{LedgerId{random_number()}, {}, 0}, format);
+    const auto start = ANEL_TRY(copy->start_of_new_log());
+    while (true) {
+        auto engine = open_engine(address, start, format);
+        if (!engine && !is_missing_log(engine.error())) return engine;
+        const auto kept = engine ? std::optional{engine->start.id} : std::nullopt;
+        const auto misfit = ANEL_TRY(misfit_of(copy->folders(), copy->id(), address.name, kept));
+        if (!misfit) return engine;
+        if (!misfit->passes) return failure(misfit->code, misfit->text);
+        spdlog::warn("ledger (ANEL_LEDGER): {}", misfit->text);
+    }
 }
 
 }  // namespace anel

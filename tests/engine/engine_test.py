@@ -285,6 +285,12 @@ class EngineTest(unittest.TestCase):
             with open(os.path.join(copy, "output.txt"), "ab") as output:
                 output.write(b"a line by hand\n")
             self.assertRegex(doctor(copy, "orders"), r"(?m)^fail +ledger ")
+            shutil.rmtree(os.path.join(copy, ".anel", "journal"))
+            os.mkdir(os.path.join(copy, ".anel", "journal"))
+            started = self.refused_start({**ring.nodes[0].environment, "ANEL_DATA": copy}, 12)
+            for told in (doctor(copy, "orders"), started):
+                self.assertIn("a backup of another machine's folder", told)
+                self.assertNotIn("--adopt", told)
             self.assertRegex(doctor(ring.data, "typo"), r"(?m)^fail +ledger .*no ledger typo.*check the name")
             self.assertRegex(doctor(other.data, "orders"), r"(?m)^fail +ledger .*a copy of another ledger")
             self.assertRegex(doctor(other.data, "new"), r"(?m)^fail +ledger .*has a ring of its own")

@@ -20,7 +20,7 @@
 #include "ring/keys/key_files.hpp"
 #include "ring/ledger/folder_notes.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
-#include "ring/replicated/engine.hpp"
+#include "ring/replicated/own_log.hpp"
 #include "ring/transport/address.hpp"
 
 namespace anel::command::doctor {
@@ -189,39 +189,14 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
     return findings;
 }
 
-/// Whether a node on this folder would start with the ledger that the servers keep, as in open_own_log(). None: it
-/// would, or the folder cannot be read, which another check reports. The caller says where.
-std::optional<Finding> judge_folder(const std::string& data, const std::string& name, std::optional<LedgerId> kept) {
+/// None also if the folder cannot be read, which another check reports.
+std::optional<Misfit> misfit_in(const std::string& data, const std::string& name, std::optional<LedgerId> kept) {
     FileSystem files;
     auto folders = open_folder_to_read(data);
     if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
     const auto file = LedgerFile::open(files, *folders, false);
     if (!file || !*file) return std::nullopt;
-    const auto own = (*file)->identity().id;
-    const auto has = [&](FolderNote note) { return has_note(*folders, note).value_or(false); };
-    if (kept ? *kept == own : has(FolderNote::founder)) return std::nullopt;
-    const auto said = [](Level level, const std::string& text) { return Finding{level, "ledger", "", text}; };
-    if (kept) {
-        return said(
-            Level::fail,
-            fmt::format(
-                "{} is a copy of another ledger ({:016x}, {} has {:016x}): check the name in ANEL_LEDGER. If it is "
-                "right, give the node another folder, and keep this one (SCALE.md, \"A folder that does not fit\")",
-                data, own.value, name, kept->value));
-    }
-    const auto missing = fmt::format("the servers have no ledger {}", name);
-    if (!has(FolderNote::follower)) {
-        return said(Level::fail, fmt::format("{0}, and {1} has a ring of its own: leave ANEL_LEDGER out, or move the "
-                                             "ring to them with anel migrate {1} COPY...",
-                                             missing, data));
-    }
-    if (has(FolderNote::newcomer)) {
-        return said(Level::warn, missing +
-                                     " yet, so a node here waits: check the name, and start the node on the first copy "
-                                     "that anel migrate has made");
-    }
-    return said(Level::fail, fmt::format("{}, and {} belongs to one: check the name. If it is right, {}", missing, data,
-                                         keep_this_folder));
+    return misfit_of(*folders, (*file)->identity().id, name, kept).value_or(std::nullopt);
 }
 
 }  // namespace
@@ -259,8 +234,9 @@ Finding check_ledger(const std::string& address, const std::string& data) {
     const auto where = hide_passwords(address);
     const auto found = check_servers(engine);
     if (!found) return {Level::fail, "ledger", where, found.error().text};
-    if (const auto misfit = judge_folder(data, engine.name, found->ledger)) {
-        return {misfit->level, "ledger", where, misfit->text + (found->warnings.empty() ? "" : ". ") + found->warnings};
+    if (const auto misfit = misfit_in(data, engine.name, found->ledger)) {
+        return {misfit->passes ? Level::warn : Level::fail, "ledger", where,
+                misfit->text + (found->warnings.empty() ? "" : ". ") + found->warnings};
     }
     if (!found->warnings.empty()) return {Level::warn, "ledger", where, found->warnings};
     return {Level::ok, "ledger", where, "the servers take this node, are new enough, and sync what they ack"};

@@ -8,10 +8,10 @@
 #include <cstring>
 
 #include "client/command/doctor/checks.hpp"
-#include "ring/inspect/repair.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/folder_trouble.hpp"
 #include "ring/reading/opened_ledger.hpp"
+#include "ring/replicated/local_copy.hpp"
 
 namespace anel::command::doctor {
 namespace {
@@ -104,29 +104,22 @@ Finding without_ledger(const std::string& folder, FileSystem& files, const Folde
     return {Level::ok, "ledger", folder, "none yet; the first node makes it"};
 }
 
-/// Asks what a node with ANEL_LEDGER asks before it takes a copied folder over.
-bool holds_whole_copy(const std::string& folder) {
-    RepairOptions options;
-    options.folder = folder;
-    options.mode = RepairMode::adopt;
-    options.keep_id = true;
-    options.dry_run = true;
-    const auto found = repair(options);
-    return found && found->is_whole_copy();
-}
-
 Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& settings) {
+    const auto failed = [&](const Error& error) -> Finding {
+        return {Level::fail, "ledger", folder,
+                (settings.ledger.empty() ? error : advised_for_copy(error, folder)).text};
+    };
     const auto opened = open_to_look(files, folder);
-    if (!opened) return {Level::fail, "ledger", folder, opened.error().text};
+    if (!opened) return failed(opened.error());
     for (const auto& checked : {check_format(folder, opened->file.identity(), settings.node.format),
                                 settings.ledger.empty() ? check_follows_no_log(opened->folders) : Result<void>{},
                                 check_start(files, opened->folders, opened->file, opened->mark, opened->output)}) {
         if (checked) continue;
         if (!settings.ledger.empty() && checked.error().code == ErrorCode::modified_externally &&
-            holds_whole_copy(folder)) {
+            LocalCopy::is_whole_copy(folder)) {
             return {Level::ok, "ledger", folder, "a copy; the node takes it over when it starts"};
         }
-        return {Level::fail, "ledger", folder, checked.error().text};
+        return failed(checked.error());
     }
     return {Level::ok, "ledger", folder, "untouched, as far as a starting node checks (anel verify reads all of it)"};
 }
