@@ -18,6 +18,16 @@ def copy_in_place(source, target):
 
 
 class PutBack(unittest.TestCase):
+    def check_ends_and_starts_again(self, ring, sleeper, why, messages):
+        sleeper.resume()
+        wait_until(lambda: not sleeper.running, "the node that slept has ended")
+        self.assertEqual(sleeper.exit_code, 12)
+        self.assertIn(why, ring.log_tail(0))
+        sleeper.start()
+        ring.wait_healthy()
+        push_text(ring, 0, "last")
+        self.assertEqual(ring.output().messages, [text.encode() for text in [*messages, "last"]])
+
     def check_sleeper(self, same_segment):
         with Ring(BINARIES, nodes=2) as ring:
             sleeper, good = ring.nodes
@@ -40,14 +50,7 @@ class PutBack(unittest.TestCase):
             later = [f"later {number}" for number in range(5)]
             for text in later:
                 push_text(ring, 1, text)
-            sleeper.resume()
-            wait_until(lambda: not sleeper.running, "the node that slept has ended")
-            self.assertEqual(sleeper.exit_code, 12)
-            self.assertIn("was put back to an earlier state", ring.log_tail(0))
-            sleeper.start()
-            ring.wait_healthy()
-            push_text(ring, 0, "last")
-            self.assertEqual(ring.output().messages, [text.encode() for text in ["first", *later, "last"]])
+            self.check_ends_and_starts_again(ring, sleeper, "was put back to an earlier state", ["first", *later])
 
     def test_a_node_ends_if_the_segment_that_it_knows_was_put_back_and_has_other_rounds_after_it(self):
         self.check_sleeper(same_segment=True)
@@ -64,14 +67,7 @@ class PutBack(unittest.TestCase):
             os.rename(ring.data, ring.data + ".old")
             self.assertEqual(ring.anel("backup", ring.data + ".old", ring.data).returncode, 0)
             self.assertEqual(ring.anel("repair", "--adopt", ring.data).returncode, 0)
-            node.resume()
-            wait_until(lambda: not node.running, "the node that slept has ended")
-            self.assertEqual(node.exit_code, 12)
-            self.assertIn("was moved, removed or replaced while this node ran", ring.log_tail(0))
-            node.start()
-            ring.wait_healthy()
-            push_text(ring, 0, "last")
-            self.assertEqual(ring.output().messages, [b"first", b"last"])
+            self.check_ends_and_starts_again(ring, node, "was moved, removed or replaced while this node ran", ["first"])
 
     def test_the_readers_of_a_folder_that_was_migrated_are_told_and_a_watch_ends(self):
         with Ring(BINARIES, nodes=1) as ring:
@@ -80,7 +76,7 @@ class PutBack(unittest.TestCase):
             ring.stop()
             self.assertEqual(ring.anel("migrate", ring.data, ring.data + ".new").returncode, 0)
             for code, command, *more in ((1, "watch", "--sequence", "1.."), (0, "read"), (0, "verify"),
-                                         (0, "backup", ring.data + ".copy")):
+                                         (0, "backup", ring.data + ".copy"), (0, "export", ring.data + ".rows")):
                 done = ring.anel(command, ring.data, *more)
                 self.assertEqual(done.returncode, code, done.stderr)
                 self.assertIn("was moved by anel migrate", done.stderr)

@@ -8,6 +8,7 @@
 
 #include "client/command/commands.hpp"
 #include "client/command/export/export_folder.hpp"
+#include "client/command/moved_folder.hpp"
 #include "client/command/print_json.hpp"
 #include "client/command/progress_line.hpp"
 #include "common/file_watch.hpp"
@@ -160,6 +161,7 @@ private:
 int run(const ExportFlags& flags) {
     catch_signals();
     if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
+    warn_if_moved("export", flags.folder);
     FileWatch arrivals;
     arrivals.add(flags.folder, IN_CREATE | IN_MOVED_TO);
     const auto target = ExportFolder::open(flags.target, flags.row_format());
