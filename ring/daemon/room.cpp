@@ -7,10 +7,19 @@
 #include <cerrno>
 
 #include "common/descriptor.hpp"
+#include "ring/ledger/journal/spares.hpp"
 
 namespace anel {
 
 bool Room::is_there() const {
+    if (is_free()) return true;
+    FileSystem files;
+    auto folders = open_folder_to_read(folder_);
+    if (folders && open_inner_folders(*folders).value_or(false)) limit_spares(files, *folders, 0);
+    return is_free();
+}
+
+bool Room::is_free() const {
     // A trial that fails holds the last free blocks for a moment, and a server on the same disk may need them.
     struct statvfs mount {};
     if (::statvfs(folder_.c_str(), &mount) == 0 && mount.f_bavail * mount.f_frsize < bytes_) return false;

@@ -19,12 +19,15 @@ public:
     /// The journal and the output both need a full token, and both reserve some space ahead.
     explicit Room(const Settings& settings) : folder_{settings.data}, bytes_{4 * settings.node.token_bytes} {}
 
-    /// False if space, inodes or the quota are used up. Other errors are left to the start, which explains them.
+    /// False if space, inodes or the quota are used up, even without the ledger's spares, which this removes then.
+    /// Other errors are left to the start, which explains them.
     [[nodiscard]] bool is_there() const;
     /// A line for people. @param cause  what could not be written
     [[nodiscard]] std::string trouble(const Error& cause) const;
 
 private:
+    [[nodiscard]] bool is_free() const;
+
     std::string folder_;
     std::uint64_t bytes_;
 };

@@ -7,7 +7,6 @@ add_library(ring_ledger STATIC
   disk/folder.cpp
   disk/folder_lock.cpp
   disk/folder_trouble.cpp
-  disk/freeing.cpp
   disk/mapped_page.cpp
   output/block_sums.cpp
   output/output.cpp
@@ -19,6 +18,7 @@ add_library(ring_ledger STATIC
   journal/record.cpp
   journal/round_index.cpp
   journal/segment.cpp
+  journal/spares.cpp
   journal/sync_thread.cpp
   bid_files.cpp
   check_contains.cpp

@@ -31,7 +31,7 @@ Result<bool> FileLedger::contains(const Tip& known) {
     ANEL_TRY(go_to_newest());
     if (newest() == nullptr) return true;
     // A segment loses its name only after it was sealed. If the journal is whole without an open one, it is another.
-    const bool has_name = ANEL_TRY(status_of(newest()->fd(), "the journal")).names > 0;
+    const bool has_name = newest()->status_in(folders_.journal.get()).has_value();
     if (!has_name && !newest()->sealed() && !newest()->from_earlier_boot() && find_kept_journal(view())) return false;
     if (known.round.value == 0) return true;
     std::unique_ptr<Segment> older;

@@ -4,6 +4,7 @@
 
 #include "ring/ledger/disk/crc32c.hpp"
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/journal/spares.hpp"
 
 namespace anel {
 
@@ -52,7 +53,7 @@ void CheckpointThread::begin(SegmentNumber segment, Snapshot snapshot) {
     changed_.notify_all();
 }
 
-void CheckpointThread::close(std::unique_ptr<Segment> segment) {
+void CheckpointThread::close(std::shared_ptr<void> segment) {
     const std::scoped_lock guard{mutex_};
     unneeded_.push_back(std::move(segment));
     changed_.notify_all();
@@ -67,9 +68,7 @@ void CheckpointThread::run() {
     std::unique_lock lock{mutex_};
     while (true) {
         const auto is_asked = [this] { return stop_ || has_work(); };
-        if (!freeing_.done()) {
-            changed_.wait_for(lock, Freeing::pause, is_asked);
-        } else if (output_.has_finished()) {
+        if (output_.has_finished()) {
             changed_.wait_for(lock, check_interval, is_asked);
         } else {
             changed_.wait(lock, is_asked);
@@ -81,7 +80,6 @@ void CheckpointThread::run() {
         busy_ = true;
         lock.unlock();
         unneeded.clear();
-        freeing_.step(view_.files);
         for (auto& newer : newer_outputs) {
             output_.take(std::move(newer));
         }
@@ -91,7 +89,9 @@ void CheckpointThread::run() {
         }
         close_finished();
         // A full disk only means that the journal stays longer; the next checkpoint tries again.
-        if (!written && written.error().code != ErrorCode::disk_full) {
+        if (!written && written.error().code == ErrorCode::disk_full) {
+            limit_spares(view_.files, view_.folders, 0);
+        } else if (!written) {
             sync_.fail(written.error());
         }
         lock.lock();
@@ -144,9 +144,7 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
     ANEL_TRY(write_checkpoint(view_.files, view_.folders, view_.id(), {.mark = mark, .snapshot = std::move(snapshot)}));
 
     ANEL_TRY(check_folder());
-    auto removed = ANEL_TRY(trim_below(view_.files, view_.folders, mark));
-    if (!removed.empty()) ANEL_TRY(fsync_folder(view_.files, view_.folders.journal.get(), ".anel/journal"));
-    freeing_.take(std::move(removed));
+    ANEL_TRY(trim_below(view_.files, view_.folders, mark));
     return trim_waiting_outputs(view_.files, view_.folders, walk.segment->header().output);
 }
 

@@ -6,7 +6,6 @@
 // remove what it makes obsolete.
 #pragma once
 
-#include "ring/ledger/disk/freeing.hpp"
 #include "ring/ledger/journal/kept_journal.hpp"
 #include "ring/ledger/journal/round_index.hpp"
 #include "ring/ledger/journal/sync_thread.hpp"
@@ -29,8 +28,8 @@ public:
     void take_output(Output output);
     /// Makes a checkpoint soon. If one still waits, this one takes its place.
     void begin(SegmentNumber segment, Snapshot snapshot);
-    /// Closes a segment soon.
-    void close(std::unique_ptr<Segment> segment);
+    /// Closes a segment soon. @param segment  whatever owns a descriptor of it
+    void close(std::shared_ptr<void> segment);
     /// Waits until nothing is under way (tests).
     void wait_idle();
 
@@ -78,11 +77,10 @@ private:
     SyncThread& sync_;
     Output output_;
     Bytes buffer_;
-    Freeing freeing_;
     Mutex mutex_;
     Condition changed_;
     std::optional<Job> waiting_;
-    std::vector<std::unique_ptr<Segment>> unneeded_;
+    std::vector<std::shared_ptr<void>> unneeded_;
     std::vector<Output> newer_outputs_;
     bool busy_ = false;
     bool stop_ = false;

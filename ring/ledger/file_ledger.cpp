@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 
 #include "common/assert.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
+#include "ring/ledger/journal/spares.hpp"
 
 namespace anel {
 namespace {
@@ -32,17 +34,17 @@ FileLedger::FileLedger(FileSystem& files, Folders folders, LedgerFile file, Outp
       rotation_{rotation} {}
 
 Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes) const {
-    auto status = ANEL_TRY(status_of(segment.fd(), "the journal"));
+    const auto status = segment.status_in(folders_.journal.get());
     const std::string name = fmt::format(".anel/journal/{}", segment.number().value);
-    if (status.names == 0) {
+    if (!status) {
         if (view().is_trimmed(segment.number()).value_or(false)) {
             return fenced("the segment is sealed and trimmed");  // this node was paused
         }
         if (find_kept_journal(view())) return was_put_back(name);  // the journal is whole without it
         return modified_externally("{} was removed while the ring ran: {}", name, remedy::put_back(folders_.path));
     }
-    if (status.bytes < bytes) {
-        return modified_externally("{} was shortened to {} bytes, {} were written: {}", name, status.bytes, bytes,
+    if (status->bytes < bytes) {
+        return modified_externally("{} was shortened to {} bytes, {} were written: {}", name, status->bytes, bytes,
                                    remedy::put_back(folders_.path));
     }
     return file_.check_name(folders_);
@@ -66,7 +68,13 @@ Result<FileLedger::End> FileLedger::end() {
 
 Result<void> FileLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     const Round round = record.round;
-    ANEL_TRY(write_record(segment, std::move(record)));
+    // A round is refused for lack of room only when no spare is left.
+    Result<void> written;
+    do {
+        // NOLINTNEXTLINE(bugprone-use-after-move): a failed write leaves the record as it is
+        written = write_record(segment, std::move(record));
+    } while (!written && written.error().code == ErrorCode::disk_full && remove_oldest_spare(files_, folders_));
+    if (!written) return written;
     ANEL_TRY(decide(segment, round));
     return write_output(round);
 }
@@ -97,6 +105,8 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     }
     head_.clear();
     written_.header = encode_record(record, before, head_);
+    const RecordHeader tagged = toggle_tag(written_.header, segment.header().life);
+    std::memcpy(head_.data(), &tagged, sizeof tagged);
     written_.segment = number;
     written_.slots = slots;
     written_.decided = false;
@@ -171,9 +181,12 @@ void FileLedger::checkpoint(Snapshot snapshot) {
 }
 
 bool FileLedger::has_room(std::size_t bytes) {
-    // The file has no name, so it is gone when it is closed.
-    const auto trial = open_unnamed(files_, folders_.journal.get(), "a trial file");
-    return trial && files_.reserve(trial->get(), 0, static_cast<off_t>(bytes)) == 0;
+    do {
+        // The file has no name, so it is gone when it is closed.
+        const auto trial = open_unnamed(files_, folders_.journal.get(), "a trial file");
+        if (trial && files_.reserve(trial->get(), 0, static_cast<off_t>(bytes)) == 0) return true;
+    } while (remove_oldest_spare(files_, folders_));
+    return false;
 }
 
 Result<SegmentState> FileLedger::segment_state(SegmentNumber number) {

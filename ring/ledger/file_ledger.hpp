@@ -92,10 +92,11 @@ public:
     void wait_for_checkpoint() { checkpoints_->wait_idle(); }
 
 private:
-    /// A segment that is being made: it has space on the disk, but no header and no name yet.
+    /// A segment that is being made: it has space on the disk, but no header and no name in the journal yet.
     struct PreparedSegment {
         Descriptor fd;
-        std::optional<OutputFile> output;  ///< the new file of the output that begins with it
+        std::optional<SegmentNumber> spare;  ///< its name as a spare; none: the file is new
+        std::optional<OutputFile> output;    ///< the new file of the output that begins with it
     };
     FileLedger(FileSystem& files, Folders folders, LedgerFile file, Output output, const BootId& boot,
                const OutputRotation& rotation);
@@ -116,9 +117,11 @@ private:
     void keep_segments(std::size_t count);
 
     // grant.cpp
+    /// Takes a spare, or else makes a new file.
     [[nodiscard]] Result<PreparedSegment> prepare_segment();
+    [[nodiscard]] Result<PreparedSegment> prepare_new_segment();
     [[nodiscard]] Result<SegmentNumber> make_next(PreparedSegment prepared, Epoch epoch);
-    [[nodiscard]] Result<SegmentNumber> link_next(PreparedSegment prepared, const SegmentHeader& header);
+    [[nodiscard]] Result<SegmentNumber> link_next(PreparedSegment prepared, SegmentHeader header);
     /// Removes a new file of the output, because no segment names it.
     void forget(const std::optional<OutputFile>& output);
     /// Writes to output.txt what it may lack: after a restart of the machine the text of all rounds since the newest

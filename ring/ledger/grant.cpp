@@ -18,6 +18,7 @@
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/file_ledger.hpp"
+#include "ring/ledger/journal/spares.hpp"
 
 namespace anel {
 
@@ -79,10 +80,16 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
 }
 
 Result<FileLedger::PreparedSegment> FileLedger::prepare_segment() {
+    auto spare = take_spare(files_, folders_);
+    if (!spare) return prepare_new_segment();
+    return PreparedSegment{std::move(spare->fd), spare->name, std::nullopt};
+}
+
+Result<FileLedger::PreparedSegment> FileLedger::prepare_new_segment() {
     auto fd = ANEL_TRY(open_unnamed(files_, folders_.journal.get(), "a segment"));
     Reservation room;
     ANEL_TRY(room.ensure(files_, fd.get(), 0, Segment::records_begin, "segment.reserve", "a segment"));
-    return PreparedSegment{std::move(fd), std::nullopt};
+    return PreparedSegment{std::move(fd), std::nullopt, std::nullopt};
 }
 
 void FileLedger::forget(const std::optional<OutputFile>& output) {
@@ -141,9 +148,10 @@ Result<SegmentNumber> FileLedger::make_next(PreparedSegment prepared, Epoch epoc
     return linked;
 }
 
-Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, const SegmentHeader& header) {
+Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHeader header) {
     const SegmentNumber number{header.number};
     const std::string name = std::to_string(number.value);
+    header.life = prepared.spare ? env().random() : 0;
     const Bytes pages = Segment::first_pages(header);
     ANEL_TRY(write_all(files_, prepared.fd.get(), {pages}, 0, "segment.write", "a segment"));
     if (files_.fsync(prepared.fd.get()) != 0) return sync_failure("a segment", errno);
@@ -151,8 +159,15 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, const Segm
     // lose that name and keep this one.
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
     fail_points::pass("grant.before_link");
-    auto linked = ANEL_TRY(link_file(files_, prepared.fd.get(), folders_.journal.get(), name));
-    if (!linked) return fenced("another node made segment {} first", name);
+    const auto linked = link_file(files_, prepared.fd.get(), folders_.journal.get(), name);
+    if (!linked && prepared.spare) {
+        // Somebody has removed the spare meanwhile, and a file that has lost its last name cannot get a new one.
+        checkpoints_->close(std::make_shared<Descriptor>(std::move(prepared.fd)));
+        auto fresh = ANEL_TRY(prepare_new_segment());
+        return link_next(std::move(fresh), header);
+    }
+    if (!linked) return tl::unexpected{linked.error()};
+    if (!*linked) return fenced("another node made segment {} first", name);
     fail_points::pass("grant.linked");
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
     // If this node was paused for a long time, the number may have been used and trimmed before: then this segment does
@@ -161,6 +176,7 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, const Segm
         files_.unlink(folders_.journal.get(), name.c_str());
         return fenced("the journal up to segment {} was trimmed already", name);
     }
+    if (prepared.spare) remove_spare(files_, folders_, *prepared.spare);
     auto segment = ANEL_TRY(view().open_segment(number, Access::write));
     if (!segment) return fenced("segment {} was trimmed already", name);
     ANEL_TRY(switch_to(std::move(segment), true));

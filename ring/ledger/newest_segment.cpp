@@ -1,5 +1,5 @@
 // Finds the newest segment, however long this node was paused and whatever was trimmed meanwhile. (The journal
-// is trimmed when a checkpoint deletes the segments that it covers.)
+// is trimmed when a checkpoint removes the segments that it covers.)
 #include <limits>
 
 #include "ring/ledger/file_ledger.hpp"
@@ -27,8 +27,7 @@ Result<void> FileLedger::walk_segments() {
             ANEL_TRY(switch_to(std::move(next), false));
             continue;
         }
-        auto status = ANEL_TRY(status_of(newest()->fd(), "the journal"));
-        if (status.names > 0 && !ANEL_TRY(view().is_trimmed(newest()->number()))) {
+        if (newest()->status_in(folders_.journal.get()) && !ANEL_TRY(view().is_trimmed(newest()->number()))) {
             return named > newest()->number() ? missing_segment(folders_, named) : Result<void>{};
         }
         break;  // it was trimmed meanwhile, or is about to be
@@ -72,9 +71,8 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
         keep_segments(0);
     }
     // The sync thread gets a descriptor of its own, opened as soon as we know of the segment.
-    auto own = ANEL_TRY(Segment::open(files_, folders_.journal.get(), number, id(), boot_, Access::write));
-    const auto status = ANEL_TRY(status_of(segment->fd(), "the journal"));
-    if (!own || ANEL_TRY(status_of(own->fd(), "the journal")).inode != status.inode) {
+    auto own = ANEL_TRY(view().open_segment(number, Access::write));
+    if (!own || !segment->status_in(folders_.journal.get())) {
         keep_segments(0);  // trimmed between the two opens
         return find_newest();
     }
@@ -86,7 +84,9 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
     // with 7 slots decided that is up to slot 8, whose record may be written and not decided yet.
     const auto older = segment->from_earlier_boot() ? std::numeric_limits<std::uint64_t>::max() : own->decided() + 1;
     sync_->watch(std::move(own), made_here ? 0 : older);
-    sync_->forget_below(number);
+    for (auto& forgotten : sync_->forget_below(number)) {
+        if (checkpoints_) checkpoints_->close(std::move(forgotten));
+    }
     reservation_ = Reservation{Reservation::FileSize::grows};
     segments_.emplace(number, std::move(segment));
     keep_segments(2);

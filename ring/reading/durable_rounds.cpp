@@ -24,7 +24,7 @@ bool DurableRounds::is_stale() {
     if (!named || !own || named->inode != own->inode || named->device != own->device) return true;
     if (segments_.empty()) return false;
     Segment& newest = *segments_.back();
-    if (status_at(newest.fd(), "").value_or(FileStatus{}).names == 0) return true;
+    if (!newest.status_in(opened_.folders.journal.get())) return true;
     if (last_.round <= newest.base_round() || recent_.empty()) return false;
     // Old bytes may have been copied over the same file.
     const auto header = newest.header_at(last_.round.value - newest.base_round().value);

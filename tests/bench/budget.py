@@ -27,7 +27,7 @@ SAMPLES_A_SECOND = 299
 
 # A sample belongs to the first whose function is in its stack.
 STAGES = [
-    ("checkpoints, freeing", r"anel::CheckpointThread::|anel::Freeing::"),
+    ("checkpoints", r"anel::CheckpointThread::"),
     ("journal made durable", r"anel::SyncThread::"),
     ("a client's frame received", r"anel::ClientPort::next"),
     ("a client's frame read and checked", r"anel::Clients::arrived|anel::decode_request"),

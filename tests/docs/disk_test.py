@@ -65,7 +65,8 @@ class Disk(unittest.TestCase):
         self.assertGreaterEqual(decided & ~(1 << 63), durable)
         records, at, end = [], RECORDS, header["base_offset"]
         for slot in range(decided & ~(1 << 63)):
-            record = self.check_header("Record header", data, at, b"ANLR")
+            self.assertTrue(header["life"] or not read("Record header", data, at)["tag"])
+            record = self.check_header("Record header", data[at:at + 92] + bytes(4), 0, b"ANLR")
             self.assertEqual((record["round"], record["output_offset"]), (header["base_round"] + slot + 1, end))
             text = data[at + 96 + record["changes_bytes"]:][:record["text_bytes"]]
             self.assertEqual((crc32c(text), output[end:end + len(text)]), (record["text_crc"], text))

@@ -12,7 +12,7 @@
 //   output.write output.first_half output.middle output.written | sync.requested (then the token goes on);
 //   segment.sync segment.synced around each fdatasync of a segment
 // wherever a record is read back: record.read
-// a grant or rotation: segment.reserve, grant.before_seal grant.sealed or rotate.sealed, grant.durable,
+// a grant or rotation: spare.taken or segment.reserve, grant.before_seal grant.sealed or rotate.sealed, grant.durable,
 //   segment.write, grant.before_link, grant.linked, output.filler; segment.write_again after a restart
 // a new file of the output: output.prepared before the seal;
 //   series.write output.before_rename output.renamed after the link

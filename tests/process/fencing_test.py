@@ -156,6 +156,12 @@ class Fencing(unittest.TestCase):
     def test_a_node_frozen_after_it_sealed_a_segment_for_a_rotation_does_no_harm(self):
         self.stop_at("rotate.sealed", 1, settings=SHORT_SEGMENTS, filler=2000)
 
+    def test_a_node_frozen_after_it_took_the_file_of_an_old_segment_does_no_harm(self):
+        self.stop_at("spare.taken", 1, settings=SHORT_SEGMENTS, meanwhile=self.wait_newer_checkpoint, filler=2000)
+
+    def test_a_holder_frozen_before_its_record_does_no_harm_while_files_of_segments_are_used_again(self):
+        self.stop_at("record.write", 2, settings=SHORT_SEGMENTS, meanwhile=self.wait_newer_checkpoint, filler=2000)
+
     # --- a checkpoint -------------------------------------------------------------------------------
     def test_a_node_frozen_before_it_syncs_the_output_for_a_checkpoint_does_no_harm(self):
         self.stop_at("output.sync", 0, settings=SHORT_SEGMENTS, meanwhile=self.wait_newer_checkpoint)

@@ -173,6 +173,20 @@ class FullDisk(unittest.TestCase):
             ring.wait_healthy()
             check(self, ring, load)
 
+    def test_the_ring_gives_up_its_spares_before_it_refuses_a_round(self):
+        with SmallDisk(48) as disk, Ring(BINARIES, nodes=1, folder=disk.folder, settings=SHORT_SEGMENTS) as ring, \
+                Load(ring, on_demand=True) as load:
+            ring.wait_healthy()
+            load.start_everywhere([0], filler=2000)
+            while not os.path.isdir(os.path.join(ring.data, ".anel", "spare")):
+                load.wait_acks()
+            disk.fill()
+            wait_until(lambda: load.wait_reject("disk_full") or not numbers_in(ring, "spare"), "no spare is left")
+            disk.clear()
+            load.wait_acks()
+            load.finish()
+            check(self, ring, load)
+
     def test_removing_finished_files_gives_room(self):
         """Nobody keeps them open, although no checkpoint can be made."""
         settings = {"ANEL_OUTPUT_BYTES": "2MiB", "ANEL_OUTPUT_SECONDS_MIN": "0"}

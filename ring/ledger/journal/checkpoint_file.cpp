@@ -11,6 +11,7 @@
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/disk/file_header.hpp"
+#include "ring/ledger/journal/spares.hpp"
 
 namespace anel {
 namespace {
@@ -131,29 +132,23 @@ tl::unexpected<Error> checkpoint_is_damaged(const Folders& folders) {
                           remedy::good_copy);
 }
 
-Result<std::vector<Descriptor>> trim_below(FileSystem& files, const Folders& folders, const CheckpointMark& mark) {
-    std::vector<Descriptor> removed;
-    const auto remove = [&](int folder, std::uint64_t limit, const char* what, bool keep_open) -> Result<void> {
+Result<void> trim_below(FileSystem& files, const Folders& folders, const CheckpointMark& mark) {
+    const auto remove = [&](int folder, std::uint64_t limit, const char* what) -> Result<void> {
         auto numbers = ANEL_TRY(list_numbers(folder, what));
         for (const auto number : numbers) {
             if (number >= limit) continue;
-            const auto name = std::to_string(number);
-            // A file that cannot be opened is removed as well. Its space is then freed at once, not in steps.
-            auto opened = keep_open ? open_existing(files, folder, name, O_RDWR) : Descriptor{};
+            if (folder == folders.journal.get()) keep_as_spare(files, folders, {number});
             fail_points::pass("trim.unlink");
-            if (files.unlink(folder, name.c_str()) == 0) {
-                if (opened && opened->valid()) {
-                    removed.push_back(std::move(*opened));
-                }
-            } else if (errno != ENOENT) {
+            if (files.unlink(folder, std::to_string(number).c_str()) != 0 && errno != ENOENT) {
                 return io_failure(fmt::format("remove {}/{}", what, number), errno);
             }
         }
         return {};
     };
-    ANEL_TRY(remove(folders.checkpoint.get(), mark.round.value, ".anel/checkpoint", false));
-    ANEL_TRY(remove(folders.journal.get(), mark.segment.value, ".anel/journal", true));
-    return removed;
+    ANEL_TRY(remove(folders.checkpoint.get(), mark.round.value, ".anel/checkpoint"));
+    ANEL_TRY(remove(folders.journal.get(), mark.segment.value, ".anel/journal"));
+    limit_spares(files, folders, spares_max);
+    return {};
 }
 
 }  // namespace anel

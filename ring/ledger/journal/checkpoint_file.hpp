@@ -44,9 +44,8 @@ struct Checkpoint {
 /// The error for a newest checkpoint whose header can be read, but whose sessions cannot.
 [[nodiscard]] tl::unexpected<Error> checkpoint_is_damaged(const Folders& folders);
 
-/// Removes older checkpoints, and the segments that this one makes obsolete.
-/// @return the removed segments, still open. Their removal is not durable yet.
-[[nodiscard]] Result<std::vector<Descriptor>> trim_below(FileSystem& files, const Folders& folders,
-                                                         const CheckpointMark& mark);
+/// Removes older checkpoints, and the segments that this one makes obsolete. Their files become spares. None of it
+/// has to be durable: if a power cut brings back the name of a segment, the checkpoint says that it does not count.
+[[nodiscard]] Result<void> trim_below(FileSystem& files, const Folders& folders, const CheckpointMark& mark);
 
 }  // namespace anel

@@ -16,10 +16,11 @@ Result<bool> LedgerView::is_trimmed(SegmentNumber number) const {
 }
 
 Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, Access access) const {
-    auto segment = ANEL_TRY(Segment::open(files, folders.journal.get(), number, id(), boot, access));
-    if (!segment) return nullptr;
+    auto segment = Segment::open(files, folders.journal.get(), number, id(), boot, access);
+    if (segment && !*segment) return nullptr;
     // Open the file first and check the checkpoint second. A checkpoint is made before a segment is removed, and so
-    // before its number can be used again.
+    // before its number or its file can be used again. So whatever is wrong with a trimmed one is no error: we may have
+    // read the header of its next life. And if it is not trimmed yet, our descriptor keeps it from getting one.
     if (ANEL_TRY(is_trimmed(number))) return nullptr;
     return segment;
 }

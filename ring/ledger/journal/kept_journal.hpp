@@ -15,7 +15,7 @@ struct LedgerView {
     BootId boot;
     [[nodiscard]] LedgerId id() const { return file.identity().id; }
     [[nodiscard]] Result<std::optional<CheckpointMark>> newest_mark() const;
-    /// Whether the newest checkpoint no longer needs this segment. Its file is then deleted, or soon will be.
+    /// Whether the newest checkpoint no longer needs this segment. Its name is then gone, or soon will be.
     [[nodiscard]] Result<bool> is_trimmed(SegmentNumber number) const;
 
     /// Opens a segment by its number. None: there is no such file, or it does not count any more.

@@ -120,6 +120,12 @@ RecordHeader decode_header(BytesView bytes) {
     return header;
 }
 
+RecordHeader toggle_tag(RecordHeader header, std::uint64_t life) {
+    if (life == 0) return header;
+    header.tag ^= static_cast<std::uint32_t>(XXH3_64bits_withSeed(&header, offsetof(RecordHeader, tag), life));
+    return header;
+}
+
 Position position_after(const RecordHeader& header, const Position& before) {
     return {.slots = before.slots + 1,
             .file_offset = before.file_offset + header.length,

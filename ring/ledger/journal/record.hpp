@@ -37,7 +37,7 @@ struct RecordHeader {
     std::uint32_t changes_bytes = 0;
     std::uint32_t changes_crc = 0;
     std::uint32_t text_crc = 0;
-    std::uint32_t reserved = 0;
+    std::uint32_t tag = 0;  ///< 0, except on the disk: see toggle_tag()
 };
 
 inline constexpr std::size_t record_header_bytes = sizeof(RecordHeader);
@@ -62,6 +62,10 @@ RecordHeader encode_record(const RoundRecord& record, const Position& before, By
 [[nodiscard]] std::optional<std::string> fault_of(const RecordHeader& header, const Position& before);
 
 [[nodiscard]] RecordHeader decode_header(BytesView bytes);
+
+/// Turns a header into its form in a segment with this `life` (SegmentHeader), and back. Bytes from another life of the
+/// file come back with a tag that is not 0, and so with a wrong checksum. A life of 0 changes nothing.
+[[nodiscard]] RecordHeader toggle_tag(RecordHeader header, std::uint64_t life);
 
 /// Checks the text and the changes of a record whose header is valid. An error is a sentence about what is wrong.
 [[nodiscard]] tl::expected<Record, std::string> decode_record(const RecordHeader& header, BytesView bytes);

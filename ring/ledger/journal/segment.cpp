@@ -18,7 +18,7 @@ namespace anel {
 namespace {
 
 constexpr std::array<char, 8> segment_magic{'A', 'N', 'E', 'L', 'S', 'E', 'G', '\n'};
-constexpr std::uint32_t segment_version = 3;
+constexpr std::uint32_t segment_version = 4;
 
 /// A read error must not be taken for the end of the records.
 Result<std::size_t> read_record(int fd, std::span<std::byte> into, std::uint64_t offset) {
@@ -63,10 +63,8 @@ Result<std::unique_ptr<Segment>> Segment::open(FileSystem& files, int journal, S
     const std::string what = fmt::format(".anel/journal/{}", name);
     auto fd = ANEL_TRY(open_existing(files, journal, name, write ? O_RDWR : O_RDONLY));
     if (!fd.valid()) return nullptr;
-    // It was removed while it was opened, so its bytes may vanish at any time (Freeing).
-    auto status = ANEL_TRY(status_of(fd.get(), what));
-    if (status.names == 0) return nullptr;
     std::unique_ptr<Segment> segment{new Segment};
+    segment->inode_ = ANEL_TRY(status_of(fd.get(), what)).inode;
     segment->fd_ = std::move(fd);
     auto& header = segment->header_ = ANEL_TRY(read_header<SegmentHeader>(segment->fd(), MappedPage::bytes, what));
     if (header.magic != segment_magic) {
@@ -84,6 +82,10 @@ Result<std::unique_ptr<Segment>> Segment::open(FileSystem& files, int journal, S
     segment->from_earlier_boot_ = header.boot != boot;
     segment->end_ = segment->base();
     return segment;
+}
+
+std::optional<FileStatus> Segment::status_in(int journal) const {
+    return status_if_same(journal, std::to_string(header_.number).c_str(), inode_);
 }
 
 Position Segment::base() const {
@@ -136,7 +138,7 @@ Result<std::optional<RecordHeader>> Segment::valid_after(const Position& before,
     buffer.resize(record_header_bytes);
     auto got = ANEL_TRY(read_record(fd(), buffer, before.file_offset));
     if (got < record_header_bytes) return std::optional<RecordHeader>{};
-    const RecordHeader header = decode_header(buffer);
+    const RecordHeader header = header_in(buffer);
     if (fault_of(header, before)) return std::optional<RecordHeader>{};
     buffer.resize(ANEL_TRY(bytes_to_read(fd(), before.file_offset, header.length)));
     got = ANEL_TRY(read_record(fd(), buffer, before.file_offset));
@@ -155,7 +157,7 @@ Result<Position> Segment::position_at(std::uint64_t slots) {
         if (ahead.size() < record_header_bytes) {
             return damaged(end_.slots + 1, end_.file_offset, "the file ends before it");
         }
-        const RecordHeader header = decode_header(ahead);
+        const RecordHeader header = header_in(ahead);
         if (const auto fault = fault_of(header, end_)) return damaged(end_.slots + 1, end_.file_offset, *fault);
         append(header);
         ahead = ahead.subspan(std::min<std::uint64_t>(header.length, ahead.size()));
@@ -174,7 +176,7 @@ Result<RecordHeader> Segment::header_at(std::uint64_t slot) {
     ANEL_ASSERT(slot <= starts_.size());
     std::array<std::byte, record_header_bytes> bytes{};
     ANEL_TRY(read_record(fd(), bytes, starts_[slot - 1]));
-    return decode_header(bytes);
+    return header_in(bytes);
 }
 
 Result<RecordHeader> Segment::load(std::uint64_t slot, Bytes& buffer) {
@@ -185,7 +187,7 @@ Result<RecordHeader> Segment::load(std::uint64_t slot, Bytes& buffer) {
     auto got = ANEL_TRY(read_record(fd(), buffer, before.file_offset));
     if (got < record_header_bytes) return damaged(slot, before.file_offset, "the file ends before it");
     buffer.resize(std::min(got, buffer.size()));
-    const RecordHeader header = decode_header(buffer);
+    const RecordHeader header = header_in(buffer);
     if (const auto fault = fault_of(header, before)) return damaged(slot, before.file_offset, *fault);
     return header;
 }
@@ -212,7 +214,7 @@ Result<Record> Segment::next(ReadAhead& ahead) {
     const ReadAt read = [this](std::span<std::byte> into, std::uint64_t at) { return read_record(fd(), into, at); };
     auto bytes = ANEL_TRY(ahead.get(read, offset, record_header_bytes));
     if (bytes.size() < record_header_bytes) return damaged(slot, offset, "the file ends before it");
-    const RecordHeader header = decode_header(bytes);
+    const RecordHeader header = header_in(bytes);
     if (const auto fault = fault_of(header, end_)) return damaged(slot, offset, *fault);
     const auto length = ANEL_TRY(bytes_to_read(fd(), offset, header.length));
     bytes = ANEL_TRY(ahead.get(read, offset, length));

@@ -39,6 +39,9 @@ struct SegmentHeader {
     std::uint64_t base_offset = 0;  ///< where the text of this segment begins; blanks and a line feed in between
     std::uint64_t base_hash = 0;    ///< of the last record before this segment
     OutputFile output;              ///< the file that the text of its rounds goes to
+    /// 0: the file is new. Otherwise it was another segment before, whose bytes are still there after the last record,
+    /// and this is a random number that all records of this segment are tagged with (toggle_tag).
+    std::uint64_t life = 0;
 };
 
 enum class Access { read, write };
@@ -50,6 +53,7 @@ public:
     static constexpr std::uint64_t records_begin = 8192;
 
     /// None: there is no such file. `ledger_damaged` if its header is wrong, `unsupported` if it has another version.
+    /// Only LedgerView::open_segment() knows whether the file counts, so use that.
     [[nodiscard]] static Result<std::unique_ptr<Segment>> open(FileSystem& files, int journal, SegmentNumber number,
                                                                LedgerId ledger, const BootId& boot, Access access);
     /// The first two pages of a new segment.
@@ -60,6 +64,8 @@ public:
     [[nodiscard]] Round base_round() const { return {header_.base_round}; }
     [[nodiscard]] const SegmentHeader& header() const { return header_; }
     [[nodiscard]] int fd() const { return fd_.get(); }
+    /// None: the file does not have this segment's name in the folder `journal` now. It may have other names.
+    [[nodiscard]] std::optional<FileStatus> status_in(int journal) const;
     /// The machine was restarted since the segment was made. Its words may be older than its records then, so the valid
     /// records count, and nothing more is decided in it.
     [[nodiscard]] bool from_earlier_boot() const { return from_earlier_boot_; }
@@ -107,12 +113,17 @@ public:
 private:
     Segment() = default;
     [[nodiscard]] Position base() const;
+    /// The header at the start of these bytes of the file, without its tag.
+    [[nodiscard]] RecordHeader header_in(BytesView bytes) const {
+        return toggle_tag(decode_header(bytes), header_.life);
+    }
     /// Reads a record into `buffer` and checks only its header. `buffer` is shorter if the file ends in the record.
     [[nodiscard]] Result<RecordHeader> load(std::uint64_t slot, Bytes& buffer);
     /// The record after `before`, if it is valid.
     [[nodiscard]] Result<std::optional<RecordHeader>> valid_after(const Position& before, Bytes& buffer);
 
     Descriptor fd_;
+    std::uint64_t inode_ = 0;
     MappedPage words_;
     SegmentHeader header_;
     bool from_earlier_boot_ = false;

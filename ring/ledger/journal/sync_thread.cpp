@@ -35,13 +35,17 @@ void SyncThread::watch(std::unique_ptr<Segment> segment, std::uint64_t slots_to_
     watched_.insert_or_assign(number, std::make_shared<Watched>(Watched{std::move(segment), slots_to_write_again, {}}));
 }
 
-void SyncThread::forget_below(SegmentNumber number) {
+std::vector<std::shared_ptr<void>> SyncThread::forget_below(SegmentNumber number) {
+    std::vector<std::shared_ptr<void>> forgotten;
     {
         const std::scoped_lock guard{mutex_};
-        watched_.erase(watched_.begin(), watched_.lower_bound(number));
+        while (!watched_.empty() && watched_.begin()->first < number) {
+            forgotten.push_back(std::move(watched_.extract(watched_.begin()).mapped()));
+        }
         durable_.erase(durable_.begin(), durable_.lower_bound(number));
     }
     changed_.notify_all();
+    return forgotten;
 }
 
 void SyncThread::request(SegmentNumber segment, Round round, bool may_wait) {

@@ -14,7 +14,9 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
+#include <vector>
 
 #include "ring/ledger/journal/segment.hpp"
 
@@ -36,8 +38,9 @@ public:
     /// Takes over a descriptor of the segment that nothing else uses.
     /// @param slots_to_write_again  slots whose records may have been written before it was opened
     void watch(std::unique_ptr<Segment> segment, std::uint64_t slots_to_write_again);
-    /// Closes the segments below `number`. They have a successor, so they are durable.
-    void forget_below(SegmentNumber number);
+    /// Forgets the segments below `number`. They have a successor, so they are durable.
+    /// @return what keeps them open. The last close of a removed file may take long, so the caller chooses the thread.
+    [[nodiscard]] std::vector<std::shared_ptr<void>> forget_below(SegmentNumber number);
 
     /// Reports through the callback when `round` is durable.
     /// @param may_wait  this call may do the sync itself, if the last one was quick. For a small round that takes half

@@ -10,7 +10,6 @@ add_executable(unit_ledger
   disk_faults_test.cpp
   finished_files_test.cpp
   folder_test.cpp
-  freeing_test.cpp
   key_files_test.cpp
   ledger_test.cpp
   register_files_test.cpp
@@ -22,6 +21,7 @@ add_executable(unit_ledger
   reboot_test.cpp
   rotation_test.cpp
   rotation_names_test.cpp
+  spares_test.cpp
   world/book.cpp
   world/power_cut.cpp
   world/site.cpp

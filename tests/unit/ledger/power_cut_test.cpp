@@ -27,6 +27,7 @@ public:
         goes_on_while_disks_are_busy();
         fenced();
         restarted();
+        uses_a_file_again();
     }
 
 private:
@@ -107,6 +108,18 @@ private:
         say("two");
         sync();
         say("one");
+    }
+    /// The new segment is written over the records of an old one.
+    void uses_a_file_again() {
+        node_->wait_for_checkpoint();
+        const auto spares = [&] {
+            return std::distance(std::filesystem::directory_iterator{site_.folder / ".anel/spare"}, {});
+        };
+        const auto before = spares();
+        segment_ = node_->rotate(segment_, {site_.book.rounds()}, std::nullopt).value();
+        BOOST_REQUIRE_EQUAL(spares(), before - 1);
+        say("two", 300);
+        sync();
     }
     static void must_checkpoint(FileLedger& ledger, const Book& book) {
         ledger.checkpoint(book.snapshot());

@@ -328,10 +328,14 @@ void materialise(const Image& image, const std::filesystem::path& folder, const 
     for (const auto& entry : std::filesystem::directory_iterator{folder}) {
         std::filesystem::remove_all(entry);
     }
-    // A file that has two names is written twice: with the same bytes.
+    std::map<ino_t, std::filesystem::path> made;
     for (const auto& [path, entry] : image) {
         if (!entry.bytes) {
             std::filesystem::create_directory(folder / path);
+            continue;
+        }
+        if (const auto [first, is_new] = made.try_emplace(entry.inode, folder / path); !is_new) {
+            std::filesystem::create_hard_link(first->second, folder / path);
             continue;
         }
         if (const auto kept = stash / std::to_string(entry.inode); std::filesystem::exists(kept)) {

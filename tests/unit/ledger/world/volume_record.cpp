@@ -33,8 +33,28 @@ void put(Bytes& into, std::uint64_t offset, BytesView bytes) {
     into.resize(std::max<std::size_t>(into.size(), offset + bytes.size()));
     std::copy(bytes.begin(), bytes.end(), into.begin() + static_cast<std::ptrdiff_t>(offset));
 }
+/// None: these are not the first pages of a segment.
+std::optional<std::uint64_t> base_round_in(BytesView pages) {
+    SegmentHeader header;
+    if (pages.size() < MappedPage::bytes + sizeof header) return std::nullopt;
+    std::memcpy(&header, pages.data() + MappedPage::bytes, sizeof header);
+    if (std::memcmp(header.magic.data(), "ANELSEG\n", header.magic.size()) != 0) return std::nullopt;
+    return header.base_round;
+}
 
 }  // namespace
+
+std::size_t descriptors_of(int fd) {
+    struct stat own {};
+    ANEL_ASSERT(::fstat(fd, &own) == 0);
+    std::size_t count = 0;
+    for (const auto& entry : std::filesystem::directory_iterator{"/proc/self/fd"}) {
+        struct stat other {};
+        if (::stat(entry.path().c_str(), &other) == 0 && other.st_ino == own.st_ino && other.st_dev == own.st_dev)
+            ++count;
+    }
+    return count;
+}
 
 VolumeRecord::VolumeRecord(const std::filesystem::path& folder) {
     const Descriptor fd{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
@@ -288,21 +308,15 @@ void VolumeRecord::release() {
     changed_.notify_all();
 }
 
-std::optional<std::uint64_t> VolumeRecord::base_round(const File& file) const {
-    SegmentHeader header;
-    if (!file.path.starts_with(".anel/journal/") || file.now.size() < MappedPage::bytes + sizeof header) {
-        return std::nullopt;
-    }
-    std::memcpy(&header, file.now.data() + MappedPage::bytes, sizeof header);
-    return header.base_round;
-}
-
 std::uint64_t VolumeRecord::vouched(std::size_t events) const {
     std::uint64_t most = 0;
+    std::vector<std::optional<std::uint64_t>> bases;  // of each file by then: it may be one segment after the other
+    for (const auto& file : files_) bases.push_back(base_round_in(file.start));
     for (std::size_t at = 0; at < events; ++at) {
         std::visit(Overloaded{
                        [&](const Written& written) {
-                           const auto base = base_round(files_[written.file]);
+                           auto& base = bases[written.file];
+                           if (!written.mapped && written.offset == 0) base = base_round_in(written.bytes);
                            if (base && written.mapped && written.offset == sizeof(std::uint64_t)) {
                                std::uint64_t slots = 0;
                                std::memcpy(&slots, written.bytes.data(), sizeof slots);
@@ -311,7 +325,7 @@ std::uint64_t VolumeRecord::vouched(std::size_t events) const {
                        },
                        [&](const Named& named) {
                            if (named.file) {
-                               most = std::max(most, base_round(files_[*named.file]).value_or(0));
+                               most = std::max(most, bases[*named.file].value_or(0));
                            }
                        },
                        [](const Synced&) {},

@@ -27,6 +27,9 @@ public:
     int fsync(int) override { return 0; }
 };
 
+/// How many descriptors this process has of the same file as `fd`, that one included.
+[[nodiscard]] std::size_t descriptors_of(int fd);
+
 using FileIndex = std::size_t;  ///< of a file or folder, in the order in which they were made; 0: the data folder
 
 struct Written {
@@ -98,6 +101,8 @@ public:
     int link(int fd, int folder, const char* name) override;
     int unlink(int folder, const char* name) override;
     int rename(int folder, const char* from, const char* name) override;
+    /// The descriptor that this record keeps of each file does not count.
+    bool has_alone(int fd) override { return descriptors_of(fd) == 2; }
 
     void vouch(std::uint64_t round);
     /// The next sync of this file does not return before release(); wait_held() returns when it has begun.
@@ -131,7 +136,6 @@ private:
     void scan(FileIndex folder);
     void look();
     void name(int folder, const char* name, std::optional<FileIndex> file, std::string from = {});
-    [[nodiscard]] std::optional<std::uint64_t> base_round(const File& file) const;
 
     mutable std::mutex mutex_;
     std::condition_variable changed_;

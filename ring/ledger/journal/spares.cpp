@@ -1,0 +1,94 @@
+#include "ring/ledger/journal/spares.hpp"
+
+#include <fcntl.h>
+
+#include <cerrno>
+#include <string>
+#include <vector>
+
+#include "ring/ledger/disk/fail_points.hpp"
+#include "ring/ledger/disk/file_header.hpp"
+#include "ring/ledger/journal/segment.hpp"
+
+namespace anel {
+namespace {
+
+constexpr const char* spare_folder = "spare";
+
+Descriptor open_spare_folder(FileSystem& files, const Folders& folders) {
+    return Descriptor{files.open(folders.anel.get(), spare_folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0)};
+}
+
+/// The oldest first.
+std::vector<std::uint64_t> spares_in(const Descriptor& folder) {
+    if (!folder.valid()) return {};
+    return list_numbers(folder.get(), ".anel/spare").value_or(std::vector<std::uint64_t>{});
+}
+
+/// A node may be paused inside FileSystem::has_alone. Without O_NONBLOCK we would wait 45 seconds for its lease.
+Descriptor open_without_waiting(FileSystem& files, int folder, const std::string& name) {
+    return Descriptor{files.open(folder, name.c_str(), O_RDWR | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC, 0)};
+}
+
+/// A second name belongs to a backup that was made with hard links, or to a segment. The names are counted first: if
+/// ours went away before that, the one name would be somebody else's.
+bool has_only_this_name(int fd, int folder, const std::string& name) {
+    const auto status = status_at(fd, "");
+    return status && status->names == 1 && status_if_same(folder, name.c_str(), status->inode);
+}
+
+/// A file gets the header of a new segment before it gets that segment's name. So as long as it has the header of the
+/// trimmed one, it is no other segment.
+bool is_still_segment(int fd, std::uint64_t number) {
+    const auto header = read_header<SegmentHeader>(fd, MappedPage::bytes, "a spare");
+    return header && header->number == number;
+}
+
+}  // namespace
+
+void keep_as_spare(FileSystem& files, const Folders& folders, SegmentNumber trimmed) {
+    auto folder = open_spare_folder(files, folders);
+    if (!folder.valid()) {
+        files.make_folder(folders.anel.get(), spare_folder, 0777);
+        folder = open_spare_folder(files, folders);
+    }
+    const auto name = std::to_string(trimmed.value);
+    const auto fd = open_without_waiting(files, folders.journal.get(), name);
+    if (folder.valid() && fd.valid()) files.link(fd.get(), folder.get(), name.c_str());
+}
+
+std::optional<Spare> take_spare(FileSystem& files, const Folders& folders) {
+    const auto folder = open_spare_folder(files, folders);
+    const auto numbers = spares_in(folder);
+    for (auto number = numbers.rbegin(); number != numbers.rend(); ++number) {
+        const auto name = std::to_string(*number);
+        auto fd = open_without_waiting(files, folder.get(), name);
+        if (!fd.valid() || !has_only_this_name(fd.get(), folder.get(), name)) continue;
+        if (!files.has_alone(fd.get())) continue;
+        // From here on our descriptor keeps every other node from taking it. One may have taken it and ended before.
+        if (!is_still_segment(fd.get(), *number)) continue;
+        fail_points::pass("spare.taken");
+        return Spare{std::move(fd), {*number}};
+    }
+    return std::nullopt;
+}
+
+bool remove_spare(FileSystem& files, const Folders& folders, SegmentNumber name) {
+    const auto folder = open_spare_folder(files, folders);
+    return folder.valid() && (files.unlink(folder.get(), std::to_string(name.value).c_str()) == 0 || errno == ENOENT);
+}
+
+bool remove_oldest_spare(FileSystem& files, const Folders& folders, std::size_t keep) {
+    const auto numbers = spares_in(open_spare_folder(files, folders));
+    for (std::size_t at = 0; at + keep < numbers.size(); ++at) {
+        if (remove_spare(files, folders, {numbers[at]})) return true;
+    }
+    return false;
+}
+
+void limit_spares(FileSystem& files, const Folders& folders, std::size_t keep) {
+    while (remove_oldest_spare(files, folders, keep)) {
+    }
+}
+
+}  // namespace anel

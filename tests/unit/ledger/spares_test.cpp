@@ -1,0 +1,392 @@
+// The file of a trimmed segment becomes a new segment, and its two lives never meet.
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/mman.h>
+
+#include <array>
+#include <boost/test/unit_test.hpp>
+#include <cerrno>
+#include <fstream>
+#include <future>
+#include <set>
+#include <thread>
+
+#include "ring/inspect/audit.hpp"
+#include "ring/reading/opened_ledger.hpp"
+#include "tests/unit/ledger/world/hooked_files.hpp"
+#include "tests/unit/ledger/world/messages.hpp"
+#include "tests/unit/ledger/world/volume_record.hpp"
+#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/why.hpp"
+
+using namespace anel;
+using namespace anel::test;
+
+BOOST_AUTO_TEST_SUITE(spares)
+
+namespace {
+
+/// A folder whose nodes take turns, and what they have written.
+struct Yard {
+    Folder folder;
+    QuickDisk quick;
+    char boot_name = 'A';
+    std::uint64_t round = 0;
+    std::string text;
+    SegmentNumber segment;
+
+    std::unique_ptr<FileLedger> open(FileSystem* files = nullptr) {
+        auto options = options_for(folder);
+        options.files = files != nullptr ? files : &quick;
+        options.boot = boot(boot_name);
+        return must_open(options);
+    }
+    void grant(FileLedger& node) { segment = must_grant(node, node.read({0}).value().tip.epoch.value).segment; }
+    /// A new node that has a new epoch.
+    std::unique_ptr<FileLedger> granted(FileSystem* files = nullptr) {
+        auto node = open(files);
+        grant(*node);
+        return node;
+    }
+    void say(FileLedger& node) {
+        must_append(node, segment, make_round(++round));
+        text += text_of(round);
+    }
+    void rotate(FileLedger& node) { segment = node.rotate(segment, {round}, std::nullopt).value(); }
+    /// Each time a round, a new segment, and a checkpoint that trims the old one.
+    void work(FileLedger& node, int times) {
+        for (int time = 0; time < times; ++time) {
+            say(node);
+            rotate(node);
+            must_checkpoint(node, round);
+        }
+    }
+    /// Segment 1 is a spare, and no node runs.
+    void leave_a_spare() { work(*granted(), 1); }
+
+    [[nodiscard]] std::filesystem::path file(const char* in, std::uint64_t number) const {
+        return folder.path() / ".anel" / in / std::to_string(number);
+    }
+    [[nodiscard]] Descriptor descriptor(const char* in, std::uint64_t number) const {
+        return Descriptor{::open(file(in, number).c_str(), O_RDWR | O_CLOEXEC)};
+    }
+    /// Of the newest segment; 0: its file is new.
+    std::uint64_t life() {
+        const auto opened = open_to_look(quick, folder.path()).value();
+        return opened.view(quick).open_segment(segment, Access::read).value()->header().life;
+    }
+    void check() {
+        granted().reset();  // makes all rounds durable
+        const auto report = audit(folder.path());
+        BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+        BOOST_TEST(!report->difference, report->difference.value_or(""));
+        BOOST_TEST(folder.output() == text);
+        BOOST_TEST(must_read(folder.path()) == text);
+    }
+
+    /// Leaves a record that nobody decided at the start of a segment, and returns a node whose new segment is that file.
+    std::unique_ptr<FileLedger> reuse_after(RoundRecord undecided) {
+        auto node = granted();
+        BOOST_REQUIRE(node->write_record(segment, std::move(undecided)).has_value());
+        const auto inode = status_at(AT_FDCWD, file("journal", segment.value).c_str()).value().inode;
+        grant(*node);
+        must_checkpoint(*node, round);
+        node.reset();
+        node = granted();
+        BOOST_REQUIRE(status_if_same(AT_FDCWD, file("journal", segment.value).c_str(), inode));
+        return node;
+    }
+    std::uint64_t rounds_after_a_power_cut() {
+        ++boot_name;
+        return open()->read({0}).value().tip.round.value;
+    }
+};
+
+/// Is paused once, in front of one of the calls that this thread makes to change the volume.
+struct Paused : HookedFiles {
+    std::function<void()> meanwhile;
+    int calls_before = 0;
+    std::thread::id thread = std::this_thread::get_id();
+    int fsync(int) override {
+        before_change();
+        return 0;
+    }
+    void before_change() override {
+        if (std::this_thread::get_id() != thread || !meanwhile || calls_before-- > 0) return;
+        std::exchange(meanwhile, nullptr)();
+    }
+};
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_CASE(nodes_that_take_turns_under_load_make_and_free_no_file, Yard) {
+    const std::array nodes{granted(), open(), open()};
+    std::set<std::pair<std::uint64_t, std::uint64_t>> files;
+    for (int turn = 0; turn < 12; ++turn) {
+        for (const auto& node : nodes) {
+            say(*node);
+            node->wait_for_checkpoint();
+        }
+        work(*nodes.at(static_cast<std::size_t>(turn) % nodes.size()), 1);
+        const auto identity = identity_of(descriptor("journal", segment.value).get(), "").value();
+        files.emplace(identity.inode, identity.born_ns);
+        BOOST_TEST((life() != 0) == (turn >= 2));
+    }
+    BOOST_TEST(files.size() == 3U);
+    BOOST_TEST(folder.numbers("spare").size() == 2U);
+    check();
+}
+
+BOOST_FIXTURE_TEST_CASE(only_the_newest_spares_are_kept, Yard) {
+    const auto node = granted();
+    for (int time = 0; time < 8; ++time) rotate(*node);
+    work(*node, 1);
+    BOOST_TEST(folder.numbers("spare") == (std::vector<std::uint64_t>{4, 5, 6, 7, 8, 9}));
+}
+
+// --- old bytes -----------------------------------------------------------------------------------
+
+// The trap: both lives of the file begin after the same round, so the old record has the right round and hash.
+BOOST_FIXTURE_TEST_CASE(a_record_of_an_earlier_life_does_not_count_after_a_power_cut, Yard) {
+    for (int time = 0; time < 3; ++time) {
+        work(*granted(), 1);
+        say(*granted());
+        reuse_after(make_round(round + 1, "never decided")).reset();
+        BOOST_TEST(rounds_after_a_power_cut() == round);
+    }
+    check();
+}
+
+BOOST_FIXTURE_TEST_CASE(a_record_that_was_forged_in_an_old_payload_does_not_count_after_a_power_cut, Yard) {
+    say(*granted());
+    // The forger knows all of round 2 in advance, and so where round 3 will begin and what it has to continue.
+    auto before = open()->end().value().position;
+    before.file_offset = Segment::records_begin;
+    Bytes head;
+    const auto after = position_after(encode_record(make_round(2), before, head), before);
+    const auto third = make_round(3, "forged");
+    Bytes forged;
+    encode_record(third, after, forged);
+    const auto record = std::string{as_text(forged)} + third.text;
+    auto carrier = make_round(2);
+    carrier.text = std::string(after.file_offset - before.file_offset - head.size(), 'x') + record;
+
+    say(*reuse_after(std::move(carrier)));
+    BOOST_REQUIRE(content_of(file("journal", segment.value)).find(record) == after.file_offset);
+    BOOST_TEST(rounds_after_a_power_cut() == 2U);
+    check();
+}
+
+// --- those who knew the file before --------------------------------------------------------------
+
+BOOST_FIXTURE_TEST_CASE(a_file_that_somebody_has_open_or_mapped_or_linked_keeps_its_bytes_until_that_ends, Yard) {
+    leave_a_spare();
+    const auto bytes = content_of(file("spare", 1));
+    const auto is_left_alone = [&] {
+        granted().reset();
+        return life() == 0 && content_of(file("spare", 1)) == bytes;
+    };
+    Descriptor reader{::open(file("spare", 1).c_str(), O_RDONLY | O_CLOEXEC)};
+    BOOST_TEST(is_left_alone());
+    void* map = ::mmap(nullptr, 4096, PROT_READ, MAP_SHARED, reader.get(), 0);
+    BOOST_REQUIRE(map != MAP_FAILED);
+    reader = Descriptor{};
+    BOOST_TEST(is_left_alone());
+    ::munmap(map, 4096);
+    std::filesystem::create_hard_link(file("spare", 1), folder.path() / "backup");
+    BOOST_TEST(is_left_alone());
+    std::filesystem::remove(folder.path() / "backup");
+    BOOST_TEST(!is_left_alone());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_backup_keeps_its_bytes_if_it_is_the_last_name_of_a_spare_that_a_node_has_just_opened, Yard) {
+    struct Removing : QuickDisk {
+        int open(int in, const char* name, int flags, mode_t mode) override {
+            const int fd = QuickDisk::open(in, name, flags, mode);
+            if ((flags & O_NONBLOCK) != 0) QuickDisk::unlink(in, name);
+            return fd;
+        }
+    } files;
+    leave_a_spare();
+    std::filesystem::create_hard_link(file("spare", 1), folder.path() / "backup");
+    const auto bytes = content_of(folder.path() / "backup");
+    granted(&files).reset();
+    BOOST_TEST(folder.numbers("spare").empty());
+    BOOST_TEST((content_of(folder.path() / "backup") == bytes));
+}
+
+// An open that began before the trim and ends late sees the same, and so does a start after a power cut.
+BOOST_FIXTURE_TEST_CASE(an_old_name_that_leads_to_the_next_life_is_trimmed_and_not_damaged, Yard) {
+    leave_a_spare();
+    say(*granted());
+    BOOST_REQUIRE(life() != 0U);
+    std::filesystem::create_hard_link(file("journal", segment.value), file("journal", 1));
+    const auto opened = open_to_look(quick, folder.path()).value();
+    const auto old = opened.view(quick).open_segment({1}, Access::read);
+    BOOST_REQUIRE_MESSAGE(old.has_value(), why(old));
+    BOOST_TEST((*old == nullptr));
+    work(*granted(), 4);
+    check();
+}
+
+BOOST_AUTO_TEST_CASE(a_node_that_is_paused_at_any_call_of_a_round_or_a_rotation_spoils_no_later_segment) {
+    for (int calls = 0;; ++calls) {
+        BOOST_TEST_INFO_SCOPE("paused after " << calls << " calls");
+        Yard yard;
+        yard.work(*yard.granted(), 3);
+        Paused files;
+        const auto sleeper = yard.granted(&files);
+        const auto segment = yard.segment;
+        const auto round = yard.round + 1;
+        std::unique_ptr<FileLedger> other;
+        files.calls_before = calls;
+        files.meanwhile = [&] {
+            other = yard.granted();
+            if (other->end().value().position.round.value == round) yard.text += text_of(++yard.round, "sleeper");
+            yard.work(*other, 5);
+            yard.say(*other);
+        };
+        const auto done = append(*sleeper, segment, make_round(round, "sleeper")).and_then([&] {
+            return sleeper->rotate(segment, {round}, std::nullopt);
+        });
+        if (files.meanwhile) {
+            BOOST_TEST(calls > 8);
+            return;
+        }
+        BOOST_TEST((done || done.error().code == ErrorCode::fenced), why(done));
+        BOOST_TEST(yard.life() != 0U);
+        BOOST_TEST(yard.rounds_after_a_power_cut() == yard.round);
+        yard.check();
+    }
+}
+
+// --- two nodes want one spare --------------------------------------------------------------------
+
+BOOST_FIXTURE_TEST_CASE(a_spare_that_another_node_has_made_a_segment_before_it_ended_is_not_taken, Yard) {
+    struct Asking : QuickDisk {
+        std::function<void()> before;
+        bool has_alone(int fd) override {
+            std::exchange(before, [] {})();
+            return QuickDisk::has_alone(fd);
+        }
+    } late_files;
+    leave_a_spare();
+    const auto late = open(&late_files);
+    // The first node has taken the spare, and waits until the late one has opened it, too.
+    Paused first_files;
+    auto first = open(&first_files);
+    std::promise<void> is_taken;
+    std::promise<void> is_opened;
+    first_files.meanwhile = [&] {
+        is_taken.set_value();
+        is_opened.get_future().wait();
+    };
+    auto granting = std::async(std::launch::async, [&] {
+        first_files.thread = std::this_thread::get_id();
+        return first->grant({1});
+    });
+    is_taken.get_future().wait();
+    late_files.before = [&] {
+        is_opened.set_value();
+        segment = granting.get().value().segment;
+        say(*first);
+        first.reset();
+    };
+    BOOST_TEST(!late->grant({1}).has_value());
+    BOOST_TEST(life() != 0U);
+    check();
+}
+
+BOOST_FIXTURE_TEST_CASE(a_node_that_is_paused_with_a_lease_on_a_spare_holds_up_nobody, Yard) {
+    leave_a_spare();
+    const auto paused = descriptor("spare", 1);
+    BOOST_REQUIRE(::fcntl(paused.get(), F_SETSIG, SIGURG) == 0 && ::fcntl(paused.get(), F_SETLEASE, F_WRLCK) == 0);
+    granted().reset();
+    BOOST_TEST(::fcntl(paused.get(), F_SETLEASE, F_UNLCK) == 0, "the kernel has not had to take the lease away");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_rotation_whose_spare_is_removed_meanwhile_makes_a_new_file, Yard) {
+    Paused files;
+    const auto node = granted(&files);
+    work(*node, 2);
+    files.meanwhile = [&] { std::filesystem::remove_all(folder.path() / ".anel/spare"); };
+    BOOST_REQUIRE(folder.numbers("spare").size() == 2U);
+    rotate(*node);
+    BOOST_TEST(life() == 0U);
+    work(*node, 2);
+    BOOST_TEST(life() != 0U);
+    check();
+}
+
+// --- room and time -------------------------------------------------------------------------------
+
+BOOST_FIXTURE_TEST_CASE(a_full_disk_takes_spares_away_until_there_is_room, Yard) {
+    struct Tight : QuickDisk {
+        std::function<bool()> is_full = [] { return false; };
+        int reserve(int, off_t, off_t) override { return is_full() ? (errno = ENOSPC, -1) : 0; }
+        int extend(int fd, off_t offset, off_t bytes) override { return reserve(fd, offset, bytes); }
+    } files;
+    const auto node = granted(&files);
+    for (int time = 0; time < 4; ++time) rotate(*node);
+    work(*node, 1);
+    files.is_full = [&] { return folder.numbers("spare").size() > 2; };
+    BOOST_TEST(node->commit(segment, make_round(++round)).has_value());
+    text += text_of(round);
+    BOOST_TEST(folder.numbers("spare").size() == 2U);
+    files.is_full = [&] { return folder.numbers("spare").size() > 1; };
+    BOOST_TEST(node->has_room(1));
+    BOOST_TEST(folder.numbers("spare").size() == 1U);
+    files.is_full = [] { return true; };
+    BOOST_TEST((node->commit(segment, make_round(round + 1, "a", 100'000)).error().code == ErrorCode::disk_full));
+    BOOST_TEST(folder.numbers("spare").empty());
+    check();
+}
+
+BOOST_FIXTURE_TEST_CASE(the_main_loop_of_a_node_that_was_idle_leaves_old_segments_to_another_thread, Yard) {
+    struct Held : QuickDisk {
+        std::promise<void> has_begun;
+        std::promise<void> may_end;
+        bool is_first = true;
+        int fdatasync(int) override {
+            if (std::exchange(is_first, false)) {
+                has_begun.set_value();
+                may_end.get_future().wait();
+            }
+            return 0;
+        }
+    } files;
+    const auto idle = granted(&files);
+    say(*idle);
+    const auto old = descriptor("journal", 1);
+    idle->checkpoint(make_snapshot(1));
+    files.has_begun.get_future().wait();
+    work(*granted(), 2);
+    const auto before = descriptors_of(old.get());
+    BOOST_TEST(idle->segment_state(segment).has_value());
+    BOOST_TEST(descriptors_of(old.get()) == before);
+    files.may_end.set_value();
+    idle->wait_for_checkpoint();
+    BOOST_TEST(descriptors_of(old.get()) == 1U);
+}
+
+// The trap: the node's own segment still has a name, as a spare, so it looks like a part of the journal.
+BOOST_FIXTURE_TEST_CASE(a_node_whose_segment_is_a_spare_notices_that_the_journal_was_put_back, Yard) {
+    const auto sleeper = granted();
+    say(*sleeper);
+    const Folder copy;
+    std::filesystem::copy(folder.path() / ".anel/journal/1", copy.path());
+    rotate(*sleeper);
+    say(*sleeper);
+    const auto known = sleeper->read({0}).value().tip;
+    auto other = granted();
+    must_checkpoint(*other, round);
+    other.reset();
+    std::filesystem::remove(file("checkpoint", round));
+    std::filesystem::remove(file("journal", segment.value));
+    std::filesystem::copy(copy.path() / "1", file("journal", 1));
+    std::fstream{folder.path() / ".anel/ledger"}.put(1);  // its newest segment
+    const auto contained = sleeper->check_contains(known);
+    BOOST_TEST((!contained && contained.error().code == ErrorCode::modified_externally), why(contained));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
