@@ -140,7 +140,9 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
     ANEL_TRY(walk.index.write(view_.files, view_.folders));
     // The node that made this segment may be paused before it syncs the folder. The checkpoint needs the segment, and
     // all older ones are about to be removed, so its name must be durable first.
-    ANEL_TRY(fsync_folder(view_.files, view_.folders.journal.get(), ".anel/journal"));
+    if (view_.file.named_segment() < mark.segment) {
+        ANEL_TRY(fsync_folder(view_.files, view_.folders.journal.get(), ".anel/journal"));
+    }
     ANEL_TRY(write_checkpoint(view_.files, view_.folders, view_.id(), {.mark = mark, .snapshot = std::move(snapshot)}));
 
     ANEL_TRY(check_folder());

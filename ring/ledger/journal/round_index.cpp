@@ -19,8 +19,8 @@ std::uint32_t crc_of_entry(IndexEntry entry) {
     return crc32c(bytes_of(entry));
 }
 
-Result<Descriptor> open_index(FileSystem& files, const Folders& folders, std::uint64_t file) {
-    return open_existing(files, folders.anel.get(), fmt::format("{}/{}", index_folder, file), O_RDONLY);
+Result<Descriptor> open_index(FileSystem& files, const Folders& folders, std::uint64_t file, int flags = O_RDONLY) {
+    return open_existing(files, folders.anel.get(), fmt::format("{}/{}", index_folder, file), flags);
 }
 
 }  // namespace
@@ -52,15 +52,20 @@ void IndexWriter::add(const OutputFile& file, const IndexEntry& entry) {
 }
 
 Result<void> IndexWriter::write(FileSystem& files, const Folders& folders) const {
-    if (runs_.empty()) return {};
-    const auto folder = ANEL_TRY(make_folder(files, folders, folders.anel.get(), index_folder));
     for (const auto& run : runs_) {
         const auto name = index_name(run.file);
-        const auto fd = ANEL_TRY(open_or_make(files, folder.get(), std::to_string(run.file)));
+        // The checkpoint that wrote the first entries of a file has made its name durable.
+        auto fd = run.offset > 0 ? ANEL_TRY(open_index(files, folders, run.file, O_RDWR)) : Descriptor{};
+        Descriptor folder;
+        if (!fd.valid()) {
+            folder = ANEL_TRY(make_folder(files, folders, folders.anel.get(), index_folder));
+            fd = ANEL_TRY(open_or_make(files, folder.get(), std::to_string(run.file)));
+        }
         ANEL_TRY(write_all(files, fd.get(), {run.bytes}, run.offset, "index.write", name));
         if (files.fdatasync(fd.get()) != 0) return sync_failure(name, errno);
+        if (folder.valid()) ANEL_TRY(fsync_folder(files, folder.get(), ".anel/index"));
     }
-    return fsync_folder(files, folder.get(), ".anel/index");
+    return {};
 }
 
 Result<IndexReader> IndexReader::open(FileSystem& files, const Folders& folders, const OutputFile& file) {

@@ -63,7 +63,8 @@ Result<void> put_block_sums(FileSystem& files, const Folders& folders, std::uint
     ANEL_TRY(write_all(files, fd.get(), {std::as_bytes(std::span{sums})}, first * sizeof(std::uint32_t), "blocks.write",
                        ".anel/blocks"));
     if (files.fdatasync(fd.get()) != 0) return sync_failure(".anel/blocks", errno);
-    return fsync_folder(files, folders.anel.get(), ".anel");
+    // The checkpoint that wrote the first sums has made the name durable.
+    return first > 0 ? Result<void>{} : fsync_folder(files, folders.anel.get(), ".anel");
 }
 
 Result<std::vector<std::uint32_t>> read_block_sums(FileSystem& files, const Folders& folders, std::uint64_t count) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <atomic>
 #include <boost/test/unit_test.hpp>
+#include <fstream>
 #include <mutex>
 
 #include "tests/unit/ledger/world/world.hpp"
@@ -131,11 +132,34 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_is_durable_before_what_it_replaces_goes) {
     auto other = must_open(with(folder, files));
     static_cast<void>(files.take());
     must_checkpoint(*other, 3);
-    const Calls expected{"sync journal/2", "write output.txt",  "write output.txt", "sync output.txt",
-                         "sync .anel",     "sync index/1",      "sync index",       "sync journal",
-                         "sync unnamed",   "link checkpoint/3", "sync checkpoint",  "unlink checkpoint/1",
-                         "link spare/1",   "unlink journal/1"};
+    const Calls expected{"sync journal/2",      "write output.txt", "write output.txt",  "sync output.txt",
+                         "sync index/1",        "sync unnamed",     "link checkpoint/3", "sync checkpoint",
+                         "unlink checkpoint/1", "link spare/1",     "unlink journal/1"};
     BOOST_TEST(files.take() == expected, boost::test_tools::per_element());
+}
+
+BOOST_AUTO_TEST_CASE(a_checkpoint_syncs_a_folder_only_for_a_name_that_may_not_be_durable) {
+    const Folder folder;
+    Recorder files;
+    auto ledger = must_open(with(folder, files));
+    const auto segment = must_grant(*ledger, 0).segment;
+    const auto folders_synced_for = [&](std::uint64_t round) {
+        must_append(*ledger, segment, make_round(round, "a", block_bytes));
+        static_cast<void>(files.take());
+        must_checkpoint(*ledger, round);
+        auto calls = files.take();
+        std::erase_if(calls, [](const auto& call) {
+            return call != "sync .anel" && call != "sync index" && call != "sync journal";
+        });
+        return calls;
+    };
+    BOOST_TEST(folders_synced_for(1) == (Calls{"sync .anel", "sync .anel", "sync index"}));
+    BOOST_TEST(folders_synced_for(2) == Calls{});
+    std::filesystem::remove(folder.path() / ".anel/index/1");
+    BOOST_TEST(folders_synced_for(3) == (Calls{"sync .anel", "sync index"}));
+    // The word is as if the node that made the segment were paused before its sync of the folder.
+    std::fstream{folder.path() / ".anel/ledger"}.put(0);
+    BOOST_TEST(folders_synced_for(4) == Calls{"sync journal"});
 }
 
 BOOST_AUTO_TEST_CASE(output_goes_to_the_disk_block_by_block_before_a_checkpoint_asks_for_it) {
