@@ -187,7 +187,7 @@ public:
         }
         return finish(std::move(reply));
     }
-    Result<std::optional<ClientReply>> ack() {
+    Result<std::optional<ClientReply>> ack(bool has_holder) {
         Ack reply;
         take(reply.client_id);
         take(reply.last);
@@ -205,6 +205,7 @@ public:
         const auto hash = parse_hash(reader_.text().value_or("none"));
         if (!hash) return failure(ErrorCode::malformed, "the node sent an 'ack' whose hash cannot be read");
         reply.hash = *hash;
+        if (has_holder) take(reply.holder);
         return finish(std::move(reply));
     }
     Result<std::optional<ClientReply>> reject() {
@@ -351,8 +352,11 @@ Bytes encode(const ClientReply& reply) {
             },
             [](const Ack& ack) {
                 // The hash is text, because not every language has numbers of 64 bits.
-                return message(protocol, "ack", ack.client_id, ack.last, ack.sequence, ack.round, ack.runs,
-                               hash_text(ack.hash));
+                const auto with = [&](const auto&... holder) {
+                    return message(protocol, "ack", ack.client_id, ack.last, ack.sequence, ack.round, ack.runs,
+                                   hash_text(ack.hash), holder...);
+                };
+                return ack.holder.empty() ? with() : with(ack.holder);
             },
             [](const Busy& busy) { return message(protocol, "busy", busy.client_id, busy.first, busy.retry_after_ms); },
             [](const Reject& reject) {
@@ -379,7 +383,7 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     }
     ReplyReader fields{reader};
     const auto is = [&](std::string_view name, std::uint32_t count) { return *kind == name && *elements == count + 2; };
-    if (is("ack", 6)) return fields.ack();
+    if (is("ack", 6) || is("ack", 7)) return fields.ack(is("ack", 7));
     if (is("welcome", 4)) return fields.welcome();
     if (is("busy", 3)) return fields.read(&Busy::client_id, &Busy::first, &Busy::retry_after_ms);
     if (is("reject", 4)) return fields.reject();

@@ -168,6 +168,7 @@ struct Ack {
     Round round;
     SequenceRuns runs{};     ///< of the last messages up to `last`; none if the node knows only the sequence of `last`
     std::uint64_t hash = 0;  ///< of `round`. With the ledger and `sequence` it is the cursor after `last`
+    std::string holder{};    ///< the node that a busy client may go to, as a NodesReply has it; empty: none
     friend bool operator==(const Ack&, const Ack&) = default;
 };
 struct Busy {

@@ -107,6 +107,10 @@ public:
         return seen;
     }
 
+    [[nodiscard]] std::optional<NodeId> holder_hint() const {
+        return operational() ? token_handler_.holder_hint() : std::nullopt;
+    }
+
     [[nodiscard]] Snapshot snapshot() const {
         const auto& entries = context_.sessions.by_idleness();
         return {context_.tip.round, context_.tip.sequence, context_.tip.wall_us, {entries.begin(), entries.end()}};
@@ -195,6 +199,7 @@ private:
     }
     void handle(const ClientArrived& arrived) {
         clients_.arrived(arrived);
+        token_handler_.request_arrived();
         work_waits_ = true;
     }
     /// A node that is asked a second time leaves at once, without finishing what it has accepted.
@@ -270,7 +275,7 @@ private:
         if (history.snapshot && history.snapshot->round > context_.tip.round) {
             clients_.apply_snapshot(*history.snapshot);
         }
-        for (const auto& result : history.rounds) {
+        for (auto result : history.rounds) {
             if (result.round <= context_.tip.round) continue;
             clients_.apply_round(result);
         }
@@ -398,6 +403,7 @@ Actions Node::step(const Input& input, Moment now) { return body_->step(input, n
 std::optional<Instant> Node::next_wakeup() const { return body_->next_wakeup(); }
 NodeStatus Node::status() const { return body_->status(); }
 std::optional<TokenSeen> Node::held_token() const { return body_->held_token(); }
+std::optional<NodeId> Node::holder_hint() const { return body_->holder_hint(); }
 Snapshot Node::snapshot() const { return body_->snapshot(); }
 
 }  // namespace anel

@@ -68,6 +68,8 @@ public:
     [[nodiscard]] NodeStatus status() const;
     /// The token as it is now; none: it is not here.
     [[nodiscard]] std::optional<TokenSeen> held_token() const;
+    /// The member that busy clients of this node should go to; none: they should stay.
+    [[nodiscard]] std::optional<NodeId> holder_hint() const;
     /// The session table, for a checkpoint.
     [[nodiscard]] Snapshot snapshot() const;
 

@@ -16,10 +16,6 @@ constexpr std::size_t question_bytes_max = 32;
 constexpr std::chrono::milliseconds close_linger{200};
 constexpr std::chrono::seconds check_path_every{1};
 
-std::chrono::milliseconds time_until(Instant wakeup, Instant now) {
-    return std::max(std::chrono::ceil<std::chrono::milliseconds>(wakeup - now), std::chrono::milliseconds{0});
-}
-
 }  // namespace
 
 Daemon::Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts texts)
@@ -40,25 +36,18 @@ void Daemon::run_cycle() {
     auto until = std::min(parts_.node.next_wakeup().value_or(check_path_at_), check_path_at_);
     if (reload_keys_at_) until = std::min(until, *reload_keys_at_);
     if (pause_) until = std::min(until, pause_->look_at);
-    parts_.transport.wait(time_until(until, steady_now()),
-                          {{parts_.signals.descriptor(), &ready_.signals},
-                           {parts_.answers.descriptor(), &ready_.answers},
-                           {parts_.places.verdicts().descriptor(), &ready_.places},
-                           {parts_.report_requests.descriptor(), &ready_.report_requests},
-                           {parts_.nodes.descriptor(), &ready_.nodes},
-                           {parts_.keys_descriptor, &ready_.keys},
-                           {parts_.transport.refusals().descriptor(), &ready_.refusals}});
+    parts_.transport.wait(until - steady_now(), {{parts_.signals.descriptor(), &ready_.signals},
+                                                 {parts_.answers.descriptor(), &ready_.answers},
+                                                 {parts_.places.verdicts().descriptor(), &ready_.places},
+                                                 {parts_.report_requests.descriptor(), &ready_.report_requests},
+                                                 {parts_.nodes.descriptor(), &ready_.nodes},
+                                                 {parts_.keys_descriptor, &ready_.keys},
+                                                 {parts_.transport.refusals().descriptor(), &ready_.refusals}});
     if (check_path_at_ <= steady_now()) check_path();  // first, because the node may have slept
     if (ending_) return;
     if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
     if (const auto signal = ready_.signals ? parts_.signals.take() : ""; !signal.empty()) stop_asked(signal);
-    if (ready_.answers) {
-        for (auto& answer : parts_.answers.take()) {
-            if (pause_) break;
-            if (!answer) return end(answer.error());
-            step(std::move(*answer));
-        }
-    }
+    if (ready_.answers) take_answers();
     if (pause_) look_for_room();
     if (ending_) return;
     if (ready_.nodes && parts_.nodes.take_changes()) step(sign_on_and_read());
@@ -72,7 +61,11 @@ void Daemon::run_cycle() {
     take_clients();
     // Only now, because one of the inputs above may be what the time-out waited for.
     if (const auto wakeup = parts_.node.next_wakeup(); wakeup && *wakeup <= steady_now()) step(Ticked{});
-    sync(true);
+    if (unsynced_) {
+        sync(true);
+        take_answers();  // if this thread has synced, the acks leave at once
+        sync(false);     // what the core has decided on hearing that
+    }
     observer_.saw(parts_.transport.counters(), steady_now());
     if (ready_.refusals) {
         for (const auto& line : parts_.transport.refusals().take_lines()) spdlog::warn("{}", line);
@@ -145,6 +138,14 @@ bool Daemon::is_from_stranger(const Input& input) {
     if (is_known()) return false;
     read_register();  // it may have started since
     return !is_known();
+}
+
+void Daemon::take_answers() {
+    for (auto& answer : parts_.answers.take()) {
+        if (pause_) break;
+        if (!answer) return end(answer.error());
+        step(std::move(*answer));
+    }
 }
 
 void Daemon::take_clients() {
@@ -296,6 +297,16 @@ void Daemon::sync(bool is_idle) {
 void Daemon::perform(SendLink& action) {
     sync(false);  // runs on another thread while the token makes its lap
     if (action.place_bid) place_bid(std::get<Token>(action.message), self_, parts_.bids);
+    parts_.transport.perform(action);
+}
+/// Only a client that listens for the living nodes is told of the holder, which is named as in that list.
+void Daemon::perform(ReplyClient& action) {
+    auto* ack = std::get_if<Ack>(&action.reply);
+    const auto holder = ack != nullptr ? parts_.node.holder_hint() : std::nullopt;
+    if (holder && listeners_.contains(action.connection)) {
+        const auto& living = parts_.nodes.known();
+        if (const auto found = living.find(*holder); found != living.end()) ack->holder = found->second.clients;
+    }
     parts_.transport.perform(action);
 }
 void Daemon::perform(const BindLink& action) { pending_.emplace_back(parts_.transport.perform(action, steady_now())); }

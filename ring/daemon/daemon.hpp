@@ -88,6 +88,8 @@ private:
     void run_cycle();
     /// Ends the node if somebody has moved its folder. It would ack what no reader of that path ever sees.
     void check_path();
+    /// Gives the core what the ledger has to say, such as that rounds are durable.
+    void take_answers();
     void take_clients();
     /// Gives the core the hellos whose places the ledger contains, and refuses the others.
     void take_verdicts();
@@ -122,6 +124,7 @@ private:
     void perform(const Stop& action);
     void perform(const BindLink& action);
     void perform(SendLink& action);
+    void perform(ReplyClient& action);
     void perform(const auto& action) { parts_.transport.perform(action); }
     /// Starts the sync that MakeDurable asked for. BecameDurable comes back through `Parts::answers`.
     /// @param is_idle  the cycle is over and nothing waits to be sent, so this thread may do a short sync itself

@@ -15,7 +15,7 @@ namespace anel {
 namespace {
 
 /// If at most this much of the journal is waiting for a sync, the main loop may do that sync itself.
-constexpr std::uint64_t small_sync_bytes = 4096;
+constexpr std::uint64_t small_sync_bytes = 256 * 1024;
 
 OutputFill fill_at(const Segment& segment, const Position& position) {
     const auto& file = segment.header().output;

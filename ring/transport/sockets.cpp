@@ -5,11 +5,13 @@
 #include <sys/socket.h>
 #include <zmq.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
+#include <ctime>
 
 #include "common/assert.hpp"
 #include "common/random_number.hpp"
@@ -258,9 +260,11 @@ bool PollSet::ask_undrained() {
     return found;
 }
 
-void PollSet::wait(std::optional<std::chrono::milliseconds> at_most) {
-    const auto timeout = ask_undrained() ? 0 : as_int(at_most.value_or(milliseconds{-1}));
-    const int found = ::poll(descriptors_.data(), descriptors_.size(), timeout);
+void PollSet::wait(std::optional<std::chrono::microseconds> at_most) {
+    if (ask_undrained()) at_most.emplace(0);
+    const auto us = std::max<std::int64_t>(at_most ? at_most->count() : 0, 0);
+    const timespec timeout{.tv_sec = us / 1'000'000, .tv_nsec = us % 1'000'000 * 1000};
+    const int found = ::ppoll(descriptors_.data(), descriptors_.size(), at_most ? &timeout : nullptr, nullptr);
     ANEL_ASSERT(found >= 0 || errno == EINTR);
     if (found <= 0) return;
     for (std::size_t index = 0; index < descriptors_.size(); ++index) {

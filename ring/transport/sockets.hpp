@@ -163,7 +163,7 @@ public:
     void add(int descriptor, bool& ready) { add(descriptor, {nullptr, &ready}); }
     /// Waits, and then sets the `ready` of everything that may have something to receive. @param at_most  none: waits
     /// for ever.
-    void wait(std::optional<std::chrono::milliseconds> at_most);
+    void wait(std::optional<std::chrono::microseconds> at_most);
 
 private:
     struct Waiter {

@@ -61,7 +61,7 @@ const TransportCounters& Transport::counters() {
     return counters_;
 }
 
-void Transport::wait(std::optional<std::chrono::milliseconds> at_most,
+void Transport::wait(std::optional<std::chrono::microseconds> at_most,
                      const std::vector<std::pair<int, bool*>>& others) {
     set_.clear();
     for (const auto& [descriptor, ready] : others) set_.add(descriptor, *ready);

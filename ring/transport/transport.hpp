@@ -64,7 +64,7 @@ public:
 
     /// Waits until something comes on a socket or on one of `others`, or until the time is over.
     /// @param others  descriptors of other parts of the node, each with the flag that says that it can be read
-    void wait(std::optional<std::chrono::milliseconds> at_most, const std::vector<std::pair<int, bool*>>& others);
+    void wait(std::optional<std::chrono::microseconds> at_most, const std::vector<std::pair<int, bool*>>& others);
 
     /// Reads what other nodes have sent, and what has happened to the links.
     void receive_from_ring(std::vector<Input>& inputs);

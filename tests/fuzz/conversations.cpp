@@ -103,7 +103,8 @@ private:
     void decide(const Bid& bid) {
         const auto record = build_round(context_, {}, {bid});
         if (!record) return;
-        clients_.apply_round({{1}, record->round, record->first, record->count, record->wall_us, 0, record->changes});
+        RoundResult result{{1}, record->round, record->first, record->count, record->wall_us, 0, record->changes};
+        clients_.apply_round(result);
     }
 
     void check() {

@@ -72,7 +72,7 @@ bool Clients::answer_if_decided(const Pending& pending) {
                                                 : pushes_.answer_if_decided(pending);
 }
 
-void Clients::apply_round(const RoundResult& result) {
+void Clients::apply_round(RoundResult& result) {
     context_.advance(result);
     own_client_.note_sequences(result);
     pushes_.round_applied(result);

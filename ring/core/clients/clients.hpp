@@ -75,7 +75,8 @@ public:
     void bid_again();
 
     /// Applies the next decided round to the session table, and owes acks to the clients whose messages it wrote.
-    void apply_round(const RoundResult& result);
+    /// @param result  the runs of clients that pushed here move from it into their acks. No other node needs them
+    void apply_round(RoundResult& result);
     /// Does the same where the journal does not reach back that far, and a checkpoint takes the place of many rounds.
     void apply_snapshot(const Snapshot& snapshot);
     /// `context.durable` was raised: sends the answers that waited for it.
@@ -84,6 +85,11 @@ public:
     /// Whether this node should read from the segment how many rounds are decided and durable (a "look"). A hello needs
     /// that to know that the session table is up to date. An ack needs it if no DurableNotice has come in time.
     [[nodiscard]] bool wants_segment_state() const;
+    /// Plans a look although no client may wait for one. A look that a client does wait for is not put off.
+    void look_soon() {
+        if (any_client_waits() && answers_.recheck_at()) return;
+        answers_.recheck_after(context_.config.timing.durable_recheck);
+    }
     /// This node looks now. A hello that comes later has to wait for the next look.
     void segment_state_asked();
     /// Judges the hellos that came before the look, if the session table has every round that was decided by then.

@@ -43,6 +43,7 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
     known_.note_sender(*client, arrived.sender);
     client->sent = hello.sent;
     client->dropping = false;
+    client->has_moved = false;
     if (client->greeting == NodeClient::Greeting::none || client->greeting == NodeClient::Greeting::welcomed) {
         judge_later(*client, NodeClient::Greeting::asking);
     } else {

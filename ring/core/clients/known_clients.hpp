@@ -41,6 +41,7 @@ struct NodeClient {
     ClientSequence accepted;       ///< the last one that was taken or written
     bool dropping = false;         ///< after a refusal: batches are dropped until the expected one comes
     bool bye_waits = false;        ///< its bye is in the queue or in a bid
+    bool has_moved = false;        ///< it has written messages through another node since it was last heard here
     std::uint64_t look = 0;        ///< for a client in Hellos: the first look that can judge its hello
     Round ack_owed_for;            ///< the last round for which it was owed an ack
     Round end_owed_for;            ///< the last round after which it was to be told that its session is over

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "ring/core/clients/own_client.hpp"
 
@@ -24,6 +25,7 @@ void Pushes::arrived(const ClientArrived& arrived, const PushRequest& push, cons
     auto* client = find_welcomed(arrived.connection, push.client_id, push.instance, push.first);
     if (!client) return;
     known_.heard(*client);
+    client->has_moved = false;
     const auto* session = client->session(context_.sessions);
     if (session) client->accepted = std::max(client->accepted, session->last);
     // The client was refused and told where to continue. Batches that were already on their way get no answer.
@@ -128,15 +130,19 @@ bool Pushes::refuse_as_busy(NodeClient& client, const PushRequest& push, const C
     return true;
 }
 
-void Pushes::round_applied(const RoundResult& result) {
+void Pushes::round_applied(RoundResult& result) {
     note_ended_sessions(result);
-    for (const auto& change : result.changes) {
+    for (auto& change : result.changes) {
         if (!change.session) continue;
         auto* client = known_.find(change.client_id, change.session->instance);
-        // A client that says hello here, and has pushed nothing here before, expects a welcome and no ack.
-        const bool expects_ack =
-            client && (client->greeting == NodeClient::Greeting::welcomed || client->pending_bytes > 0);
-        if (expects_ack) answers_.owe_ack(*client, *change.session, change.runs);
+        if (!client) continue;
+        if (client->pending_bytes > 0) {
+            answers_.owe_ack(*client, *change.session, std::exchange(change.runs, {}));
+        } else if (client->greeting == NodeClient::Greeting::welcomed && !client->has_moved) {
+            // It may have come here after it pushed these messages. If it has left instead, this ack is its last.
+            answers_.owe_ack(*client, *change.session, change.runs);
+            client->has_moved = change.session->last > std::max(client->sent, client->accepted);
+        }
     }
 }
 

@@ -21,7 +21,7 @@ public:
     void arrived(const Connection& connection, const ByeRequest& bye);
 
     /// The session table was changed by this round, or by a checkpoint: owes acks for what was written.
-    void round_applied(const RoundResult& result);
+    void round_applied(RoundResult& result);
     void snapshot_applied();
     /// @return whether a round has decided this queued push or bye. If so, its answer is on its way.
     [[nodiscard]] bool answer_if_decided(const Pending& pending);

@@ -1,12 +1,12 @@
 #include "ring/core/token/results.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
+#include <vector>
 
 namespace anel {
 namespace {
-
-/// Keeps merged results small: a member that waits for one round is sent the whole result that contains it.
-constexpr std::size_t merged_weight_max = 16;
 
 /// Whether a later change of each session can take the place of this result's changes. It cannot if the session begins
 /// or ends here.
@@ -25,19 +25,23 @@ std::size_t weight_of(const RoundResult& result) {
 }
 
 bool merge(RoundResult& result, const RoundResult& next) {
-    if (result.segment != next.segment || weight_of(result) + weight_of(next) > merged_weight_max) return false;
+    if (result.segment != next.segment) return false;
     if (!only_advances_sessions(result) || !only_advances_sessions(next)) return false;
-    for (const auto& change : next.changes) {
-        const auto old = std::ranges::find(result.changes, change.client_id, &SessionChange::client_id);
-        if (old == result.changes.end()) {
-            result.changes.push_back(change);
-            continue;
-        }
-        old->session = change.session;
-        for (const auto& run : change.runs) append_run(old->runs, run);
-        // The last change comes last, so that all members agree on which session was idle for longest.
-        std::rotate(old, std::next(old), result.changes.end());
+    // build_round() makes such changes in the order of their client ids, so they can be found by bisection.
+    if (!std::ranges::is_sorted(next.changes, {}, &SessionChange::client_id)) return false;
+    auto newer = next.changes;
+    for (auto& old : result.changes) {
+        const auto change = std::ranges::lower_bound(newer, old.client_id, {}, &SessionChange::client_id);
+        if (change == newer.end() || change->client_id != old.client_id) continue;
+        old.session.reset();  // marks it as replaced
+        // Runs count back from the last message. If those of this round were taken out, the older ones would mislead.
+        if (change->runs.empty()) continue;
+        for (const auto& run : change->runs) append_run(old.runs, run);
+        change->runs = std::move(old.runs);
     }
+    // The last change comes last, so that all members agree on which session was idle for longest.
+    std::erase_if(result.changes, [](const SessionChange& change) { return !change.session; });
+    std::ranges::move(newer, std::back_inserter(result.changes));
     result.round = next.round;
     result.rounds += next.rounds;
     result.count += next.count;
@@ -46,10 +50,25 @@ bool merge(RoundResult& result, const RoundResult& next) {
     return true;
 }
 
-RoundResult without_applied_changes(RoundResult result, Round applied) {
-    std::erase_if(result.changes,
-                  [&](const SessionChange& change) { return change.session && change.session->round <= applied; });
-    return result;
+RoundResult rest_after(const Tip& applied, const RoundResult& result) {
+    const auto rounds = result.round.value - applied.round.value;
+    if (rounds >= result.rounds) return result;
+    const auto first = applied.sequence.next();
+    RoundResult rest{.segment = result.segment,
+                     .round = result.round,
+                     .first = first,
+                     .count = result.first.value + result.count - first.value,
+                     .wall_us = result.wall_us,
+                     .output_bytes = result.output_bytes / result.rounds * rounds,  // only an estimate is made of it
+                     .changes = {},
+                     .rounds = rounds};
+    for (const auto& [client_id, session, runs] : result.changes) {
+        if (session && session->round <= applied.round) continue;
+        const auto news =
+            std::ranges::partition_point(runs, [&](const SequenceRun& run) { return run.end() <= first; });
+        rest.changes.push_back({client_id, session, {news, runs.end()}});
+    }
+    return rest;
 }
 
 }  // namespace anel

@@ -14,11 +14,11 @@ namespace anel {
 [[nodiscard]] std::size_t weight_of(const RoundResult& result);
 
 /// Extends `result` to cover the next round. @return false, with nothing changed, if members have to see that round
-/// separately or the result would become too large.
+/// separately.
 [[nodiscard]] bool merge(RoundResult& result, const RoundResult& next);
 
-/// Drops the changes of rounds up to `applied`. This member has applied them already, and would mistake them for new
-/// ones.
-[[nodiscard]] RoundResult without_applied_changes(RoundResult result, Round applied);
+/// The part of a result that is new to a member. It would mistake the changes that it has applied for new ones.
+/// @param applied  its `round` is before the last one of `result`, and its `sequence` is the last one up to that round
+[[nodiscard]] RoundResult rest_after(const Tip& applied, const RoundResult& result);
 
 }  // namespace anel

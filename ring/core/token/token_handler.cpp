@@ -9,10 +9,12 @@ namespace {
 
 /// After this many rounds in a row that held nothing but the copies of one other member, the token goes to rest there.
 constexpr unsigned hand_over_after = 3;
-/// A token that is kept goes round when its results have this weight (weight_of()). A member may be told all of them in
-/// one control message. The largest result of weight 1 has at most 189 bytes beside its client id.
-constexpr std::size_t kept_weight_max = 256;
-static_assert(kept_weight_max * (limits::client_id_bytes_max + 189) < limits::control_bytes_max);
+/// Results of this weight (weight_of()) fit into a DurableNotice. The largest result of weight 1 has at most 189 bytes
+/// beside its client id.
+constexpr std::size_t notice_weight_max = 256;
+static_assert(notice_weight_max * (limits::client_id_bytes_max + 189) < limits::control_bytes_max);
+/// A token that is kept goes round when its results have this weight.
+constexpr std::size_t kept_weight_max = 4096;
 /// It also goes round after this many rounds, so that no member's status is far behind. One message waits for that lap.
 constexpr std::uint64_t kept_rounds_max = 1024;
 
@@ -30,6 +32,7 @@ void TokenHandler::begin(const View& view, std::optional<LinkId> outbound) {
     segment_bytes_ = 0;
     last_hop_ = Hop{};
     wait_.begin();
+    hint_.begin(view.coordinator);
 }
 
 void TokenHandler::end() {
@@ -40,6 +43,7 @@ void TokenHandler::end() {
     bid_in_.reset();
     hold_ = Hold::none;
     linger_until_.reset();
+    gathering_.end();
     wait_.end();
     reported_ = {};
     lone_bidder_.reset();
@@ -73,11 +77,11 @@ void TokenHandler::token_arrived(Token token) {
 /// made its lap now.
 void TokenHandler::apply_closed_rounds() {
     std::erase_if(held_->closed, [&](const ClosedRound& round) { return round.writer == context_.config.self; });
-    for (const auto& round : held_->closed) {
+    for (auto& round : held_->closed) {
         wait_.holder_is(round.writer);
         enter(round.segment);
         if (round.result && round.result->continues(context_.tip.round)) {
-            apply_round(*round.result);
+            apply_round(*round.result, round.writer);
         } else if (round.result && round.result->round > context_.tip.round) {
             // A round before this one is missing here. In the next epoch this node reads it from the ledger.
             trouble_ = Trouble{SuspectReason::fenced, context_.config.self};
@@ -99,10 +103,15 @@ void TokenHandler::enter(SegmentNumber segment) {
     segment_bytes_ = 0;
 }
 
-void TokenHandler::apply_round(const RoundResult& result) {
+void TokenHandler::apply_round(RoundResult& result, NodeId writer) {
     const auto new_rounds = result.round.value - context_.tip.round.value;
-    if (new_rounds == result.rounds) clients_.apply_round(result);
-    else clients_.apply_round(without_applied_changes(result, context_.tip.round));
+    if (new_rounds == result.rounds) {
+        clients_.apply_round(result);
+    } else {
+        auto rest = rest_after(context_.tip, result);
+        clients_.apply_round(rest);
+    }
+    hint_.round_of(writer, context_.now.steady);
     // An estimate is enough: it only says when a new segment or a checkpoint is due.
     const auto changes = std::max<std::uint64_t>(result.changes.size(), result.rounds);
     const auto journal_bytes = new_rounds * (256 + (result.output_bytes + 192 * changes) / result.rounds);
@@ -116,6 +125,7 @@ void TokenHandler::serve(bool handed_over) {
         serve_own_round();
     } else if (held_->open) {
         wait_.holder_is(held_->open->opener);
+        watch_holder();
         reported_.forget_copies();  // another member closes this round; those who sent copies bid the messages there
         const std::size_t bytes = bid_bytes();
         vote(context_.config.token_bytes - std::min(bytes, context_.config.token_bytes), bytes == 0);
@@ -127,6 +137,13 @@ void TokenHandler::serve(bool handed_over) {
     } else {
         forward();
     }
+}
+
+/// A busy holder may have all clients, and then no other member would miss the token if it froze. So after a lap with
+/// results its successor looks at the segment. If that has further rounds, it asks for the token, and looks again later.
+void TokenHandler::watch_holder() {
+    if (context_.config.remote_ledger || held_->closed.empty()) return;
+    if (view_.predecessor(context_.config.self).id == held_->open->opener) clients_.look_soon();
 }
 
 /// This node's open round has come back, so the lap is complete. If it gathered nothing, it stays open while the token
@@ -190,6 +207,7 @@ void TokenHandler::open_round() {
 }
 
 void TokenHandler::close_round() {
+    gathering_.end();
     vote(context_.config.opener_bid_bytes(), true);  // this node's bid does not travel, so there is always room for it
     if (!elected()) {
         // A member sent the token on without its vote, which no correct node does. The epoch ends, and all bids are
@@ -273,7 +291,7 @@ void TokenHandler::round_refused(DecideRefusal why) {
 void TokenHandler::round_written(std::uint64_t hash) {
     if (!takes_answer()) return;
     note_hash(result_->changes, hash);
-    apply_round(*result_);
+    apply_round(*result_, context_.config.self);
     undurable_.emplace_back(result_->round, bidders_);
     context_.act(MakeDurable{segment_, result_->round});
     auto closed = closed_round();
@@ -380,6 +398,7 @@ void TokenHandler::keep(OpenRound open) {
 void TokenHandler::forward() {
     hold_ = Hold::none;
     linger_until_.reset();
+    gathering_.end();
     wait_.token_left(held_->open && !held_->open->bids.empty());
     held_->hop = held_->hop.next();
     if (solo()) {
@@ -419,6 +438,7 @@ void TokenHandler::hop_acked(const HopAck& ack) {
 
 void TokenHandler::wake_arrived(NodeId from, const Wake& wake) {
     reported_.add(from, wake);
+    gathering_.request_came();
     if (!held_) return;
     // A member whose wake held all its work needs no WakeAck, because it soon gets a DurableNotice.
     if (stays_here() && !wake.all && !context_.may_be_cut_off()) context_.tell(from, WakeAck{view_.epoch});
@@ -429,8 +449,8 @@ void TokenHandler::act_on_work() {
     if (hold_ == Hold::parked || hold_ == Hold::kept) {
         if (linger_until_ || !has_work()) return;
         if (context_.config.linger > Duration::zero()) linger_until_ = context_.now.steady + context_.config.linger;
-        else if (held_->open && has_bids_here()) close_round();
-        else open_round();
+        else if (!held_->open || !has_bids_here()) open_round();
+        else if (!gathering_.waits(clients_.pending_bytes(), context_.now.steady)) close_round();
     } else if (!held_) {
         wait_.wait_if_needed();
     }
@@ -464,6 +484,7 @@ void TokenHandler::ticked() {
 void TokenHandler::became_durable(Round round) {
     // The wait for more work restarts: until now the clients were silent only because they waited for their acks.
     keep_until_ = context_.now.steady + context_.config.timing.keep_token;
+    gathering_.acks_sent(context_.actions, context_.now.steady);
     std::uint64_t waiting = 0;
     while (!undurable_.empty() && undurable_.front().first <= round) {
         waiting |= undurable_.front().second;
@@ -476,34 +497,45 @@ void TokenHandler::became_durable(Round round) {
     }
 }
 
-/// The results on the token that have a round which the member has not been told. While a remote ledger decides, the
-/// token is here with results of any size. Those that do not fit into a control message come with the token.
+/// What the token has of rounds that the member has not been told. If that does not fit into a control message, the
+/// token goes round with it.
 std::vector<RoundResult> TokenHandler::results_for(NodeId member) {
     std::vector<RoundResult> results;
     if (!held_) return results;
     auto& told = told_[member];
     std::size_t weight = 0;
     for (const auto& closed : held_->closed) {
-        if (!closed.result || closed.result->round <= told) continue;
-        weight += weight_of(*closed.result);
-        if (weight > kept_weight_max) break;
-        results.push_back(*closed.result);
+        if (!closed.result || closed.result->round <= told.round) continue;
+        auto rest = rest_after(told, *closed.result);
+        weight += weight_of(rest);
+        if (weight > notice_weight_max) {
+            reported_.needs_token(member);
+            break;
+        }
+        told.round = rest.round;
+        told.sequence = Sequence{rest.first.value + rest.count - 1};
+        results.push_back(std::move(rest));
     }
-    if (!results.empty()) told = results.back().round;
     return results;
 }
 
-void TokenHandler::results_told(NodeId holder, const std::vector<RoundResult>& results) {
+void TokenHandler::results_told(NodeId holder, std::vector<RoundResult> results) {
     if (held_ || results.empty() || results.back().round <= context_.tip.round) return;
-    for (const auto& result : results) {
+    for (auto& result : results) {
         if (result.round <= context_.tip.round) continue;
         // An earlier notice of the holder was lost. This node keeps waking it, and then the token brings all results.
         if (!result.continues(context_.tip.round)) return;
         enter(result.segment);
-        apply_round(result);
+        apply_round(result, holder);
     }
     wait_.holder_is(holder);
     wait_.served();
+}
+
+/// With a linger, rounds are meant to wait for all members. On several machines the holder may be far from a client.
+std::optional<NodeId> TokenHandler::holder_hint() const {
+    if (context_.config.remote_ledger || context_.config.linger > Duration::zero()) return std::nullopt;
+    return hint_.for_clients_of(context_.config.self);
 }
 
 bool TokenHandler::elected() const { return (held_->open->votes | bit_of(context_.config.self)) == all_votes(); }
@@ -516,6 +548,7 @@ std::uint64_t TokenHandler::all_votes() const {
 
 std::optional<Instant> TokenHandler::next_wakeup() const {
     if (linger_until_) return linger_until_;
+    if (gathering_.until() && has_bids_here()) return gathering_.until();
     std::optional<Instant> soonest;
     if (hold_ == Hold::kept) sooner(soonest, keep_until_);
     if (hold_ == Hold::parked) sooner(soonest, context_.check_file_at());
@@ -531,6 +564,8 @@ void TokenHandler::check_invariants() const {
     ANEL_ASSERT(!held_ || !sent_);
     // Only a token that rests here lingers.
     ANEL_ASSERT(!linger_until_ || hold_ == Hold::parked || hold_ == Hold::kept);
+    // Nor does any other wait for more requests.
+    ANEL_ASSERT(!gathering_.until() || hold_ == Hold::parked || hold_ == Hold::kept);
     // A parked token carries no results, and no bids: at most an open round of this node in which the others voted
     // "none".
     ANEL_ASSERT(hold_ != Hold::parked || held_->closed.empty());

@@ -8,6 +8,8 @@
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/context.hpp"
 #include "ring/core/messages.hpp"
+#include "ring/core/token/gathering.hpp"
+#include "ring/core/token/holder_hint.hpp"
 #include "ring/core/token/waking.hpp"
 
 namespace anel {
@@ -57,6 +59,7 @@ public:
     void hop_acked(const HopAck& ack);
     void wake_arrived(NodeId from, const Wake& wake);
     void wake_acked() { wait_.wake_acked(); }
+    void request_arrived() { gathering_.request_came(); }
     /// Acts on the work that earlier steps brought: a holder closes or opens a round, another member wakes the holder.
     /// Called after every step that brought no new work itself (see `work_waits_` in node.cpp).
     void act_on_work();
@@ -76,7 +79,7 @@ public:
     /// This node's own sync has reached `round`: tells the members that have messages in the rounds up to there.
     void became_durable(Round round);
     /// The holder keeps the token, and tells what it has decided meanwhile.
-    void results_told(NodeId holder, const std::vector<RoundResult>& results);
+    void results_told(NodeId holder, std::vector<RoundResult> results);
 
     /// The reason why the epoch has to end, if one was found since the last call.
     [[nodiscard]] std::optional<Trouble> take_trouble() { return std::exchange(trouble_, std::nullopt); }
@@ -99,6 +102,8 @@ public:
     }
     /// The token rests here, and nobody is known to have work.
     [[nodiscard]] bool parked() const { return hold_ == Hold::parked && !linger_until_; }
+    /// See Node::holder_hint().
+    [[nodiscard]] std::optional<NodeId> holder_hint() const;
     [[nodiscard]] SegmentNumber segment() const { return segment_; }
     /// This process did not run for a while: what looks overdue may be its own fault.
     void forgive() {
@@ -143,7 +148,8 @@ private:
     /// The token that is sent has a bid of this node that is large enough to be left on the volume.
     [[nodiscard]] bool places_bid() const;
     void enter(SegmentNumber segment);
-    void apply_round(const RoundResult& result);
+    void apply_round(RoundResult& result, NodeId writer);
+    void watch_holder();
     /// @return whether one was begun.
     [[nodiscard]] bool checkpoint_if_due();
     void checkpoint_began();
@@ -182,6 +188,8 @@ private:
 
     TokenWait wait_;
     ReportedWork reported_;
+    Gathering gathering_;
+    HolderHint hint_;
     std::optional<NodeId> lone_bidder_;  ///< the last rounds that closed here held nothing but this member's copies
     unsigned lone_rounds_ = 0;           ///< how many such rounds there were in a row
 
@@ -190,7 +198,7 @@ private:
     std::uint64_t checkpoint_bytes_ = 0;
     std::uint64_t checkpoint_rounds_ = 0;
     bool file_finished_ = false;  ///< this node began a new output.txt, and no checkpoint covers the finished file yet
-    std::map<NodeId, Round> told_;  ///< the last round whose result a member was told without the token
+    std::map<NodeId, Tip> told_;  ///< how far a member was told results without the token
     std::optional<Trouble> trouble_;
 };
 

@@ -84,7 +84,7 @@ std::optional<Instant> TokenWait::next_wakeup() const {
 }
 
 void ReportedWork::add(NodeId from, const Wake& wake) {
-    if (!wake.all) members_ |= bit_of(from);
+    if (!wake.all) needs_token(from);
     if (!wake.entries.empty()) copies_.insert_or_assign(from, Bid{from, wake.entries, {wake.frames}});
 }
 

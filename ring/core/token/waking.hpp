@@ -76,6 +76,9 @@ class ReportedWork {
 public:
     void add(NodeId from, const Wake& wake);
 
+    /// The member cannot be served without the token.
+    void needs_token(NodeId member) { members_ |= bit_of(member); }
+
     /// A member has work that was not copied.
     [[nodiscard]] bool wants_token() const { return members_ != 0; }
     [[nodiscard]] bool by_others_than(NodeId node) const { return (members_ & ~bit_of(node)) != 0; }

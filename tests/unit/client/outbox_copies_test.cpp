@@ -99,7 +99,8 @@ private:
         const RoundResult result{
             {1}, record.round, record.first, record.count, record.wall_us, record.text.size(), record.changes};
         for (auto& node : all_) {
-            node->clients.apply_round(result);
+            auto whole = result;
+            node->clients.apply_round(whole);
         }
     }
 

@@ -97,6 +97,15 @@ BOOST_AUTO_TEST_CASE(an_ack_whose_runs_cannot_be_true_is_not_read) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(an_ack_has_one_more_field_if_it_names_a_holder) {
+    for (const std::string holder : {"", "172.18.0.3:5000"}) {
+        const ClientReply ack{Ack{"id", {3}, {10}, {1}, {}, 5, holder}};
+        const auto frame = encode(ack);
+        BOOST_TEST(std::to_integer<int>(frame.front()) == (holder.empty() ? 0x98 : 0x99));
+        BOOST_TEST((decode_reply(frame).value() == ack));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(every_reply_comes_back_as_it_was) {
     ANEL_TELL_SEED();
     Dice dice{seed()};

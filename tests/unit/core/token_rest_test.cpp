@@ -47,9 +47,29 @@ BOOST_AUTO_TEST_CASE(a_token_that_is_kept_goes_round_before_its_results_are_too_
             stand.forget();
             stand.write(name, push(name, 7, rounds / clients + 1, {"x"}));
         }
-        BOOST_TEST(rounds == (clients == 1 ? 1024U : 256U));
-        BOOST_TEST(stand.sent().at(0).closed.size() == (clients == 1 ? 1U : 16U));
+        BOOST_TEST(rounds == 1024U);
+        BOOST_REQUIRE_EQUAL(stand.sent().at(0).closed.size(), 1U);
+        BOOST_TEST(stand.sent()[0].closed[0].result->changes.size() == clients);
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_token_that_is_kept_goes_round_when_4096_sessions_have_changed) {
+    Stand stand;
+    stand.greet("c", "own", 7);
+    stand.take(stand.open_by_self(5));
+    std::vector<std::pair<std::uint64_t, Blob>> pushes;
+    for (int one = 0; one < 4095; ++one) {
+        stand.context.sessions.change({std::to_string(one), Session{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
+        pushes.emplace_back(1, push(std::to_string(one), 7, 1, {"x"}));
+    }
+    const auto bid = bid_of(2, pushes);
+    Bytes frames;
+    for (const auto& chunk : bid.chunks) frames.insert(frames.end(), chunk.bytes().begin(), chunk.bytes().end());
+    stand.woken(2, {{1}, bid.entries, Blob::of(std::move(frames)), true});
+    stand.token_handler.round_written();
+    BOOST_TEST(stand.sent().empty());
+    stand.write("c", push("own", 7, 1, {"x"}));
+    BOOST_TEST(stand.sent().size() == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_slow_sync_in_the_loop_is_no_pause_of_the_client) {

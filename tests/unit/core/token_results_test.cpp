@@ -19,7 +19,7 @@ RoundResult round_of(const std::string& client_id, std::uint64_t round) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_holder_that_keeps_the_token_tells_a_member_all_rounds_that_it_lacks) {
+BOOST_AUTO_TEST_CASE(a_holder_that_keeps_the_token_tells_a_member_just_the_rounds_that_it_lacks) {
     Stand stand;
     stand.greet("c", "own", 7);
     stand.context.sessions.change({"id", Session{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
@@ -45,6 +45,11 @@ BOOST_AUTO_TEST_CASE(a_holder_that_keeps_the_token_tells_a_member_all_rounds_tha
     BOOST_TEST(later[0].continues(first[0].round));
     BOOST_TEST((later[0].round == stand.context.tip.round));
     BOOST_TEST(later[0].changes.size() == 2U);
+    const auto last = write_copy(3);
+    BOOST_REQUIRE_EQUAL(last.size(), 1U);
+    BOOST_TEST(last[0].rounds == 1U);
+    BOOST_REQUIRE_EQUAL(last[0].changes.size(), 1U);
+    BOOST_TEST((last[0].changes[0].runs == SequenceRuns{{{3}, 2}}));  // not that of its first message
 }
 
 BOOST_AUTO_TEST_CASE(a_merged_result_does_what_its_rounds_do_however_many_of_them_a_member_has) {
@@ -61,17 +66,14 @@ BOOST_AUTO_TEST_CASE(a_merged_result_does_what_its_rounds_do_however_many_of_the
         BOOST_TEST((stand.context.tip == one_by_one.context.tip) == (has > 0));
         BOOST_TEST((stand.context.sessions.by_idleness() == one_by_one.context.sessions.by_idleness()) == (has > 0));
     }
-    BOOST_TEST((without_applied_changes(merged, {4}).changes == rounds[4].changes));
+    BOOST_TEST((rest_after({{}, {}, {4}, {4}, 0}, merged) == rounds[4]));
 }
 
-BOOST_AUTO_TEST_CASE(a_round_that_does_more_than_advance_sessions_or_has_many_runs_is_not_merged) {
+BOOST_AUTO_TEST_CASE(a_round_that_does_more_than_advance_sessions_is_not_merged) {
     using Edit = void (*)(RoundResult&);
     for (const Edit edit : std::initializer_list<Edit>{
              [](RoundResult& result) { result.changes[0].session.reset(); },
              [](RoundResult& result) { result.changes[0].session->birth = result.round; },
-             [](RoundResult& result) {
-                 result.changes[0].runs.assign(16, {result.first, 1});
-             },
              [](RoundResult& result) { result.segment = {2}; },
          }) {
         for (const std::size_t edited : {0U, 1U}) {
@@ -93,7 +95,31 @@ BOOST_AUTO_TEST_CASE(a_merged_result_has_the_sequences_of_all_its_rounds_in_as_f
     BOOST_TEST((rounds[0].changes[1].runs == SequenceRuns{{{2}, 2}, {{5}, 1}}));
 }
 
-BOOST_AUTO_TEST_CASE(a_result_with_too_many_runs_for_a_control_message_goes_round_with_the_token) {
+BOOST_AUTO_TEST_CASE(a_merged_result_has_no_runs_from_before_a_round_whose_runs_were_taken_out) {
+    std::vector rounds{round_of("a", 2), round_of("a", 3), round_of("a", 4)};
+    for (const std::size_t told : {0U, 2U}) rounds[told].changes[0].runs = {{rounds[told].first, 1}};
+    BOOST_REQUIRE(merge(rounds[0], rounds[1]));
+    BOOST_TEST(rounds[0].changes[0].runs.empty());
+    BOOST_REQUIRE(merge(rounds[0], rounds[2]));
+    BOOST_TEST((rounds[0].changes[0].runs == SequenceRuns{{{4}, 1}}));
+}
+
+BOOST_AUTO_TEST_CASE(a_member_takes_the_runs_of_its_own_clients_off_the_token_and_leaves_the_others) {
+    Stand stand;
+    stand.greet("d", "gone", 7);
+    stand.with_work();
+    const auto record = build_round(stand.context, stand.view,
+                                    {bid_of(2, {{stand.birth("gone"), push("gone", 7, 1, {"y"})}}),
+                                     bid_of(1, {{stand.birth("id"), push("id", 7, 1, {"x"})}})});
+    auto token = stand.open_by_other(5);
+    token.closed.push_back({{2}, {0}, {1}, false, RoundResult{{1}, record->round, {1}, 2, 0, 0, record->changes}});
+    stand.take(token);
+    const auto changes = stand.sent().at(0).closed.at(0).result->changes;
+    BOOST_TEST(changes.at(0).runs.size() == 1U);
+    BOOST_TEST(changes.at(1).runs.empty());
+}
+
+BOOST_AUTO_TEST_CASE(the_runs_of_the_holders_own_clients_go_into_their_acks_and_not_onto_the_token) {
     Stand stand;
     stand.greet("c", "odd", 7);
     stand.greet("c", "even", 7);
@@ -106,8 +132,10 @@ BOOST_AUTO_TEST_CASE(a_result_with_too_many_runs_for_a_control_message_goes_roun
     }
     stand.token_handler.act_on_work();
     stand.token_handler.round_written();
-    BOOST_REQUIRE_EQUAL(stand.sent().size(), 1U);
-    BOOST_TEST(weight_of(*stand.sent()[0].closed.at(0).result) == 400U);
+    BOOST_TEST(weight_of(*stand.token_handler.held().value().closed.at(0).result) == 2U);
+    stand.read = stand.context.actions.size();
+    stand.durable();
+    BOOST_TEST(stand.said_of<Ack>().at(0).runs.size() == 200U);
 }
 
 BOOST_AUTO_TEST_CASE(a_member_that_is_told_results_is_served_unless_it_missed_one) {

@@ -253,7 +253,7 @@ BOOST_AUTO_TEST_CASE(a_caller_without_other_work_syncs_a_small_round_itself_if_t
     };
     BOOST_TEST(does_so_soon());
     BOOST_TEST(!syncs_here(false));
-    BOOST_TEST(!syncs_here(true, 100'000));
+    BOOST_TEST(!syncs_here(true, 300'000));
     disk.takes = std::chrono::milliseconds{20};
     BOOST_TEST(!syncs_here(false));
     BOOST_TEST(!syncs_here(true));

@@ -129,7 +129,7 @@ struct Desk {
         apply(
             {{1}, record->round, record->first, record->count, record->wall_us, record->text.size(), record->changes});
     }
-    void apply(const RoundResult& result) { clients.apply_round(result); }
+    void apply(RoundResult result) { clients.apply_round(result); }
     /// One lap: the node's bid, with those of others, decided and settled.
     void round(std::vector<Bid> others = {}) {
         if (auto bid = clients.make_bid(context.config.token_bytes, true)) others.push_back(std::move(*bid));

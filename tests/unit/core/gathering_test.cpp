@@ -1,0 +1,196 @@
+// Busy clients in a whole ring: gathering before a sync, how rarely the token goes round, and which holder is named.
+#include "ring/core/token/gathering.hpp"
+
+#include <string>
+#include <vector>
+
+#include "ring/core/token/holder_hint.hpp"
+#include "tests/unit/core/world/ring_checks.hpp"
+
+using namespace anel;
+using namespace anel::testing;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// Three nodes, and clients that are numbered from 0. The token rests at node 0.
+struct BusyRing : SmallRing {
+    std::vector<std::uint64_t> node_of;
+    std::vector<std::uint64_t> sent;
+
+    explicit BusyRing(std::vector<std::uint64_t> nodes, const NodeConfig& config = {})
+        : SmallRing{3, config}, node_of{std::move(nodes)}, sent(node_of.size()) {
+        boot_all();
+        run(1s);
+        for (std::size_t client = 0; client < sent.size(); ++client) greet(client);
+        for (int text = 0; text < 5; ++text) {
+            say(0, "text", Blob::copy(std::string_view{"here"}));
+            run(1s);
+        }
+        BOOST_REQUIRE(status(0).parked);
+    }
+    void greet(std::size_t client) {
+        say(node_of[client], std::to_string(client), hello(std::to_string(client), 7, sent[client]));
+        run(served_within);
+    }
+    void send(std::size_t client, const std::string& payload = "x") {
+        const auto name = std::to_string(client);
+        say(node_of[client], name, push(name, 7, ++sent[client], {payload}));
+    }
+    /// All clients push at the same moment.
+    void send_all() {
+        for (std::size_t client = 0; client < sent.size(); ++client) send(client);
+        run(0us);
+    }
+    /// One client pushes. @return how long it waited for its ack, in steps of 10 us.
+    Duration ack_time(std::size_t client, const std::string& payload = "x") {
+        const auto begun = now;
+        const auto& replies = hosts[{node_of[client]}].replies[std::to_string(client)];
+        const auto before = replies.size();
+        send(client, payload);
+        for (run(0us); replies.size() == before && now < begun + 1s;) run(10us);
+        return now - begun;
+    }
+    std::optional<NodeId> named_by(std::uint64_t node) const { return hosts.at({node}).node->holder_hint(); }
+};
+
+}  // namespace
+
+BOOST_AUTO_TEST_SUITE(gathering)
+
+BOOST_AUTO_TEST_CASE(clients_that_were_acked_together_share_the_next_round_which_closes_with_the_last_of_them) {
+    BusyRing ring{{0, 0, 0, 0, 0}};
+    ring.send_all();
+    const auto before = ring.ledger.rounds.size();
+    for (std::size_t turn = 1; turn <= 20; ++turn) {
+        for (std::size_t client = 0; client < 5; ++client) {
+            ring.run(40us);
+            ring.send(client);
+        }
+        ring.run(0us);
+        BOOST_REQUIRE_EQUAL(ring.ledger.rounds.size(), before + turn);
+        BOOST_TEST(ring.ledger.rounds.back().count == 5U);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(senders_of_plain_text_are_gathered_too) {
+    BusyRing ring{{}};
+    for (const auto pause : {0us, 50us}) {
+        for (const char* sender : {"a", "b", "c"}) {
+            if (pause > 0us) ring.run(pause);
+            ring.say(0, sender, Blob::copy(std::string_view{"text"}));
+        }
+        ring.run(0us);
+        BOOST_TEST(ring.ledger.rounds.back().count == 3U);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(clients_that_do_not_come_back_cost_the_others_one_short_wait) {
+    BusyRing ring{{0, 0, 0}};
+    ring.send_all();
+    ring.run(500us);
+    BOOST_TEST(ring.ack_time(0).count() == Gathering::wait_max.count());
+    BOOST_TEST(ring.ack_time(0).count() == 0);
+}
+
+BOOST_AUTO_TEST_CASE(a_lone_client_never_waits_nor_do_clients_that_take_turns) {
+    BusyRing ring{{0, 0, 1}};
+    for (const std::size_t client : {0U, 0U, 0U, 1U, 0U, 2U, 0U, 2U, 1U})
+        BOOST_TEST(ring.ack_time(client).count() == 0);
+}
+
+BOOST_AUTO_TEST_CASE(several_acks_for_one_client_are_no_reason_to_wait) {
+    const Instant now{1s};
+    for (const std::string second : {"a", "b"}) {
+        Gathering gathering;
+        gathering.acks_sent({ReplyClient{{"a", {}}, Ack{}}, ReplyClient{{second, {}}, Ack{}}}, now);
+        gathering.request_came();
+        BOOST_TEST(gathering.waits(100, now) == (second == "b"));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(nobody_is_waited_for_after_a_pause_or_by_a_round_that_is_large) {
+    BusyRing ring{{0, 0, 0}};
+    ring.send_all();
+    ring.run(Gathering::expected_for);
+    BOOST_TEST(ring.ack_time(0).count() == 0);
+    ring.send_all();
+    BOOST_TEST(ring.ack_time(0, std::string(Gathering::enough_bytes, 'x')).count() == 0);
+}
+
+BOOST_AUTO_TEST_CASE(many_clients_at_the_holder_need_no_lap) {
+    BusyRing ring{std::vector<std::uint64_t>(300, 0)};
+    const auto hops = ring.hops;
+    for (int turn = 0; turn < 5; ++turn) ring.send_all();
+    BOOST_TEST(ring.hops == hops);
+    ring.run(1s);
+    check_one_ring(ring, 3);
+}
+
+BOOST_AUTO_TEST_CASE(a_member_whose_results_do_not_fit_into_a_notice_gets_the_token_at_once) {
+    std::vector<std::uint64_t> nodes(300, 0);
+    nodes.back() = 1;
+    BusyRing ring{nodes};
+    for (std::size_t client = 0; client < 299; ++client) ring.send(client);
+    ring.run(0us);
+    BOOST_TEST(ring.ack_time(299).count() <= Gathering::wait_max.count());
+    BOOST_TEST(ring.told<Ack>(1, "299").back().runs.size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_frozen_holder_that_had_all_busy_clients_is_missed_before_they_come_elsewhere) {
+    BusyRing ring{{0}};
+    for (int message = 0; message < 1100; ++message) (void)ring.ack_time(0);  // one lap, and more rounds after it
+    const auto frozen = ring.freeze(0);
+    ring.run(450ms);
+    BOOST_TEST(ring.status(1).view.value_or(View{}).members.size() == 2U);
+}
+
+BOOST_AUTO_TEST_CASE(a_node_stops_acking_a_client_that_has_gone_to_another_one) {
+    BusyRing ring{{1}};
+    (void)ring.ack_time(0);
+    ring.node_of[0] = 0;
+    ring.greet(0);
+    for (int message = 0; message < 5; ++message) {
+        (void)ring.ack_time(0);
+        ring.run(1s);
+    }
+    BOOST_TEST(ring.told<Ack>(1, "0").size() == 2U);
+    ring.node_of[0] = 1;
+    BOOST_TEST(ring.ack_time(0).count() == 0);
+}
+
+BOOST_AUTO_TEST_CASE(a_member_names_the_holder_until_the_token_has_come_to_it) {
+    BusyRing ring{{2}};
+    (void)ring.ack_time(0);
+    BOOST_TEST((ring.named_by(2) == NodeId{0}));
+    BOOST_TEST(!ring.named_by(0).has_value());
+    for (int message = 0; message < 4; ++message) (void)ring.ack_time(0);
+    BOOST_TEST(!ring.named_by(2).has_value());
+}
+
+BOOST_AUTO_TEST_CASE(a_ring_with_a_linger_or_on_several_machines_names_no_holder) {
+    for (const bool remote : {false, true}) {
+        NodeConfig config;
+        config.remote_ledger = remote;
+        config.linger = remote ? 0ms : 1ms;
+        BusyRing ring{{2}, config};
+        (void)ring.ack_time(0);
+        BOOST_TEST(!ring.named_by(2).has_value());
+    }
+}
+
+BOOST_AUTO_TEST_CASE(the_name_stays_while_members_write_in_turn_and_passes_to_one_that_keeps_the_token) {
+    HolderHint hint;
+    hint.begin({0});
+    Instant now{1s};
+    for (std::uint64_t round = 0; round < 100; ++round) {
+        hint.round_of({1 + round % 2}, now += 10ms);
+        BOOST_TEST((hint.for_clients_of({3}) == NodeId{0}));
+        BOOST_TEST(!hint.for_clients_of({0}).has_value());
+    }
+    hint.round_of({2}, now + HolderHint::settled_after);
+    BOOST_TEST((hint.for_clients_of({3}) == NodeId{2}));
+    BOOST_TEST((hint.for_clients_of({0}) == NodeId{2}));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
