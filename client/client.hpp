@@ -36,7 +36,8 @@ enum class Farewell {
 /// It connects to one node at a time, says hello, and pushes in batches. Messages that are not acked are sent again.
 /// When the node is silent, gone, or cannot serve it, the client goes to the next one. It retries for ever; use the
 /// deadline of flush() or close() to give up. The ledger has the messages in the order of their pushes. The client stays
-/// with the ring of the first node that answers, and passes over nodes of any other.
+/// with the ring of the first node that answers, and passes over nodes of any other. While it is busy it follows the
+/// holder of the token (Options::stay).
 class Client {
 public:
     /// Starts a client. The error says what is wrong with the options or the outbox file, or that the process has run

@@ -53,6 +53,9 @@ struct Options {
     /// An outbox file stays with its ring, and passes over nodes of any other. This makes it forget that ring, and
     /// continue in the first one that answers. Set it only for the one start at which the ring is meant to change.
     bool new_ring = false;
+    /// Under lasting load the client goes to the node that holds the token, where it is served faster, even if `nodes`
+    /// does not name that one. With this it stays at its node for as long as that serves it.
+    bool stay = false;
 };
 
 /// Checks the options as far as that is possible without a node.

@@ -45,6 +45,7 @@ struct SendOptions {
     std::string outbox;
     double retry_for_s = 30;
     bool new_ring = false;
+    bool stay = false;
     bool split_at_nul = false;
     bool sequences = false;
     bool json = false;
@@ -331,6 +332,7 @@ int run(const SendOptions& options) {
     if (!nodes) return fail("send", "--nodes: " + nodes.error().text, exit_usage);
     client::Options wanted{.nodes = std::move(*nodes), .client_id = options.id};
     wanted.first_node = options.first_node;
+    wanted.stay = options.stay;
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     wanted.when_full = client::WhenFull::refuse;
     if (!options.outbox.empty()) wanted.outbox_file = options.outbox;
@@ -387,6 +389,8 @@ Command send_command() {
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
     command.add("--first-node", &options->first_node, "Which node to try first, counted from 0");
+    command.add("--stay", &options->stay,
+                "Stay at that node while it works; otherwise lasting load goes to the token's holder");
     command.add("--outbox", &options->outbox,
                 "Keep each message in this file until it is acked; the next run sends what is left, exactly once "
                 "unless the machine crashed or lost power",

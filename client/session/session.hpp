@@ -14,6 +14,7 @@
 
 #include "client/options.hpp"
 #include "client/session/batch.hpp"
+#include "client/session/following.hpp"
 #include "common/client_protocol.hpp"
 #include "common/instant.hpp"
 
@@ -222,6 +223,8 @@ private:
     void open_link(Instant now, Actions& actions);
     void close_link(Actions& actions);
     void fail_over(const std::string& why, Instant now, Actions& actions);
+    [[nodiscard]] bool go_to(const std::string& address);
+    [[nodiscard]] bool follow_holder(Instant now, Actions& actions);
     void lose_link(const std::string& why, Instant now, Actions& actions);
     [[nodiscard]] bool has_more_time() const { return link_timing_.answer_timeout > options_.timing.answer_timeout; }
     [[nodiscard]] bool proves_fast(Instant now);
@@ -268,6 +271,7 @@ private:
     Cursor place_;                       ///< after the last message that was acked; each hello shows it
     std::vector<std::string> living_;    ///< the nodes that the last node of this ring has reported
     std::set<LedgerId> former_ledgers_;  ///< it never goes back to these
+    Following following_{options_.nodes};
     std::optional<Doubt> doubt_;
     std::set<std::string> lacking_;  ///< the nodes that have said that they lack `place_`, or are of another ring
     /// How many links in a row have failed. An ack resets it, and so does a welcome while no message is waiting.

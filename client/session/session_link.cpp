@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "client/session/session.hpp"
+#include "common/assert.hpp"
 
 namespace anel::client {
 namespace {
@@ -31,9 +32,10 @@ void Session::step(const Input& input, Instant now, Actions& actions) {
     std::visit([&](const auto& one) { on(one, now, actions); }, input);
 }
 
-/// If this instance gives no more numbers, a message without one waits until all messages with one are settled.
+/// If this instance gives no more numbers, a message without one waits until all messages with one are settled. So it
+/// does before a move to the holder, because a message that is sent again may not learn its ledger sequence.
 bool Session::may_send(const Entry& entry) const {
-    if (!entry.numbered() && numbering_ != Numbering::open && next_ > 0) return false;
+    if (!entry.numbered() && (numbering_ != Numbering::open || following_.target()) && next_ > 0) return false;
     return in_flight_bytes_ == 0 || in_flight_bytes_ + entry.batch.frame_bytes() <= node_limits_.window_bytes;
 }
 
@@ -45,6 +47,7 @@ bool Session::wants_step() const {
 
 bool Session::sends_alone() const {
     if (has_more_time()) return false;  // the ack may lead to a new link
+    if (following_.target()) return false;
     return state_ == LinkState::pushing && numbering_ == Numbering::open && outbox_.empty() && !open_.empty() &&
            !why_too_large(open_, node_limits_) && !options_.outbox_file && !leave_requested_;
 }
@@ -70,6 +73,7 @@ void Session::open_link(Instant now, Actions& actions) {
     state_ = LinkState::connecting;
     hellos_in_row_ = 0;
     resolving_.clear();
+    following_.start_over();
     answer_deadline_ = now + options_.timing.connect_timeout();
     timed_ = {};
     link_timing_ = options_.timing;
@@ -87,7 +91,7 @@ void Session::close_link(Actions& actions) {
 }
 
 /// Moves to the next node. Until every node has been tried, that happens at once. After that each attempt follows a
-/// pause, which grows.
+/// pause, which grows. A client that could not follow the holder returns to the node that it came from.
 ///
 /// For example, with three nodes and the default times: nodes 0, 1 and 2 are tried one after the other. In the second
 /// lap there are 100 ms before each attempt, in the third 200 ms, and 400 ms from the fourth on.
@@ -95,13 +99,33 @@ void Session::fail_over(const std::string& why, Instant now, Actions& actions) {
     trouble_ = why;
     if (last_refusal_ && failures_in_row_ >= last_refusal_at_ + nodes_.size()) last_refusal_.reset();
     close_link(actions);
-    node_ = (node_ + 1) % nodes_.size();
+    if (const auto back = following_.way_back(node()); !back || !go_to(*back)) node_ = (node_ + 1) % nodes_.size();
     ++failures_in_row_;
     state_ = LinkState::waiting;
     pause_until_ = now;
     const auto laps = failures_in_row_ / nodes_.size();
     if (laps > 0) pause_until_ += options_.timing.retry_pause() * (1 << std::min(laps - 1, pause_doublings_max));
     if (pause_until_ <= now) open_link(now, actions);
+}
+
+/// Makes this the node of the next link. @return false if it is not among the nodes any more.
+bool Session::go_to(const std::string& address) {
+    const auto found = std::ranges::find(nodes_, address);
+    if (found != nodes_.end()) node_ = static_cast<std::size_t>(found - nodes_.begin());
+    return found != nodes_.end();
+}
+
+/// Opens a link to the holder if that is due, there is a message to send, and none is in flight. @return whether it did.
+bool Session::follow_holder(Instant now, Actions& actions) {
+    if (unsettled_messages_ == 0) return false;
+    following_.works(now);
+    if (!following_.target() || has_numbered()) return false;
+    following_.leaves(node(), now);
+    const bool is_known = go_to(*following_.target());
+    ANEL_ASSERT(is_known);
+    close_link(actions);
+    open_link(now, actions);
+    return true;
 }
 
 /// The node is silent or gone. Or the link is slow, and the frame is still on its way, with the heartbeats queued after
@@ -141,7 +165,7 @@ void Session::send_next(Actions& actions) {
 }
 
 void Session::send_pending(Instant now, Actions& actions) {
-    if (state_ != LinkState::pushing) return;
+    if (state_ != LinkState::pushing || follow_holder(now, actions)) return;
     // Resending is not progress, so the progress time-out restarts here only if no message was sent before.
     if (!has_numbered()) expect_progress(now);
     if (next_ == 0) expect_answer(now);

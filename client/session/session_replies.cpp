@@ -37,6 +37,7 @@ void Session::on(const Replied& input, Instant now, Actions& actions) {
 /// Learned nodes are tried after the named ones, and may be unreachable from this client. So a named node gets another
 /// turn between any two of them. With node a named, and b, c and d learned, the order is a, b, a, c, a, d.
 void Session::learn_nodes(const std::vector<std::string>& living) {
+    following_.nodes_are(living);
     const auto present = node();
     const auto& named = options_.nodes;
     nodes_ = named;
@@ -95,6 +96,7 @@ void Session::forget_doubt() {
 
 void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     if (state_ != LinkState::greeting) return;
+    following_.arrived();
     node_limits_ = welcome.limits;
     // What was pushed in one session must not continue in another, which does not know what the first one wrote. (No
     // node welcomes a client to a session other than the one that it names. But this process may have been restored
@@ -158,6 +160,8 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     stalls_ = 0;
     final_refusals_ = 0;
     trouble_.clear();
+    if (!options_.stay) following_.acked(ack.holder, node(), now);
+    if (unsettled_messages_ == 0) following_.pauses(now);
     if (proves_fast(now)) {  // only a new socket can have another time for heartbeats
         close_link(actions);
         open_link(now, actions);

@@ -3,6 +3,7 @@ foreach(name addresses clients configuration doctor exact export gaps keys life 
              sequences terminal)
   anel_test(${name} SANITIZED)
 endforeach()
+anel_test(following SANITIZED)
 foreach(name admission feed hostile http)
   anel_test(${name} SANITIZED FIGURES)
 endforeach()

@@ -84,6 +84,7 @@ int run(const DemoOptions& options) {
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     else if (options.id.empty()) wanted.client_id = fmt::format("client-{}", options.client);
     wanted.first_node = options.first_node;
+    wanted.stay = true;         // so that the output shows each client in a container of its own
     wanted.batch_messages = 1;  // or the second of two messages would wait for the ack of the first
     catch_signals();
     const auto asked =

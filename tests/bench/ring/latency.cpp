@@ -15,6 +15,7 @@ public:
     client::Client make(std::size_t node, const std::string& name) const {
         auto client_options = ring_.client_options(node, false);
         client_options.client_id += name;
+        client_options.stay = true;
         return client::Client{client_options};
     }
     /// Pushes a message and waits for its ack. @return how long that took.

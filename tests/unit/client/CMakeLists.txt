@@ -1,5 +1,5 @@
 # The client library without a ring, and what of the commands is pure.
-add_executable(unit_client main.cpp births_test.cpp places_test.cpp sequence_lines_test.cpp session_test.cpp session_trouble_test.cpp
+add_executable(unit_client main.cpp births_test.cpp following_test.cpp places_test.cpp sequence_lines_test.cpp session_test.cpp session_trouble_test.cpp
                session_refusals_test.cpp session_property_test.cpp batch_test.cpp
                outbox_file_test.cpp outbox_copies_test.cpp options_test.cpp rows_test.cpp status_test.cpp bench_summary_test.cpp
                export_test.cpp lookup_test.cpp shell_test.cpp disk.cpp ${CMAKE_SOURCE_DIR}/tests/bench/ring/summary.cpp)
