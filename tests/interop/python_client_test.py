@@ -194,6 +194,16 @@ class UnderFaults(unittest.TestCase):
             ring.wait_healthy()
             self.check(ring, load)
 
+    def test_busy_clients_meet_at_one_node(self):
+        with mock.patch("anel.following.PAUSE_MAX", 60), Ring(BINARIES, nodes=3) as ring:
+            ring.wait_healthy()
+            with Load(ring) as load:
+                load.wait_acks()
+                wait_until(lambda: len({one.client._session.node for one in load.pushers}) == 1, "they are at one node")
+                load.wait_acks()
+                load.finish()
+            self.check(ring, load)
+
 
 class OnOneRing(unittest.TestCase):
     @classmethod
