@@ -75,7 +75,7 @@ def figures(burst, seconds):
         times.append((now - before) * 1e6)
     processor = time.process_time() - processor
     times.sort()
-    return {"messages_per_s": round(messages / (now - begin)), "p50_us": round(times[len(times) // 2]),
+    return {"messages_per_second": round(messages / (now - begin)), "p50_us": round(times[len(times) // 2]),
             "p99_us": round(times[len(times) * 99 // 100]), "processor_us": round(processor * 1e6 / messages, 2)}
 
 
