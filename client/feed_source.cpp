@@ -29,6 +29,7 @@ void set_reader_heartbeats(zmq::socket_t& socket) {
 
 /// Whether an answer is of the kind that was asked for, and continues the cursor without a gap.
 bool fits(const FeedAnswer& answer, const FeedRequest& request) {
+    if (std::holds_alternative<Keep>(request) != std::holds_alternative<Kept>(answer)) return false;
     const auto* read = std::get_if<FeedRead>(&request);
     const auto* portion = std::get_if<Portion>(&answer);
     if (read == nullptr || portion == nullptr) return read == nullptr && portion == nullptr;
@@ -58,7 +59,7 @@ Result<std::unique_ptr<FeedSource>> FeedSource::open(const std::vector<std::stri
 }
 
 FeedSource::FeedSource(std::vector<Endpoint> addresses, std::optional<Key> key)
-    : addresses_{std::move(addresses)}, dealer_{context_, std::move(key)}, patience_{feed_patience_min} {}
+    : addresses_{std::move(addresses)}, key_{std::move(key)}, dealer_{context_, key_}, patience_{feed_patience_min} {}
 
 ReadResult<std::optional<Extent>> FeedSource::find(const Search& search, std::chrono::milliseconds wait) {
     const auto answer = ANEL_TRY(ask(search, wait));
@@ -75,6 +76,27 @@ ReadResult<std::optional<Portion>> FeedSource::read(const Cursor& cursor, std::s
     const bool stands_still = portion.end < cursor.sequence || empty_answers_ >= empty_answers_max;
     if (stands_still && addresses_.size() > 1) leave_node();
     return std::move(portion);
+}
+
+ReadResult<std::optional<Kept>> FeedSource::keep(const Keep& request, std::chrono::milliseconds wait) {
+    try {
+        if (!keeper_) keeper_.reset(new FeedSource{addresses_, key_});
+    } catch (const zmq::error_t& error) {
+        return read_failure(ReadFault::unreachable, error.what());
+    }
+    auto answer = keeper_->ask(request, wait);
+    if (!answer && !is_final(answer.error().fault) && keeper_->addresses_.size() < addresses_.size()) {
+        answer.error().text += "; on several machines the first feed keeps the name";
+    }
+    if (!answer) return tl::unexpected{std::move(answer.error())};
+    if (!*answer) return std::nullopt;
+    const auto& kept = std::get<Kept>(**answer);
+    if (!kept.is_copy || keeper_->addresses_.size() == 1) return kept;
+    // A name that was made at each machine that the reader ever came to would hold back their retention for good.
+    keeper_->addresses_.resize(1);
+    if (keeper_->at_ == 0) return kept;
+    keeper_->leave_node();
+    return std::nullopt;
 }
 
 ReadResult<std::optional<FeedAnswer>> FeedSource::ask(const FeedRequest& request, std::chrono::milliseconds wait) {

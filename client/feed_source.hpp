@@ -21,6 +21,8 @@ public:
     [[nodiscard]] ReadResult<std::optional<Extent>> find(const Search& search, std::chrono::milliseconds wait) override;
     [[nodiscard]] ReadResult<std::optional<Portion>> read(const Cursor& cursor, std::size_t bytes,
                                                           std::chrono::milliseconds wait) override;
+    /// It has a connection of its own. On several machines it asks only the first feed, whose folder has the name.
+    [[nodiscard]] ReadResult<std::optional<Kept>> keep(const Keep& request, std::chrono::milliseconds wait) override;
 
 private:
     FeedSource(std::vector<Endpoint> addresses, std::optional<Key> key);
@@ -35,6 +37,8 @@ private:
     void leave_node();
 
     std::vector<Endpoint> addresses_;
+    std::optional<Key> key_;
+    std::unique_ptr<FeedSource> keeper_;  ///< asks for keep(); made by its first call
     zmq::context_t context_{1};
     Dealer dealer_;
     Resolver resolver_{nullptr};

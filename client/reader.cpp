@@ -2,9 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <deque>
 
+#include "client/clock.hpp"
 #include "client/feed_source.hpp"
+#include "common/reading/named_reader.hpp"
 #include "common/reading/tailer.hpp"
 #include "common/try.hpp"
 
@@ -29,34 +32,94 @@ Result<Selection> selection_of(const ReaderOptions& options) {
     return selection;
 }
 
+/// What is left of a time-out.
+class Countdown {
+public:
+    explicit Countdown(std::chrono::milliseconds timeout) : timeout_{timeout} {}
+    [[nodiscard]] bool is_over() const { return passed() >= timeout_; }
+    /// At most an hour, so that no sum of times overflows.
+    [[nodiscard]] std::chrono::milliseconds slice() const {
+        const auto gone = passed();
+        return std::min<std::chrono::milliseconds>(std::max(timeout_, gone) - gone, std::chrono::hours{1});
+    }
+
+private:
+    [[nodiscard]] std::chrono::milliseconds passed() const {
+        return std::chrono::floor<std::chrono::milliseconds>(now() - begun_);
+    }
+    std::chrono::milliseconds timeout_;
+    Instant begun_ = now();
+};
+
 }  // namespace
 
 class Reader::Body {
 public:
-    Body(std::unique_ptr<FeedSource> source, const Selection& selection)
-        : source_{std::move(source)}, tailer_{*source_, selection} {}
+    Body(std::unique_ptr<FeedSource> source, const Selection& selection, const std::string& name)
+        : source_{std::move(source)}, selection_{selection} {
+        if (name.empty()) tailer_.emplace(*source_, selection_);
+        else named_.emplace(*source_, name);
+    }
 
     tl::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout) {
-        using std::chrono::steady_clock;
-        constexpr std::chrono::milliseconds slice_max = std::chrono::hours{1};  // so that no sum of times overflows
-        const auto begun = steady_clock::now();
-        for (auto left = timeout; received_.empty() && !broken_;) {
-            const auto rounds = tailer_.next(std::clamp(left, {}, slice_max));
-            if (!rounds && is_final(rounds.error().fault)) return tl::unexpected{unreadable(rounds.error())};
-            if (!rounds) trouble_ = rounds.error().text;
-            if (rounds && (!rounds->empty() || tailer_.has_caught_up())) trouble_.clear();
-            for (const auto& round : rounds.value_or(std::span<const RoundText>{})) take(round);
-            left = timeout - std::chrono::floor<std::chrono::milliseconds>(steady_clock::now() - begun);
-            if (received_.empty() && left.count() <= 0) return std::nullopt;
-        }
-        if (received_.empty()) return tl::unexpected{unreadable(*broken_)};
+        const Countdown countdown{timeout};
+        do {
+            if (const auto stepped = step(countdown); !stepped) {
+                if (is_final(stepped.error().fault)) return tl::unexpected{unreadable(stepped.error())};
+                trouble_ = stepped.error().text;
+            }
+        } while (received_.empty() && !countdown.is_over());
+        if (received_.empty()) return std::nullopt;
         auto message = std::move(received_.front());
         received_.pop_front();
+        if (named_) given_ = parse_cursor(message.cursor);
         return message;
     }
-    [[nodiscard]] const std::string& trouble() const { return trouble_; }
+
+    tl::expected<bool, Unreadable> done(std::chrono::milliseconds timeout) {
+        if (!given_) return true;
+        const Countdown countdown{timeout};
+        do {
+            const auto kept = named_->keep(*given_, countdown.slice());
+            if (!kept && is_final(kept.error().fault)) return tl::unexpected{unreadable(kept.error())};
+            if (kept && !*kept) continue;
+            trouble_ = kept ? "" : kept.error().text;
+            if (kept) return true;
+        } while (!countdown.is_over());
+        return false;
+    }
+
+    [[nodiscard]] const std::string& trouble() const {
+        return trouble_.empty() && named_ ? named_->trouble() : trouble_;
+    }
 
 private:
+    /// Tells the place, and gets more messages if there are none left.
+    ReadResult<void> step(const Countdown& countdown) {
+        if (named_ && !given_ && !ANEL_TRY(take_name(countdown))) return {};
+        if (named_) ANEL_TRY(named_->pass(*given_, now()));
+        if (!received_.empty()) return {};
+        if (broken_) return tl::unexpected{*broken_};
+        const auto rounds = ANEL_TRY(tailer_->next(countdown.slice()));
+        if (!rounds.empty() || tailer_->has_caught_up()) trouble_.clear();
+        for (const auto& round : rounds) take(round);
+        if (received_.empty() && broken_) return tl::unexpected{*broken_};
+        return {};
+    }
+
+    /// Begins at the place of the name, or makes it. @return false: not yet
+    ReadResult<bool> take_name(const Countdown& countdown) {
+        if (!ANEL_TRY(named_->look(countdown.slice()))) return false;
+        if (!tailer_) {
+            selection_.resume(named_->place());
+            tailer_.emplace(*source_, selection_);
+        }
+        if (!ANEL_TRY(tailer_->start(countdown.slice()))) return false;
+        if (!ANEL_TRY(named_->keep(tailer_->cursor(), countdown.slice()))) return false;
+        given_ = tailer_->cursor();
+        return true;
+    }
+
     static Unreadable unreadable(const ReadError& error) {
         return {std::string{name_of(error.fault)}, error.text,
                 error.resume.value != 0 ? std::optional{error.resume} : std::nullopt};
@@ -69,14 +132,17 @@ private:
             const auto sender = message->sender.value_or(ParsedMessage::Sender{});
             received_.push_back({message->sequence, round.round, round.wall_us, message->container,
                                  std::string{message->payload},
-                                 to_text(Cursor{tailer_.cursor().ledger, message->sequence, round.hash}),
+                                 to_text(Cursor{tailer_->cursor().ledger, message->sequence, round.hash}),
                                  std::string{sender.client_id}, sender.client_sequence, sender.timestamp});
         }
         if (!parser.is_whole()) broken_ = not_messages(round);
     }
 
     std::unique_ptr<FeedSource> source_;
-    Tailer tailer_;
+    Selection selection_;
+    std::optional<NamedReader> named_;
+    std::optional<Tailer> tailer_;  ///< none: the place of the name is not known yet
+    std::optional<Cursor> given_;   ///< with a name: after the last message that the caller has got; none: not begun
     std::deque<ReadMessage> received_;
     std::optional<ReadError> broken_;  ///< what follows `received_` is no messages
     std::string trouble_;
@@ -84,8 +150,9 @@ private:
 
 Result<Reader> Reader::open(const ReaderOptions& options) {
     const auto selection = ANEL_TRY(selection_of(options));
+    if (!options.name.empty()) ANEL_TRY(check_reader_name(options.name));
     auto source = ANEL_TRY(FeedSource::open(options.feeds, options.key_file));
-    return Reader{std::make_unique<Body>(std::move(source), selection)};
+    return Reader{std::make_unique<Body>(std::move(source), selection, options.name)};
 }
 
 Reader::Reader(std::unique_ptr<Body> body) : body_{std::move(body)} {}
@@ -96,6 +163,7 @@ Reader::~Reader() = default;
 tl::expected<std::optional<ReadMessage>, Unreadable> Reader::next(std::chrono::milliseconds timeout) {
     return body_->next(timeout);
 }
+tl::expected<bool, Unreadable> Reader::done(std::chrono::milliseconds timeout) { return body_->done(timeout); }
 const std::string& Reader::trouble() const { return body_->trouble(); }
 
 }  // namespace anel::client

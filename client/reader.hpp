@@ -35,6 +35,9 @@ struct ReaderOptions {
     /// A Sequence: begin with that message.
     std::variant<from::Oldest, from::End, Sequence, from::Time, from::Cursor> start = from::Oldest{};
     std::optional<std::filesystem::path> key_file{};  ///< as for a Client
+    /// The folder keeps the place of a reader with a name, and removes nothing after it (docs/KEEPING.md). `start` then
+    /// counts only for a new name, unless it is a cursor. A message is taken as handled when the next one is asked for.
+    std::string name{};
 };
 
 /// A durable message.
@@ -55,7 +58,7 @@ struct ReadMessage {
 
 /// No node can give the next message. The reader stays where it is.
 struct Unreadable {
-    std::string code;  ///< `removed`, `damaged`, `other_ledger` or `other_history` (docs/PROTOCOL.md, part 3)
+    std::string code;  ///< `removed`, `damaged`, `other_ledger`, `other_history` or `name_refused` (PROTOCOL.md, 3.3)
     std::string text;  ///< one line for people, which names the sequences
     std::optional<Sequence> resume;  ///< to go on without the lost messages, begin a new reader with this one
 };
@@ -76,6 +79,9 @@ public:
 
     /// The next message; none if there was none within `timeout`. Then trouble() says whether nodes answered.
     [[nodiscard]] tl::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout);
+    /// For a reader with a name, before it ends: all messages that were given are handled. Without this call the next
+    /// start repeats the last ones. @return false: the folder has not confirmed it within `timeout`
+    [[nodiscard]] tl::expected<bool, Unreadable> done(std::chrono::milliseconds timeout);
     /// Why no node has answered lately; empty if all is well.
     [[nodiscard]] const std::string& trouble() const;
 

@@ -2,5 +2,5 @@
 add_library(common STATIC
   base64.cpp certificate.cpp client_protocol.cpp endpoint.cpp escape.cpp feed_protocol.cpp file_watch.cpp
   msgpack/field_reader.cpp
-  reading/cursor.cpp reading/round_text.cpp reading/source.cpp reading/tailer.cpp)
+  reading/cursor.cpp reading/named_reader.cpp reading/round_text.cpp reading/source.cpp reading/tailer.cpp)
 target_link_libraries(common PUBLIC anel_flags fmt::fmt PRIVATE msgpack::cxx)

@@ -22,6 +22,10 @@ static void put(Packer& packer, const RoundText& round) {
 namespace {
 
 constexpr auto whole_number = "a whole number, 0 or more";
+constexpr auto cursor_form = "a string of the form ledger:sequence:hash";
+
+std::string text_if_any(const std::optional<Cursor>& cursor) { return cursor ? to_text(*cursor) : std::string{}; }
+std::uint64_t one_if(bool is_true) { return is_true ? 1 : 0; }
 
 tl::unexpected<Error> bad_frame(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
 
@@ -45,8 +49,20 @@ Result<FeedRequest> read_find(FieldReader& reader) {
     return Search{*since, *until, *offset};
 }
 
+Result<FeedRequest> read_keep(FieldReader& reader) {
+    const auto name = reader.text();
+    if (!name) return reader.wrong("the name", "a string");
+    const auto text = reader.text();
+    if (!text) return reader.wrong("the cursor", cursor_form);
+    const auto cursor = parse_cursor(*text);
+    if (!cursor && !text->empty())
+        return bad_frame(fmt::format("the cursor cannot be read; allowed: {}, or an empty one", cursor_form));
+    const auto make = reader.number();
+    if (!make) return reader.wrong("make", "0 or 1");
+    return Keep{std::string{*name}, cursor, *make != 0};
+}
+
 Result<FeedRequest> read_read(FieldReader& reader) {
-    constexpr auto cursor_form = "a string of the form ledger:sequence:hash";
     const auto text = reader.text();
     if (!text) return reader.wrong("the cursor", cursor_form);
     const auto cursor = parse_cursor(*text);
@@ -101,6 +117,15 @@ std::optional<FeedAnswer> read_portion(FieldReader& reader) {
     return portion;
 }
 
+std::optional<FeedAnswer> read_kept(FieldReader& reader) {
+    const auto text = reader.text();
+    const auto is_copy = reader.number();
+    if (!is_copy) return std::nullopt;
+    const auto place = parse_cursor(*text);
+    if (!place && !text->empty()) return std::nullopt;
+    return Kept{place, *is_copy != 0};
+}
+
 std::optional<FeedAnswer> read_reject(FieldReader& reader) {
     const auto code = reader.text();
     const auto text = reader.text();
@@ -116,6 +141,9 @@ Bytes encode(const FeedRequest& request) {
     if (const auto* read = std::get_if<FeedRead>(&request)) {
         return message(feed_protocol_version, "read", to_text(read->cursor), read->bytes);
     }
+    if (const auto* keep = std::get_if<Keep>(&request)) {
+        return message(feed_protocol_version, "keep", keep->name, text_if_any(keep->done), one_if(keep->may_make));
+    }
     const auto& search = std::get<Search>(request);
     return message(feed_protocol_version, "find", Signed{search.since}, Signed{search.until}, search.offset);
 }
@@ -127,10 +155,13 @@ Bytes encode(const FeedAnswer& answer) {
     if (const auto* portion = std::get_if<Portion>(&answer)) {
         return message(feed_protocol_version, "portion", to_text(portion->next), portion->end, portion->rounds);
     }
+    if (const auto* kept = std::get_if<Kept>(&answer)) {
+        return message(feed_protocol_version, "kept", text_if_any(kept->place), one_if(kept->is_copy));
+    }
     const auto& extent = std::get<Extent>(answer);
     return message(feed_protocol_version, "extent", hash_text(extent.ledger.value), name_of(extent.format),
                    extent.oldest, extent.end, extent.first, extent.last, extent.unnumbered_bytes,
-                   std::uint64_t{extent.is_copy ? 1U : 0U});
+                   one_if(extent.is_copy));
 }
 
 Result<FeedRequest> decode_feed_request(BytesView frame) {
@@ -140,14 +171,18 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
     }
     FieldReader reader{frame};
     const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
-    if (kind != "find" && kind != "read") return bad_frame("unknown kind; the requests of the feed are find and read");
+    if (kind != "find" && kind != "read" && kind != "keep")
+        return bad_frame("unknown kind; the requests of the feed are find, read and keep");
+    if (kind == "keep" && fields != 3) {
+        return bad_frame(fmt::format("keep has 3 fields: name, cursor, make; this one has {}", fields));
+    }
     if (kind == "find" && fields != 3) {
         return bad_frame(fmt::format("find has 3 fields: since, until, offset; this one has {}", fields));
     }
     if (kind == "read" && fields != 2) {
         return bad_frame(fmt::format("read has 2 fields: cursor, bytes; this one has {}", fields));
     }
-    auto request = kind == "find" ? read_find(reader) : read_read(reader);
+    auto request = kind == "find" ? read_find(reader) : kind == "read" ? read_read(reader) : read_keep(reader);
     return request && !reader.done() ? bad_frame("there are bytes after the request") : request;
 }
 
@@ -157,6 +192,7 @@ Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     std::optional<FeedAnswer> answer;
     if (kind == "extent" && fields == 8) answer = read_extent(reader);
     if (kind == "portion" && fields == 3) answer = read_portion(reader);
+    if (kind == "kept" && fields == 2) answer = read_kept(reader);
     if (kind == "reject" && fields == 3) answer = read_reject(reader);
     if (!answer || !reader.done()) return bad_frame("it does not answer as a feed does; is this its ANEL_FEED_PORT?");
     return std::move(*answer);

@@ -1,5 +1,5 @@
 // Version 1 of the feed, by which readers get durable messages from a node. docs/PROTOCOL.md, part 3, specifies it.
-// It carries the two questions of a MessageSource, one at a time, and their answers.
+// It carries the questions of a MessageSource, one at a time, and their answers.
 #pragma once
 
 #include <chrono>
@@ -37,8 +37,8 @@ struct FeedRead {
     std::uint64_t bytes = 0;  ///< how much text is wanted; with 0 the node answers at once and only checks the cursor
     friend bool operator==(const FeedRead&, const FeedRead&) = default;
 };
-using FeedRequest = std::variant<Search, FeedRead>;
-using FeedAnswer = std::variant<Extent, Portion, ReadError>;
+using FeedRequest = std::variant<Search, FeedRead, Keep>;
+using FeedAnswer = std::variant<Extent, Portion, Kept, ReadError>;
 
 [[nodiscard]] Bytes encode(const FeedRequest& request);
 [[nodiscard]] Bytes encode(const FeedAnswer& answer);

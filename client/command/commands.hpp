@@ -32,6 +32,7 @@ Command rotate_command();
 Command migrate_command();
 Command doctor_command();
 Command key_command();
+Command reader_command();
 
 /// Adds `--nodes`. Its default is ANEL_NODES, or the five ports of the demonstration.
 void add_nodes_option(Command& command, std::string& nodes);

@@ -9,8 +9,8 @@ namespace anel {
 namespace {
 
 /// In the order of ReadFault.
-constexpr std::array<std::string_view, 10> fault_names{
-    "malformed", "other_ledger", "other_history", "removed",          "damaged",
+constexpr std::array<std::string_view, 11> fault_names{
+    "malformed", "other_ledger", "other_history", "name_refused",     "removed",      "damaged",
     "no_ledger", "unreadable",   "unreachable",   "too_many_readers", "shutting_down"};
 static_assert(fault_names.size() == static_cast<std::size_t>(ReadFault::shutting_down) + 1);
 

@@ -1,5 +1,5 @@
 // What a reader of messages asks, and what it is told. A folder (ring/reading) and a feed (client/feed_source.hpp)
-// answer the same two questions, and a feed gets its answers from a folder. So they mean the same.
+// answer the same questions, and a feed gets its answers from a folder. So they mean the same.
 #pragma once
 
 #include <chrono>
@@ -49,11 +49,26 @@ struct Portion {
     friend bool operator==(const Portion&, const Portion&) = default;
 };
 
+/// What a named reader asks about its name (named_reader.hpp).
+struct Keep {
+    std::string name;
+    std::optional<Cursor> done{};  ///< the reader has handled all up to here; none: it only asks for its place
+    bool may_make = false;         ///< with `done`: if there is no such name, it is made
+    friend bool operator==(const Keep&, const Keep&) = default;
+};
+/// Where the name is now.
+struct Kept {
+    std::optional<Cursor> place;  ///< without a hash; none: there is no such name
+    bool is_copy = false;         ///< as in Extent: the other machines do not know this name
+    friend bool operator==(const Kept&, const Kept&) = default;
+};
+
 enum class ReadFault {
     // Final: asking again does not help.
     malformed,      ///< the request cannot be read
     other_ledger,   ///< the cursor belongs to another ledger
     other_history,  ///< the cursor belongs to a history that was taken back
+    name_refused,   ///< the reader's name was removed, belongs to another key, or cannot be made
     removed,        ///< the next message was in a file that is not there
     damaged,        ///< the next message is not as it was written
     // Another node may help, or this one later.
@@ -93,7 +108,7 @@ using ReadResult = tl::expected<T, ReadError>;
 /// The error for a round whose text a MessageParser cannot read to its end.
 [[nodiscard]] ReadError not_messages(const RoundText& round);
 
-/// Both calls return none if they have no answer within `wait`, or if a signal came. Then ask the same again.
+/// All calls return none if they have no answer within `wait`, or if a signal came. Then ask the same again.
 class MessageSource {
 public:
     MessageSource() = default;
@@ -108,6 +123,8 @@ public:
     /// only checks the cursor, and completes it.
     [[nodiscard]] virtual ReadResult<std::optional<Portion>> read(const Cursor& cursor, std::size_t bytes,
                                                                   std::chrono::milliseconds wait) = 0;
+    /// Moves a name forward, never back, and tells its place. It does not disturb a read() that has no answer yet.
+    [[nodiscard]] virtual ReadResult<std::optional<Kept>> keep(const Keep& request, std::chrono::milliseconds wait) = 0;
 };
 
 }  // namespace anel

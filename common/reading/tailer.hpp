@@ -20,6 +20,16 @@ struct Selection {
     /// cursor would never come back to them.
     bool without_gaps = false;
     bool follow = false;  ///< wait for new messages; else end where the ledger ends at the start
+
+    /// For a reader that keeps its place. It goes on there, unless it was given a cursor. The other limits said where
+    /// its first run began, and now they would make it leave messages out.
+    /// @param place  none: this is the first run
+    void resume(const std::optional<Cursor>& place) {
+        without_gaps = true;
+        if (!place || std::holds_alternative<Cursor>(start)) return;
+        start = *place;
+        search = {.until = search.until};
+    }
 };
 
 class Tailer {

@@ -25,6 +25,8 @@ using std::chrono::milliseconds;
 constexpr milliseconds look_slowly{80};
 constexpr milliseconds close_linger{200};
 constexpr std::chrono::seconds open_again_after{1};
+/// Without readers. What was output.txt at the last look would keep its space for good after it was removed.
+constexpr std::chrono::seconds close_folder_after{1};
 
 /// Ends a portion with the message that reaches `bytes` of text.
 void shorten(Portion& portion, std::size_t bytes) {
@@ -77,12 +79,20 @@ private:
         writes_.add(options_.folder, IN_MODIFY);
         while (wait()) {
             receive();
+            close_folder_if_idle();
             if (readers_.waiting() > 0 && options_.now() >= look_at_) look();
             answer_due();
             options_.figures.waiting = readers_.waiting();
         }
         refuse(readers_.refuse_all({ReadFault::shutting_down, "this node is leaving: read from another one"}));
         port_.finish(close_linger);
+    }
+
+    void close_folder_if_idle() {
+        if (readers_.waiting() > 0) close_at_ = options_.now() + close_folder_after;
+        if (!close_at_ || options_.now() < *close_at_) return;
+        close_at_.reset();
+        reader_.close();
     }
 
     /// Waits until there is something to do. If no reader waits for output, only a request wakes this thread.
@@ -103,6 +113,7 @@ private:
             if (!told) wakeup = std::min(*wakeup, look_at_);
             else if (writes_.descriptor() >= 0) polled_.add(writes_.descriptor(), written);
         }
+        if (!wakeup) wakeup = close_at_;
         std::optional<milliseconds> at_most;
         if (wakeup) at_most = std::max(milliseconds{0}, std::chrono::ceil<milliseconds>(*wakeup - options_.now()));
         if (!trouble_.empty() && !at_most) at_most = open_again_after;
@@ -168,8 +179,11 @@ private:
                                         doubt));
     }
 
-    ReadResult<FeedAnswer> answer_to(const FeedRequest& request) {
+    ReadResult<FeedAnswer> answer_to(const FeedRequest& request, const Sender& sender) {
         if (port_.has_stale_keys()) return read_failure(ReadFault::unreachable, keys_are_stale);
+        if (const auto* keep = std::get_if<Keep>(&request)) {
+            return ANEL_TRY(reader_.keep(*keep, {.is_at_feed = true, .key = sender.is_key ? sender.name : ""}));
+        }
         if (const auto* search = std::get_if<Search>(&request)) {
             ANEL_TRY(check_end_is_known());
             return ANEL_TRY(reader_.find(*search));
@@ -187,7 +201,7 @@ private:
     }
 
     std::size_t serve(const WaitingReaders::Waiting& reader) {
-        const auto answer = answer_to(reader.request);
+        const auto answer = answer_to(reader.request, reader.sender);
         if (answer) return send(reader.from, encode(*answer), reader.sender);
         refuse({{reader.from, answer.error()}});
         return 0;
@@ -219,6 +233,7 @@ private:
     Sequence end_;  ///< as of the last look
     bool is_settled_ = true;
     Instant look_at_{};
+    std::optional<Instant> close_at_;  ///< none: the folder is closed
     milliseconds look_after_ = look_every;
     std::map<Sender, BytesInFlight> in_flight_;
     std::thread thread_;  ///< last, because it uses all the others

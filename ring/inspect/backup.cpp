@@ -12,6 +12,7 @@
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 #include "ring/reading/opened_ledger.hpp"
+#include "ring/reading/reader_names.hpp"
 
 namespace anel {
 namespace {
@@ -121,6 +122,8 @@ Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView
     ANEL_TRY(copy_output(files, moment, view.folders, output, to, progress));
     ANEL_TRY(copy_keys(files, view.folders, to));
     ANEL_TRY(copy_shared_keys(files, view.folders, to));
+    // A copy of one machine's folder goes to another machine, where nobody would ever move its names.
+    if (!ANEL_TRY(follows_log(view.folders))) ANEL_TRY(copy_readers(files, view.folders, to, moment.end.sequence));
     for (const int folder : {to.journal.get(), to.checkpoint.get(), to.data.get()}) {
         ANEL_TRY(fsync_folder(files, folder, "the copy"));
     }

@@ -5,6 +5,7 @@
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/folder_notes.hpp"
 #include "ring/reading/opened_ledger.hpp"
+#include "ring/reading/reader_names.hpp"
 
 namespace anel {
 namespace {
@@ -101,6 +102,7 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
         if (!report.copy.sound()) return unsound_copy_of(folder);
         if (is_first && report.is_adopted) ANEL_TRY(adopt_copy(copy.path, progress));
         ANEL_TRY(open_inner_folders(copy));
+        if (is_first && is_follower) ANEL_TRY(copy_readers(files, source.folders, copy, report.copy.last_sequence));
         ANEL_TRY(put_note(files, copy, FolderNote::follower));
         ANEL_TRY(put_note(files, copy, FolderNote::newcomer));
         if (is_first) ANEL_TRY(put_note(files, copy, FolderNote::founder));

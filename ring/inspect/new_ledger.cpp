@@ -9,6 +9,7 @@
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/folder_notes.hpp"
 #include "ring/ledger/output/block_sums.hpp"
+#include "ring/reading/reader_names.hpp"
 
 namespace anel {
 namespace {
@@ -115,6 +116,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const Output& output, 
     // Without the keys, the ring would serve every client, even those without a key.
     ANEL_TRY(copy_keys(old.files, old.folders, fresh));
     if (id == old.file.identity().id) ANEL_TRY(copy_shared_keys(old.files, old.folders, fresh));
+    ANEL_TRY(copy_readers(old.files, old.folders, fresh, end.at.sequence));
     LedgerIdentity identity = old.file.identity();
     if (id == identity.id) ANEL_TRY(copy_notes(old.files, old.folders, fresh));
     if (id != identity.id) {

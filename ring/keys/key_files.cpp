@@ -17,13 +17,6 @@ constexpr std::string_view ending = ".key";
 constexpr const char* page_secret = "page.token";
 constexpr std::size_t token_letters = 32;
 
-/// If root makes a key, the nodes may run as another user and still have to read it. So the file gets the owner of its
-/// folder. Only root can change an owner; for anybody else this does nothing.
-void give_to_owner(int fd, int folder) {
-    struct stat owner {};
-    if (::fstat(folder, &owner) == 0) static_cast<void>(!::fchown(fd, owner.st_uid, owner.st_gid));
-}
-
 Result<void> copy_key(FileSystem& files, int from, int to, const std::string& name) {
     const auto text = ANEL_TRY(read_key_file(files, from, name));
     if (!text.empty()) ANEL_TRY(write_key_file(files, to, name, text));
@@ -98,6 +91,11 @@ Result<std::vector<ClientFile>> with_secret_clients(const std::filesystem::path&
 }
 
 }  // namespace
+
+void give_to_owner(int fd, int folder) {
+    struct stat owner {};
+    if (::fstat(folder, &owner) == 0) static_cast<void>(!::fchown(fd, owner.st_uid, owner.st_gid));
+}
 
 Result<bool> write_key_file(FileSystem& files, int folder, const std::string& name, std::string_view text) {
     auto fd = ANEL_TRY(open_unnamed(files, folder, name));

@@ -33,6 +33,10 @@ inline constexpr const char* nobody_has_a_key =
 [[nodiscard]] Result<Descriptor> make_key_folder(FileSystem& files, const Folders& folders, int parent,
                                                  const char* name);
 
+/// If root makes a file, the nodes may run as another user and still have to use it. So the file gets the owner of its
+/// folder. Only root can change an owner; for anybody else this does nothing.
+void give_to_owner(int fd, int folder);
+
 /// Makes a durable file that belongs to the owner of its folder. Others may read it only if its name ends in ".key".
 /// False: the name is taken.
 [[nodiscard]] Result<bool> write_key_file(FileSystem& files, int folder, const std::string& name,

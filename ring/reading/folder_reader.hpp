@@ -1,8 +1,8 @@
 // The reader of messages. `anel read`, `watch`, `export`, `verify` and the feed get all their messages from here.
 //
 // It gives only what is durable, and checks the text of each round against the checksum of its record. Whatever is
-// missing or changed is an error that names the sequences; nothing is passed over. It only reads, so the folder may be
-// mounted read-only, and the ring may be running or not.
+// missing or changed is an error that names the sequences; nothing is passed over. Without a name it only reads, so the
+// folder may be mounted read-only. The ring may be running or not.
 #pragma once
 
 #include "common/reading/source.hpp"
@@ -12,6 +12,12 @@ namespace anel {
 
 /// The error for a cursor with a hash that lies beyond the true end of the ledger.
 [[nodiscard]] ReadError ends_before(const Cursor& cursor, Sequence end);
+
+/// Who asks about a reader's name.
+struct NameUser {
+    bool is_at_feed = false;  ///< else it has the folder itself
+    std::string key{};        ///< the name of its key; empty: it needs none, and may use any name
+};
 
 /// For one thread. It opens the folder at the first call, and again if the folder was restored or adopted.
 class FolderReader {
@@ -26,6 +32,10 @@ public:
     /// As MessageSource::read(), but it does not wait, and gives what was durable at the last look. The portion ends
     /// with a whole round, however large that is.
     [[nodiscard]] ReadResult<Portion> read(const Cursor& cursor, std::size_t bytes);
+    /// Looks, and does what MessageSource::keep() says. This alone writes to the folder.
+    [[nodiscard]] ReadResult<Kept> keep(const Keep& request, const NameUser& user = {});
+    /// Closes all files, because removed ones take space while they are open. The next call opens the folder again.
+    void close() { rounds_.reset(); }
 
     // As of the last look, which must have succeeded:
     [[nodiscard]] const LedgerIdentity& identity() const { return rounds_->ledger().file.identity(); }

@@ -20,6 +20,10 @@ ReadResult<std::optional<Portion>> FolderSource::read(const Cursor& cursor, std:
     return ANEL_TRY(reader_.read(cursor, bytes));
 }
 
+ReadResult<std::optional<Kept>> FolderSource::keep(const Keep& request, std::chrono::milliseconds) {
+    return ANEL_TRY(reader_.keep(request));
+}
+
 void FolderSource::await_news(std::chrono::milliseconds wait) {
     if (!writes_) {
         writes_.emplace().add(folder_, IN_MODIFY);  // from now on; so the caller looks at once

@@ -16,6 +16,7 @@ public:
     [[nodiscard]] ReadResult<std::optional<Extent>> find(const Search& search, std::chrono::milliseconds wait) override;
     [[nodiscard]] ReadResult<std::optional<Portion>> read(const Cursor& cursor, std::size_t bytes,
                                                           std::chrono::milliseconds wait) override;
+    [[nodiscard]] ReadResult<std::optional<Kept>> keep(const Keep& request, std::chrono::milliseconds wait) override;
     [[nodiscard]] const FolderReader& reader() const { return reader_; }
 
 private:

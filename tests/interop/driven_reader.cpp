@@ -1,6 +1,6 @@
 // The reader of the C++ library, driven by reader_test.py. Each line of standard input is a time-out in milliseconds,
-// and is answered by a line of JSON with what next() returned.
-// Usage: driven_reader FEEDS oldest|end|sequence|time|cursor VALUE [KEY_FILE]
+// and is answered by a line of JSON with what next() returned. A negative one is for done().
+// Usage: driven_reader FEEDS oldest|end|sequence|time|cursor VALUE [KEY_FILE [NAME]]
 #include <iostream>
 #include <nlohmann/json.hpp>
 
@@ -18,12 +18,19 @@ std::string in_base64(std::string_view bytes) {
     return text;
 }
 
+nlohmann::json json_of(const Unreadable& error) {
+    const auto& [code, text, resume] = error;
+    return {{"unreadable", {code, text, resume ? nlohmann::json(resume->value) : nlohmann::json{}}}};
+}
+
+nlohmann::json done_of(Reader& reader, std::chrono::milliseconds timeout) {
+    const auto done = reader.done(timeout);
+    return done ? nlohmann::json{{"trouble", reader.trouble()}, {"done", *done}} : json_of(done.error());
+}
+
 nlohmann::json next_of(Reader& reader, std::chrono::milliseconds timeout) {
     const auto next = reader.next(timeout);
-    if (!next) {
-        const auto& [code, text, resume] = next.error();
-        return {{"unreadable", {code, text, resume ? nlohmann::json(resume->value) : nlohmann::json{}}}};
-    }
+    if (!next) return json_of(next.error());
     const auto& one = *next;
     if (!one) return {{"trouble", reader.trouble()}};
     return {{"trouble", reader.trouble()},
@@ -42,11 +49,13 @@ int main(int argc, char** argv) {
     if (start == "sequence") options.start = anel::Sequence{std::stoull(argv[3])};
     if (start == "time") options.start = from::Time{std::stoll(argv[3])};
     if (start == "cursor") options.start = from::Cursor{argv[3]};
-    if (argc > 4) options.key_file = argv[4];
+    if (argc > 4 && *argv[4] != 0) options.key_file = argv[4];
+    if (argc > 5) options.name = argv[5];
     auto reader = Reader::open(options);
     std::cout << (reader ? "" : reader.error().text) << std::endl;
     if (!reader) return 2;
     for (std::int64_t timeout = 0; std::cin >> timeout;) {
-        std::cout << next_of(*reader, std::chrono::milliseconds{timeout}) << std::endl;
+        const std::chrono::milliseconds time{timeout};
+        std::cout << (timeout < 0 ? done_of(*reader, -time) : next_of(*reader, time)) << std::endl;
     }
 }

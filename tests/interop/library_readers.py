@@ -31,16 +31,19 @@ class AsyncioReader:
     def read(self, timeout):
         return asyncio.run(self.reader.read(timeout))
 
+    def done(self, timeout):
+        return asyncio.run(self.reader.done(timeout))
+
 
 class CppReader:
     """Runs driven_reader.cpp."""
 
-    def __init__(self, feeds, start="oldest", key=None):
+    def __init__(self, feeds, start="oldest", key=None, name=None):
         if isinstance(start, datetime):
             words = ["time", (start - EPOCH) // MICROSECOND]
         else:
             words = ["sequence" if isinstance(start, int) else start if start in ("oldest", "end") else "cursor", start]
-        command = [os.path.join(BINARIES, "driven_reader"), feeds, *words, *([key] if key else [])]
+        command = [os.path.join(BINARIES, "driven_reader"), feeds, *words, key or "", name or ""]
         self.program = subprocess.Popen(map(str, command), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.trouble = ""
         if why := self.program.stdout.readline().strip():
@@ -51,12 +54,19 @@ class CppReader:
         self.program.kill()
         self.program.communicate()
 
-    def read(self, timeout):
+    def ask(self, timeout):
         print(round(timeout * 1000), file=self.program.stdin, flush=True)
         told = json.loads(self.program.stdout.readline())
         if "unreadable" in told:
             raise anel.Unreadable(*told["unreadable"])
         self.trouble = told["trouble"]
+        return told
+
+    def done(self, timeout):
+        return self.ask(-timeout)["done"]
+
+    def read(self, timeout):
+        told = self.ask(timeout)
         if "message" not in told:
             return None
         sequence, number, wall_us, container, payload, cursor, client_id, *numbers = told["message"]

@@ -23,7 +23,7 @@ ARROWS = {
     "ring/ledger": ["ring/core"],
     "ring/keys": ["ring/core", "ring/ledger/disk"],
     "ring/transport": ["ring/core", "ring/keys"],
-    "ring/reading": LEDGER,
+    "ring/reading": [*LEDGER, "ring/keys"],
     "ring/inspect": [*LEDGER, "ring/keys", "ring/reading"],
     "ring/feed": [*LEDGER, "ring/keys", "ring/reading", "ring/transport"],
     "ring/replicated": [*LEDGER, "ring/keys", "ring/reading", "ring/inspect", "ring/transport"],

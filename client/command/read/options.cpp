@@ -9,6 +9,7 @@
 #include "client/feed_source.hpp"
 #include "client/options.hpp"
 #include "common/lines.hpp"
+#include "common/reading/named_reader.hpp"
 #include "ring/daemon/clock.hpp"
 #include "ring/reading/folder_source.hpp"
 
@@ -22,6 +23,7 @@ struct ReadFlags {
     std::optional<std::string> until;
     std::optional<std::string> cursor;
     std::optional<std::string> cursor_file;
+    std::optional<std::string> reader;
     std::optional<std::string> client;
     std::optional<std::uint64_t> offset;
     std::string from;
@@ -64,7 +66,8 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
     selection.search = {ANEL_TRY(choose_time("--since", flags.since)), ANEL_TRY(choose_time("--until", flags.until)),
                         flags.offset.value_or(0)};
     if (selection.search.is_late(selection.search.since)) return misuse("--since is later than --until");
-    const bool names_start = flags.since || flags.offset || options.last_messages;
+    // A name that was lost with its folder must repeat messages, and not leave them out. So it begins with the oldest.
+    const bool names_start = flags.since || flags.offset || options.last_messages || flags.reader;
     if (flags.from == "end" || (flags.from.empty() && selection.follow && !names_start))
         selection.start = Selection::End{};
     if (flags.offset == 0U) selection.start = Sequence{1};
@@ -75,13 +78,10 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
     if (flags.cursor_file) cursor = options.cursor_file.emplace(ANEL_TRY(CursorFile::open(*flags.cursor_file))).found();
     if (flags.client == "") return misuse("--client '': allowed: a client id, or a pattern such as 'orders/*'");
     options.client = flags.client.value_or("");
-    if (cursor) {
-        // The other options said where the first run began. Now they would make it leave messages out.
-        selection.start = *cursor;
-        selection.search = {.until = selection.search.until};
-        options.last_messages.reset();
-    }
-    selection.without_gaps = cursor || options.cursor_file;
+    if (const auto good = check_reader_name(flags.reader.value_or("none")); !good)
+        return misuse("--reader '{}': {}", *flags.reader, good.error().text);
+    options.reader = flags.reader.value_or("");
+    if (cursor || options.cursor_file) selection.resume(cursor);
     if (flags.until_end) selection.follow = false;
     return {};
 }
@@ -142,6 +142,10 @@ Command reading_command(const char* name, const char* summary, bool follow) {
         .add("--cursor-file", into(flags->cursor_file),
              "Keep the place in this file. If it is there, go on where the last run ended", "FILE")
         .excludes = {"--cursor"};
+    command.add("--reader", into(flags->reader),
+                "Go on at the place that the data folder keeps under this name, and which retention does not pass. A "
+                "new name begins with the oldest message, or where the other options say",
+                "NAME");
     command.add("--count", &options.messages_max, "Stop after this many messages", "N");
     command.add("--rounds", &options.rounds_max, "Stop after this many rounds with messages", "N");
     if (follow) command.add("--until-end", &flags->until_end, "Stop where the output ends at the start, as read does");
@@ -154,14 +158,15 @@ Command reading_command(const char* name, const char* summary, bool follow) {
         .excludes = {"--raw", "-z"};
     command.add("--show-cursor", &options.show_cursor, "Add to each object the cursor after its message").needs =
         "--json";
-    command.add("--position", &options.position,
-                "Only print the oldest and the last sequence, and the cursor after that");
+    command
+        .add("--position", &options.position, "Only print the oldest and the last sequence, and the cursor after that")
+        .excludes = {"--reader"};
     add_key_option(command, flags->key_file);
     command.footer =
         "Only durable messages are shown. Without --raw, -z or --json they look as in output.txt.\n"
         "Exit code: 0 all were shown, or Ctrl-C ended the wait for new ones, 1 a message is removed, damaged or not\n"
-        "there, the cursor belongs to another history, or it was stopped early, 2 usage, or there is no ledger,\n"
-        "4 no feed answered (a watch keeps trying).\n\n";
+        "there, the cursor belongs to another history, the name is refused, or it was stopped early, 2 usage, or\n"
+        "there is no ledger, 4 no feed answered (a watch keeps trying).\n\n";
     return command;
 }
 

@@ -24,6 +24,7 @@ struct ReadOptions {
     bool show_cursor = false;
     bool position = false;  ///< only print which messages there are
     std::optional<CursorFile> cursor_file;
+    std::string reader;  ///< the name under which the folder keeps the place; empty: none
 };
 
 /// @return the exit code

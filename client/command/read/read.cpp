@@ -11,6 +11,7 @@
 #include "client/command/read/client_filter.hpp"
 #include "client/command/read/options.hpp"
 #include "client/command/read/standard_output.hpp"
+#include "common/reading/named_reader.hpp"
 #include "common/try.hpp"
 #include "ring/daemon/clock.hpp"
 
@@ -30,13 +31,15 @@ constexpr auto save_cursor_every = 200ms;
 class Reading {
 public:
     explicit Reading(ReadOptions options)
-        : options_{std::move(options)}, selection_{options_.selection}, filter_{options_.client} {}
+        : options_{std::move(options)}, selection_{options_.selection}, filter_{options_.client} {
+        if (!options_.reader.empty()) named_.emplace(*options_.source, options_.reader);
+    }
 
     int run() {
         catch_signals();
         auto read = options_.position ? print_position() : read_all();
         progress_.clear();
-        if (const auto saved = save_cursor(); read && !saved) read = tl::unexpected<ReadError>{saved.error()};
+        if (const auto saved = save_cursor().and_then([this] { return leave_name(); }); read && !saved) read = saved;
         if (!read) return report(read.error());
         if (options_.folder) warn_if_moved(options_.command, *options_.folder);
         if (is_complete_ && !is_cut_) return exit_code_;
@@ -119,9 +122,13 @@ private:
                                 "--client: this output has the format classic, whose lines do not name their senders; "
                                 "the format jsonl does");
         }
-        if (options_.last_messages) ANEL_TRY(go_back(*options_.last_messages));
+        if (named_ && !ANEL_TRY(insist([&] { return named_->look(read_slice); }))) return {};
+        if (named_) selection_.resume(named_->place());
+        if (options_.last_messages && !std::holds_alternative<Cursor>(selection_.start))
+            ANEL_TRY(go_back(*options_.last_messages));
         Tailer tailer{*options_.source, selection_};
         if (!ANEL_TRY(insist([&] { return tailer.start(read_slice); }))) return {};
+        if (named_ && !ANEL_TRY(take_name(tailer.cursor()))) return {};
         shown_ = tailer.cursor();
         const auto& found = tailer.extent();
         if (shown_->sequence > found.end) saved_ = shown_;  // a place that does not exist is not worth keeping
@@ -268,22 +275,62 @@ private:
 
     void write(std::string_view text) { is_cut_ = is_cut_ || !write_out(text); }
 
-    Result<void> save_cursor() {
-        if (!options_.cursor_file || shown_ == saved_) return {};
-        saved_ = shown_;
-        save_at_ = steady_now() + save_cursor_every;
-        // A power cut must not keep the cursor and lose the messages before it.
-        if (sync_out()) return options_.cursor_file->save(*shown_);
-        is_cut_ = true;
+    ReadResult<void> save_cursor() {
+        if ((options_.cursor_file || named_) && shown_ != saved_) {
+            saved_ = shown_;
+            save_at_ = steady_now() + save_cursor_every;
+            // A power cut must not keep the cursor and lose the messages before it.
+            if (!sync_out()) {
+                is_cut_ = true;
+                named_.reset();
+                return {};
+            }
+            if (options_.cursor_file) ANEL_TRY(options_.cursor_file->save(*shown_));
+        }
+        if (!named_ || !shown_) return {};
+        const bool had_trouble = !named_->trouble().empty();
+        ANEL_TRY(named_->pass(*shown_, steady_now()));
+        if (!had_trouble && !named_->trouble().empty()) warn(named_->trouble() + "; still trying");
+        return {};
+    }
+
+    /// Makes the name if it is new, and finds out whether its place can be kept. @return false: the program has to stop
+    ReadResult<bool> take_name(const Cursor& start) {
+        const bool is_new = !named_->place();
+        if (!ANEL_TRY(insist([&] { return named_->keep(start, read_slice); }))) return false;
+        if (is_new) {
+            warn(fmt::format("the reader {} is new, and begins with sequence {}", named_->name(),
+                             start.sequence.next().value));
+        }
+        return true;
+    }
+
+    /// Waits until the folder has the last place, also after Ctrl-C. A feed that is silent ends that wait with an error.
+    ReadResult<void> leave_name() {
+        while (named_ && shown_) {
+            auto kept = named_->keep(*shown_, read_slice);
+            if (kept && *kept) break;
+            if (kept) continue;
+            if (!is_final(kept.error().fault))
+                kept.error().text += "; the last place is not kept, so the next run repeats some messages";
+            return tl::unexpected{std::move(kept.error())};
+        }
         return {};
     }
 
     /// Prints the error with the way to go on. @return the exit code
     int report(const ReadError& error) const {
-        const auto forget = options_.cursor_file ? fmt::format("remove {} and ", options_.cursor_file->name()) : "";
+        auto forget = options_.cursor_file ? fmt::format("remove {} and ", options_.cursor_file->name()) : "";
+        if (!options_.reader.empty()) forget += fmt::format("run anel reader remove {} and ", options_.reader);
         switch (error.fault) {
             case ReadFault::removed:
             case ReadFault::damaged:
+                if (!options_.reader.empty() && !options_.cursor_file) {
+                    return fail(options_.command,
+                                fmt::format("{}. To go on after that, run it once with --cursor :{}:", error.text,
+                                            error.resume.value - 1),
+                                exit_incomplete);
+                }
                 return fail(options_.command,
                             fmt::format("{}. To go on after that, {}use --sequence {}..", error.text, forget,
                                         error.resume.value),
@@ -297,6 +344,7 @@ private:
             case ReadFault::malformed: return fail(options_.command, error.text, exit_usage);
             case ReadFault::no_ledger: return fail(options_.command, error.text, shown_ ? exit_incomplete : exit_usage);
             case ReadFault::unreachable: return fail(options_.command, error.text, exit_no_answer);
+            case ReadFault::name_refused:
             case ReadFault::unreadable:
             case ReadFault::too_many_readers:
             case ReadFault::shutting_down: break;
@@ -307,6 +355,7 @@ private:
     ReadOptions options_;
     Selection& selection_;
     ClientFilter filter_;
+    std::optional<NamedReader> named_;
     ProgressLine progress_{options_.command};
     std::string rows_;             ///< not written yet
     std::optional<Cursor> shown_;  ///< all before it has left this program; none: it has not begun

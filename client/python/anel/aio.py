@@ -251,6 +251,14 @@ class Reader(ReaderShell):
             await self._wait(step)
         return None
 
+    async def done(self, timeout: float | None = None) -> bool:
+        """As `anel.Reader.done`."""
+        for step in self._steps_of_done(timeout):
+            if step is None:
+                return True
+            await self._wait(step)
+        return False
+
     async def _wait(self, seconds: float) -> None:
         loop = asyncio.get_running_loop()
         woken = asyncio.Event()

@@ -10,90 +10,65 @@ from typing import Any, Iterable, Iterator
 
 import zmq
 
-from .key import KeyFile, read_key
+from .key import Key, KeyFile, read_key
 from .link import GONE, why_gone
 from .messages import Message
+from .name import Name
 from .options import check_process, parse_nodes
 from .resolver import Resolver
-from .tailer import Start, Tailer
+from .tailer import Asker, Start, Tailer
 
 LOOK_UP_PAUSE = 0.01  # s, between two checks whether a name has been looked up
+PASS_EVERY = 0.2  # s, between two times that a reader with a name tells its place
 
 
-class ReaderShell:
-    """What the readers for threads and for asyncio share: everything but waiting."""
+class _Line:
+    """The connection of one Asker."""
 
-    def __init__(self, feeds: str | Iterable[str], *, start: Start = "oldest", key: KeyFile | None = None) -> None:
-        """No node is asked before the first read.
-
-        feeds: "host:port" with each node's ANEL_FEED_PORT, written as the nodes of a client are.
-        start: "oldest", the oldest message that was not removed; "end", after the last one that is durable when the
-            first node answers; a sequence; a datetime, by the ring's clock; or the cursor of a message, to go on after.
-        key: the file that `anel key new` made for this client, if any.
-        """
-        self._tailer = Tailer(parse_nodes(feeds), start)
-        self._key = None if key is None else read_key(key)
+    def __init__(self, asker: Asker, key: Key | None) -> None:
+        self._asker = asker
+        self._key = key
         self._resolver = Resolver(lambda: None, answer_lasts=math.inf)  # the next read may come at any time
-        self._process = os.getpid()
         self._context: zmq.Context[Any] | None = None  # while it is used
         self._sockets: list[zmq.Socket[Any]] = []  # none, or a DEALER and its monitor
-        self._visit = 0  # the tailer's, when they were opened
-
-    @property
-    def trouble(self) -> str:
-        """Why no node has answered lately; empty if all is well."""
-        return self._tailer.trouble
+        self._visit = 0  # the asker's, when they were opened
 
     def close(self) -> None:
-        """Ends the connection. The place is kept, and a later read continues from it."""
         self._disconnect()
         if self._context is not None:
             self._context.term()
             self._context = None
 
-    def _steps(self, timeout: float | None) -> Iterator[Message | float]:
-        """One read: the seconds to wait for `_descriptors`, again and again, and then the message if one came."""
-        check_process(self._process)
-        until = math.inf if timeout is None else monotonic() + timeout
-        while (message := self._tailer.place.next()) is None:
-            wait = self._cycle()
-            if message := self._tailer.place.next():
-                break
-            if (left := until - monotonic()) <= 0:
-                return
-            yield min(wait, left)
-        yield message
-
-    def _descriptors(self) -> list[int]:
+    def descriptors(self) -> list[int]:
         """They signal what arrives after a receive that found nothing."""
         return [int(one.getsockopt(zmq.FD)) for one in self._sockets]
 
-    def _cycle(self) -> float:
+    def cycle(self) -> float:
         """Does what can be done without waiting. @return the seconds until there is more to do, if nothing arrives."""
-        tailer = self._tailer
-        if self._visit != tailer.visit:
+        asker = self._asker
+        if self._visit != asker.visit:
             self._disconnect()
-        if (pause := tailer.pause_until - monotonic()) > 0:
+        if (pause := asker.pause_until - monotonic()) > 0:
             return pause
         try:
             if not self._sockets and not self._connect():
                 return LOOK_UP_PAUSE
             dealer, monitor = self._sockets
-            if request := tailer.ask(monotonic()):
+            if request := asker.ask(monotonic()):
                 dealer.send(request, zmq.NOBLOCK)
             if frames := _receive(dealer):  # an answer that came before the connection dropped still counts
-                tailer.answered(frames[-1], monotonic())
+                asker.answered(frames[-1], monotonic())
             elif frames := _receive(monitor):
-                tailer.failed(why_gone(frames, self._key).why, monotonic())
+                asker.failed(why_gone(frames, self._key).why, monotonic())
             else:
-                return tailer.silent(monotonic())
+                return asker.silent(monotonic())
         except (LookupError, zmq.ZMQError) as error:
-            tailer.failed(str(error), monotonic())
+            asker.failed(str(error), monotonic())
         return 0
 
     def _connect(self) -> bool:
         """@return false while the name is being looked up. libzmq would do that on its own thread, again and again."""
-        endpoint = self._resolver.endpoint(self._tailer.address)
+        endpoint = self._resolver.endpoint(self._asker.address)
         if endpoint is None:
             return False
         self._context = self._context or zmq.Context()
@@ -105,7 +80,7 @@ class ReaderShell:
         dealer.setsockopt(zmq.HEARTBEAT_TTL, 20_000)  # a node may forget this reader after this much silence
         if self._key is not None:
             self._key.encrypt(dealer)
-        self._sockets, self._visit = [dealer, dealer.get_monitor_socket(GONE)], self._tailer.visit
+        self._sockets, self._visit = [dealer, dealer.get_monitor_socket(GONE)], self._asker.visit
         dealer.connect(endpoint)
         return True
 
@@ -115,7 +90,7 @@ class ReaderShell:
             sockets[0].disable_monitor()
         for one in sockets:
             one.close()
-        self._tailer.disconnected()
+        self._asker.disconnected()
 
 
 def _receive(socket: zmq.Socket[Any]) -> list[bytes]:
@@ -123,6 +98,100 @@ def _receive(socket: zmq.Socket[Any]) -> list[bytes]:
         return socket.recv_multipart(zmq.NOBLOCK)
     except zmq.Again:
         return []
+
+
+class ReaderShell:
+    """What the readers for threads and for asyncio share: everything but waiting."""
+
+    def __init__(self, feeds: str | Iterable[str], *, start: Start = "oldest", key: KeyFile | None = None,
+                 name: str | None = None) -> None:
+        """No node is asked before the first read.
+
+        feeds: "host:port" with each node's ANEL_FEED_PORT, written as the nodes of a client are.
+        start: "oldest", the oldest message that was not removed; "end", after the last one that is durable when the
+            first node answers; a sequence; a datetime, by the ring's clock; or the cursor of a message, to go on after.
+        key: the file that `anel key new` made for this client, if any.
+        name: the data folder keeps the place under this name, and removes nothing after it. `start` then counts only
+            for a new name, unless it is a cursor. A message is taken as handled when the next one is asked for.
+        """
+        addresses = parse_nodes(feeds)
+        self._tailer = Tailer(addresses, start)
+        self._name = None if name is None else Name(addresses, name)
+        secret = None if key is None else read_key(key)
+        self._reading = _Line(self._tailer, secret)
+        self._naming = _Line(self._name, secret) if self._name else self._reading
+        self._awaited = self._reading
+        self._pass_at = 0.0
+        self._process = os.getpid()
+
+    @property
+    def trouble(self) -> str:
+        """Why no node has answered lately; empty if all is well."""
+        return self._tailer.trouble or (self._name.trouble if self._name else "")
+
+    def close(self) -> None:
+        """Ends the connection. The place is kept, and a later read continues from it."""
+        self._reading.close()
+        self._naming.close()
+
+    def _steps(self, timeout: float | None) -> Iterator[Message | float]:
+        """One read: the seconds to wait for `_descriptors`, again and again, and then the message if one came."""
+        check_process(self._process)
+        until = math.inf if timeout is None else monotonic() + timeout
+        while True:
+            if self._name and not self._name.told:
+                wait = self._take_name(self._name)
+            else:
+                if self._name:
+                    self._pass(self._name)
+                if message := self._tailer.place.next():
+                    break
+                wait = self._cycle(self._reading)
+                if message := self._tailer.place.next():
+                    break
+            if (left := until - monotonic()) <= 0:
+                return
+            yield min(wait, left, PASS_EVERY if self._name and self._name.has_news else math.inf)
+        yield message
+
+    def _steps_of_done(self, timeout: float | None) -> Iterator[float | None]:
+        """The same for done(). None: the folder has the place."""
+        check_process(self._process)
+        until = math.inf if timeout is None else monotonic() + timeout
+        if (name := self._name) and name.told:
+            name.done = self._tailer.place.given
+            while name.told != name.done:
+                wait = self._cycle(self._naming)
+                if name.told != name.done and monotonic() >= until:
+                    return
+                yield max(0, min(wait, until - monotonic()))
+        yield None
+
+    def _take_name(self, name: Name) -> float:
+        """One step of the start: it asks for the place of the name, finds where to begin, and then keeps that."""
+        if not name.has_looked:
+            wait = self._cycle(self._naming)
+            if name.place:
+                self._tailer.resume(name.place)
+            return wait
+        name.done = self._tailer.place.begun
+        return self._cycle(self._naming if name.done else self._reading)
+
+    def _pass(self, name: Name) -> None:
+        """Now and then it takes the last answer, and tells the present place. It never waits."""
+        if monotonic() < self._pass_at:
+            return
+        self._pass_at = monotonic() + PASS_EVERY
+        name.done = self._tailer.place.given
+        if name.has_news and self._naming.cycle() == 0 and name.has_news:
+            self._naming.cycle()
+
+    def _cycle(self, line: _Line) -> float:
+        self._awaited = line
+        return line.cycle()
+
+    def _descriptors(self) -> list[int]:
+        return self._awaited.descriptors()
 
 
 class Reader(ReaderShell):
@@ -143,11 +212,26 @@ class Reader(ReaderShell):
         for step in self._steps(timeout):
             if isinstance(step, Message):
                 return step
-            with selectors.DefaultSelector() as selector:
-                for descriptor in self._descriptors():
-                    selector.register(descriptor, selectors.EVENT_READ)
-                selector.select(step)
+            self._wait(step)
         return None
+
+    def done(self, timeout: float | None = None) -> bool:
+        """For a reader with a name, before it ends: all messages that were given are handled. Without this call the
+        next start repeats the last ones.
+
+        @return false: the folder has not confirmed it within `timeout` seconds.   @raise Unreadable
+        """
+        for step in self._steps_of_done(timeout):
+            if step is None:
+                return True
+            self._wait(step)
+        return False
+
+    def _wait(self, seconds: float) -> None:
+        with selectors.DefaultSelector() as selector:
+            for descriptor in self._descriptors():
+                selector.register(descriptor, selectors.EVENT_READ)
+            selector.select(seconds)
 
     def __iter__(self) -> Iterator[Message]:
         return iter(self.read, None)

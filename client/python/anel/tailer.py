@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import deque
 from datetime import datetime, timedelta, timezone
-from typing import Any, NamedTuple, Union
+from typing import Any, NamedTuple, Protocol, Union
 
 import msgpack
 
@@ -21,7 +21,7 @@ PATIENCE_MIN, PATIENCE_MAX = 3 * HEARTBEAT, 60 * HEARTBEAT
 PAUSE = 0.5  # s, after every node has failed
 EMPTY_ANSWERS_MAX = 5  # each takes a heartbeat
 PORTION_BYTES = 256 * 1024
-FINAL = ("malformed", "other_ledger", "other_history", "removed", "damaged")
+FINAL = ("malformed", "other_ledger", "other_history", "name_refused", "removed", "damaged")
 
 _EPOCH = datetime.fromtimestamp(0, timezone.utc)
 _MICROSECOND = timedelta(microseconds=1)
@@ -54,7 +54,8 @@ class Place:
         self._start = start
         self._since: datetime | None = None
         self._cursor: Cursor | None = None  # None: the start is not found yet
-        self._is_checked = False
+        self.begun: Cursor | None = None  # the start, once a node has checked it
+        self._last: Message | None = None  # that next() has given
         self._empty_answers = 0  # in a row
         self._wants_oldest = start == "oldest"  # whichever that is, and it has not come yet
         self._removed: Unreadable | None = None  # to be raised, unless the oldest message is a later one by now
@@ -72,15 +73,26 @@ class Place:
     def next(self) -> Message | None:
         """None: a node has to be asked.   @raise Unreadable"""
         if self._received:
-            return self._received.popleft()
+            message = self._received.popleft()
+            self._last = message
+            return message
         if self._broken:
             raise Unreadable(self._broken.code, self._broken.text, self._broken.resume)
         return None
 
+    @property
+    def has_cursor(self) -> bool:
+        return self._cursor is not None
+
+    @property
+    def given(self) -> Cursor | None:
+        """The place after the messages that next() has given; None: the start is not checked yet."""
+        return Cursor.parse(self._last.cursor) if self._last else self.begun
+
     def request(self) -> list[Any]:
         if self._cursor is None or self._removed:
             return [VERSION, "find", (self._since - _EPOCH) // _MICROSECOND if self._since else 0, 0, 0]
-        return [VERSION, "read", str(self._cursor), PORTION_BYTES if self._is_checked else 0]
+        return [VERSION, "read", str(self._cursor), PORTION_BYTES if self.begun else 0]
 
     def take(self, answer: Any) -> bool:
         """Takes the answer to request().
@@ -134,7 +146,7 @@ class Place:
         except Unreadable as error:
             broken = error
         # Only now, so that Ctrl-C during the parsing cannot move the cursor past messages that nobody was given.
-        self._cursor, self._received, self._broken, self._is_checked = after, received, broken, True
+        self._cursor, self._received, self._broken, self.begun = after, received, broken, self.begun or after
         self._wants_oldest = self._wants_oldest and not rounds
 
 
@@ -146,14 +158,22 @@ def _round_text(fields: Any) -> RoundText:
     raise ValueError("no round")
 
 
-class Tailer:
+class Questions(Protocol):
+    """What is asked of the feeds, and takes their answers. Place says what each call means."""
+
+    def request(self) -> list[Any]: ...
+    def take(self, answer: Any) -> bool: ...
+    def refused(self, error: Unreadable) -> None: ...
+
+
+class Asker:
     """Asks one node at a time, one question at a time. A node that cannot help is left for the next one.
 
     An error is final only after a whole lap, because another machine may still have the file that this one lacks.
     """
 
-    def __init__(self, feeds: list[Address], start: Start) -> None:
-        self.place = Place(start)
+    def __init__(self, feeds: list[Address], questions: Questions) -> None:
+        self._questions = questions
         self.trouble = ""
         self.visit = 0  # grows whenever a node is left; each visit needs a new connection
         self.pause_until = 0.0  # nothing is asked before this time
@@ -172,7 +192,7 @@ class Tailer:
         if self._asked_at is not None:
             return None
         self._asked_at = now
-        packed: bytes = msgpack.packb(self.place.request())
+        packed: bytes = msgpack.packb(self._questions.request())
         return packed
 
     def answered(self, frame: bytes, now: float) -> None:
@@ -188,7 +208,7 @@ class Tailer:
                         self._refusal = Unreadable(code, text, resume or None)
                     why = text
                 case answer:
-                    if not self.place.take(answer) and len(self._feeds) > 1:
+                    if not self._questions.take(answer) and len(self._feeds) > 1:
                         self.visit += 1  # this node may be cut off from the others
                     self._failures, self._refusal, self.trouble = 0, None, ""
                     return
@@ -216,10 +236,23 @@ class Tailer:
             return
         refusal, self._refusal = self._refusal, None
         if refusal:
-            self.place.refused(refusal)
+            self._questions.refused(refusal)
         else:
             self.trouble, self.pause_until = trouble, now + PAUSE
 
     def disconnected(self) -> None:
         """The reader has closed its connection, so the question has to be asked again."""
         self._asked_at = None
+
+
+class Tailer(Asker):
+    """Asks for messages."""
+
+    def __init__(self, feeds: list[Address], start: Start) -> None:
+        self.place = Place(start)
+        super().__init__(feeds, self.place)
+
+    def resume(self, cursor: Cursor) -> None:
+        """Before the first question: it begins there, unless it was given a cursor of its own."""
+        if not self.place.has_cursor:
+            self._questions = self.place = Place(str(cursor))

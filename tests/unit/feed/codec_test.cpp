@@ -25,6 +25,7 @@ const FeedAnswer some_portion = Portion{{{{3}, 99, 5, {7}, 1, "abc"}}, {{0xabc},
 
 BOOST_AUTO_TEST_CASE(a_request_reads_back) {
     for (const FeedRequest& request : {FeedRequest{FeedRead{}}, some_read, FeedRequest{Search{-1, 2, largest}},
+                                       FeedRequest{Keep{"a"}}, FeedRequest{Keep{"b", Cursor{{1}, {2}, 3}, true}},
                                        FeedRequest{FeedRead{{{UINT64_MAX}, {largest}, UINT64_MAX}, UINT64_MAX}}}) {
         const auto read = decode_feed_request(encode(request));
         BOOST_REQUIRE(read.has_value());
@@ -35,9 +36,10 @@ BOOST_AUTO_TEST_CASE(a_request_reads_back) {
 BOOST_AUTO_TEST_CASE(an_answer_reads_back) {
     const std::string text(300'000, 'm');
     const RoundText large{{largest}, -1, UINT64_MAX, {8}, 1000, text};
-    for (const FeedAnswer& answer : {FeedAnswer{Portion{}}, some_portion, FeedAnswer{Portion{{large, large}, {}, {}}},
-                                     FeedAnswer{Extent{{1}, OutputFormat::jsonl, {2}, {3}, {4}, {5}, 6, true}},
-                                     FeedAnswer{ReadError{ReadFault::removed, "why", {9}}}}) {
+    for (const FeedAnswer& answer :
+         {FeedAnswer{Portion{}}, some_portion, FeedAnswer{Portion{{large, large}, {}, {}}},
+          FeedAnswer{Extent{{1}, OutputFormat::jsonl, {2}, {3}, {4}, {5}, 6, true}}, FeedAnswer{Kept{}},
+          FeedAnswer{Kept{Cursor{{1}, {2}, 0}, true}}, FeedAnswer{ReadError{ReadFault::removed, "why", {9}}}}) {
         const auto frame = encode(answer);
         const auto read = decode_feed_answer(frame);
         BOOST_REQUIRE(read.has_value());
@@ -80,7 +82,7 @@ BOOST_AUTO_TEST_CASE(the_refusal_of_a_feed_request_says_what_is_wrong) {
     const auto text_of = [](const Bytes& frame) { return decode_feed_request(frame).error().text; };
     const auto request = encode(FeedRequest{FeedRead{}});
     BOOST_TEST(text_of(with_byte(request, 1, 2)) == "version 2 is not supported, only version 1");
-    BOOST_TEST(text_of(with_byte(request, 3, 'l')) == "unknown kind; the requests of the feed are find and read");
+    BOOST_TEST(text_of(with_byte(request, 3, 'l')) == "unknown kind; the requests of the feed are find, read and keep");
     BOOST_TEST(text_of(with_byte(request, 8, 'x')) ==
                "the cursor cannot be read; allowed: a string of the form ledger:sequence:hash");
     BOOST_TEST(text_of(Bytes(257)) == "the request has 257 bytes; the limit is 256");

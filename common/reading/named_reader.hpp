@@ -1,0 +1,60 @@
+// A reader with a name. The data folder keeps its place, and retention removes nothing after that place
+// (docs/KEEPING.md). This is the reader's side, for a folder and for feeds alike. A Tailer reads the messages:
+//
+//     NamedReader named{source, "billing"};
+//     named.look(wait);                            // until it returns true. Leave it out if you keep your own cursor
+//     if (named.place()) selection.start = *named.place();
+//     tailer.start(wait);                          // until it returns true
+//     named.keep(tailer.cursor(), wait);           // until it returns true: now the name exists, and holds
+//     while (...) { tailer.next(wait); ...; named.pass(tailer.cursor(), steady_now()); }
+//     named.keep(tailer.cursor(), wait);           // before the end
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "common/instant.hpp"
+#include "common/reading/source.hpp"
+
+namespace anel {
+
+/// Checks that a reader may have this name. `bad_configuration`, with what is allowed.
+[[nodiscard]] Result<void> check_reader_name(std::string_view name);
+
+class NamedReader {
+public:
+    /// @param source  outlives this; a Tailer may use it, too
+    NamedReader(MessageSource& source, std::string name) : source_{source}, name_{std::move(name)} {}
+
+    [[nodiscard]] const std::string& name() const { return name_; }
+    /// The place that the folder has told last; none: it has no such name, or was not asked yet.
+    [[nodiscard]] const std::optional<Cursor>& place() const { return place_; }
+
+    /// Asks for the place, once. @return false: no answer within `wait`
+    [[nodiscard]] ReadResult<bool> look(std::chrono::milliseconds wait);
+    /// Tells the folder that all up to `done` is handled for good. The first call makes the name if there is none; after
+    /// that, a name that was removed is `name_refused`. A place never goes back.
+    /// @return false: no answer within `wait`. After that, or after an error that is not final, call it again
+    [[nodiscard]] ReadResult<bool> keep(const Cursor& done, std::chrono::milliseconds wait);
+    /// The same for a reader that goes on: it never waits, asks only five times a second, and returns only final
+    /// errors. Call it after each step, also when no messages came.
+    [[nodiscard]] ReadResult<void> pass(const Cursor& done, Instant now);
+    /// Why pass() could not tell the folder lately; empty: all is well.
+    [[nodiscard]] const std::string& trouble() const { return trouble_; }
+
+private:
+    [[nodiscard]] ReadResult<bool> ask(const Keep& request, std::chrono::milliseconds wait);
+
+    MessageSource& source_;
+    std::string name_;
+    bool has_looked_ = false;
+    std::optional<Cursor> place_;
+    std::optional<Keep> asked_;  ///< and not answered yet
+    Instant pass_at_{};
+    std::string trouble_;
+};
+
+}  // namespace anel

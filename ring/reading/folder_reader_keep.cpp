@@ -1,0 +1,77 @@
+// What a folder answers a named reader: who may make and move which name, and where to.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/reading/named_reader.hpp"
+#include "ring/ledger/check_start.hpp"
+#include "ring/reading/folder_reader.hpp"
+#include "ring/reading/reader_names.hpp"
+
+namespace anel {
+namespace {
+
+tl::unexpected<ReadError> refuse_name(const std::string& name, std::string_view why) {
+    return read_failure(ReadFault::name_refused, fmt::format("the reader {} {}", name, why));
+}
+
+/// Each name may hold back retention, so those who cannot write the folder get only some.
+ReadResult<void> check_room_for_name(const std::string& name, const std::vector<ReaderName>& all,
+                                     const NameUser& user) {
+    constexpr auto cure = "anel reader list shows them, and anel reader remove takes one away";
+    const auto most = user.is_at_feed ? limits::reader_names_feed_max : limits::reader_names_max;
+    if (all.size() >= most) {
+        return refuse_name(name, fmt::format("cannot be made: the folder has {} names; {}", all.size(), cure));
+    }
+    const auto own = static_cast<std::size_t>(std::ranges::count(all, user.key, &ReaderName::key));
+    if (user.key.empty() || own < limits::reader_names_of_key_max) return {};
+    return refuse_name(name, fmt::format("cannot be made: the key {} has {} names; {}", user.key, own, cure));
+}
+
+/// A node may be able to write again later. A program that cannot write the folder has to be told what to do.
+tl::unexpected<ReadError> cannot_keep(const std::string& name, const Error& error, const NameUser& user) {
+    if (error.code == ErrorCode::modified_externally) return read_failure(ReadFault::name_refused, error.text);
+    if (user.is_at_feed || error.code == ErrorCode::disk_full) return read_failure(ReadFault::unreadable, error.text);
+    return refuse_name(name, fmt::format("cannot keep its place in this folder ({}): if it may not write there, let it "
+                                         "read from a feed (ANEL_FEED_PORT)",
+                                         error.text));
+}
+
+}  // namespace
+
+ReadResult<Kept> FolderReader::keep(const Keep& request, const NameUser& user) {
+    const auto& name = request.name;
+    if (const auto good = check_reader_name(name); !good) return read_failure(ReadFault::malformed, good.error().text);
+    ANEL_TRY(look());
+    if (request.done) ANEL_TRY(read(*request.done, 0));  // checks that it is of this history
+    // A reader of another machine's copy may be ahead of this one.
+    const Sequence done = std::min(request.done.value_or(Cursor{}).sequence, end());
+    const auto& folders = rounds_->ledger().folders;
+    auto found = ANEL_TRY(find_reader(files_, folders, name));
+    if (!found && request.done && request.may_make) {
+        const auto all = ANEL_TRY(list_readers(files_, folders));
+        ANEL_TRY(check_room_for_name(name, all, user));
+        // A place in a removed file would hold all others for good.
+        const Sequence first = std::max(done, std::min(ANEL_TRY(rounds_->output().oldest()).base_sequence, end()));
+        const auto made = make_reader(files_, folders, {name, first, user.key});
+        if (!made) return cannot_keep(name, made.error(), user);
+        found = ANEL_TRY(find_reader(files_, folders, name));  // another process may have been first
+    }
+    if (found && !user.key.empty() && found->key != user.key) {
+        return refuse_name(name, fmt::format("was not made with the key {0}: take another name, or run anel reader "
+                                             "remove {1}",
+                                             user.key, name));
+    }
+    auto place = found ? std::optional{found->place} : std::nullopt;
+    if (request.done) {
+        const auto raised = found ? raise_reader(files_, folders, name, done) : std::optional<Sequence>{};
+        if (!raised) return cannot_keep(name, raised.error(), user);
+        if (!*raised) return refuse_name(name, "was removed, so its place is not kept; a new start makes it again");
+        place = *raised;
+    }
+    Kept kept{.place = {}, .is_copy = ANEL_TRY(follows_log(folders))};
+    if (place) kept.place = Cursor{identity().id, *place, 0};
+    return kept;
+}
+
+}  // namespace anel

@@ -1,0 +1,135 @@
+#include "ring/reading/reader_names.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+
+#include "common/certificate.hpp"
+#include "ring/keys/key_files.hpp"
+#include "ring/ledger/disk/mapped_page.hpp"
+
+namespace anel {
+namespace {
+
+constexpr const char* readers_folder = "readers";
+constexpr const char* readers_path = ".anel/readers";
+constexpr std::size_t place_word = 0;
+constexpr std::size_t key_offset = 8;
+constexpr std::size_t key_bytes = 40;
+
+std::string reader_file(const std::string& name) { return fmt::format("{}/{}", readers_folder, name); }
+std::string reader_path(const std::string& name) { return fmt::format("{}/{}", readers_path, name); }
+
+/// Invalid: no name was ever made.
+Result<Descriptor> open_readers(FileSystem& files, const Folders& folders) {
+    return open_existing(files, folders.anel.get(), readers_folder, O_RDONLY | O_DIRECTORY);
+}
+
+/// Invalid: there is no such name. A pipe in its place must not stop the caller.
+Result<Descriptor> open_reader(FileSystem& files, const Folders& folders, const std::string& name, int access) {
+    return open_existing(files, folders.anel.get(), reader_file(name), access | O_NOFOLLOW | O_NONBLOCK);
+}
+
+/// None: the file was cut, and a map of it would end the process.
+Result<std::optional<MappedPage>> map_reader(int fd, const std::string& name, bool writable) {
+    const auto status = ANEL_TRY(status_of(fd, reader_path(name)));
+    if (!status.is_regular || status.bytes < MappedPage::bytes) return std::nullopt;
+    return ANEL_TRY(MappedPage::map(fd, writable, reader_path(name)));
+}
+
+Result<ReaderName> read_reader(int fd, const std::string& name) {
+    const auto page = ANEL_TRY(map_reader(fd, name, false));
+    if (!page) return ReaderName{name, {}, {}};
+    std::array<char, key_bytes + 1> key{};
+    ANEL_TRY(read_at(fd, std::as_writable_bytes(std::span{key}).first(key_bytes), key_offset, reader_path(name)));
+    return ReaderName{name, {page->load(place_word)}, key.data()};
+}
+
+enum class Places { as_they_are, durable };
+
+Result<std::vector<ReaderName>> read_readers(FileSystem& files, const Folders& folders, Places places) {
+    std::vector<ReaderName> readers;
+    const auto folder = ANEL_TRY(open_readers(files, folders));
+    if (!folder.valid()) return readers;
+    auto names = ANEL_TRY(list_names(folder.get(), readers_path));
+    std::ranges::sort(names);
+    for (const auto& name : names) {
+        const auto fd = is_client_name(name) ? ANEL_TRY(open_reader(files, folders, name, O_RDONLY)) : Descriptor{};
+        if (!fd.valid()) continue;
+        // The sync comes after the read, so the disk has this place or a later one.
+        readers.push_back(ANEL_TRY(read_reader(fd.get(), name)));
+        if (places == Places::durable && files.fdatasync(fd.get()) != 0) {
+            return io_failure(fmt::format("make {} durable", reader_path(name)), errno);
+        }
+    }
+    if (places == Places::durable) ANEL_TRY(fsync_folder(files, folder.get(), readers_path));
+    return readers;
+}
+
+}  // namespace
+
+Result<std::vector<ReaderName>> list_readers(FileSystem& files, const Folders& folders) {
+    return read_readers(files, folders, Places::as_they_are);
+}
+
+Result<std::vector<ReaderName>> list_durable_readers(FileSystem& files, const Folders& folders) {
+    return read_readers(files, folders, Places::durable);
+}
+
+Result<std::optional<ReaderName>> find_reader(FileSystem& files, const Folders& folders, const std::string& name) {
+    const auto fd = ANEL_TRY(open_reader(files, folders, name, O_RDONLY));
+    if (!fd.valid()) return std::nullopt;
+    return ANEL_TRY(read_reader(fd.get(), name));
+}
+
+Result<void> make_reader(FileSystem& files, const Folders& folders, const ReaderName& reader) {
+    const auto folder = ANEL_TRY(make_folder(files, folders, folders.anel.get(), readers_folder));
+    give_to_owner(folder.get(), folders.anel.get());
+    const auto fd = ANEL_TRY(open_unnamed(files, folder.get(), reader_path(reader.name)));
+    give_to_owner(fd.get(), folder.get());
+    Bytes page(MappedPage::bytes);
+    std::memcpy(page.data(), &reader.place.value, sizeof reader.place.value);
+    std::memcpy(page.data() + key_offset, reader.key.data(), std::min(reader.key.size(), key_bytes));
+    ANEL_TRY(name_file(files, fd.get(), {page}, folder.get(), reader.name, "reader", reader_path(reader.name)));
+    return {};
+}
+
+Result<std::optional<Sequence>> raise_reader(FileSystem& files, const Folders& folders, const std::string& name,
+                                             Sequence place) {
+    const auto fd = ANEL_TRY(open_reader(files, folders, name, O_RDWR));
+    if (!fd.valid()) return std::nullopt;
+    auto page = ANEL_TRY(map_reader(fd.get(), name, true));
+    if (!page) {
+        return failure(
+            ErrorCode::modified_externally,
+            fmt::format("{} is damaged: run anel reader remove {}, and begin anew", reader_path(name), name));
+    }
+    ANEL_TRY(page->raise(place_word, place.value));
+    return Sequence{page->load(place_word)};
+}
+
+Result<bool> remove_reader(FileSystem& files, const Folders& folders, const std::string& name) {
+    const auto folder = ANEL_TRY(open_readers(files, folders));
+    if (!folder.valid()) return false;
+    if (files.unlink(folder.get(), name.c_str()) != 0) {
+        if (errno == ENOENT) return false;
+        return io_failure("remove " + reader_path(name), errno);
+    }
+    ANEL_TRY(fsync_folder(files, folder.get(), readers_path));
+    return true;
+}
+
+Result<void> copy_readers(FileSystem& files, const Folders& from, const Folders& to, Sequence end) {
+    auto readers = ANEL_TRY(list_readers(files, from));
+    for (auto& reader : readers) {
+        reader.place = std::min(reader.place, end);
+        ANEL_TRY(make_reader(files, to, reader));
+    }
+    return {};
+}
+
+}  // namespace anel
