@@ -33,11 +33,12 @@ target_link_libraries(anel_local_ring PUBLIC anel_command PRIVATE anel_client an
 add_executable(anel
   command/backup.cpp command/command_line.cpp command/completion.cpp command/key.cpp command/key_change.cpp
   command/main.cpp command/repair.cpp command/rotate.cpp command/send.cpp command/verify.cpp
-  command/reader_names.cpp
+  command/prune.cpp command/reader_names.cpp
   command/doctor/command.cpp
   command/export/export.cpp
   command/status/status.cpp
   command/up/demo.cpp command/up/up.cpp
   command/read/options.cpp command/read/read.cpp)
 target_link_libraries(anel PRIVATE
-  anel_client anel_local_ring anel_ask anel_doctor ring_inspect CLI11::CLI11 PkgConfig::zmq nlohmann_json::nlohmann_json)
+  anel_client anel_local_ring anel_ask anel_doctor ring_inspect ring_keeping CLI11::CLI11
+  PkgConfig::zmq nlohmann_json::nlohmann_json)

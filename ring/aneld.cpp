@@ -170,8 +170,9 @@ Result<Ending> run(Settings settings) {
     SharedOutlook outlook;
     std::atomic<bool> is_paused = false;
     const auto troubles = [&] { return shared.troubles->all(); };
-    const ProcessInfo process{settings, Incarnation{random_number()}, moment_now(), sync_us, feed_figures, troubles,
-                              outlook};
+    const Keeper keeper{settings.data, settings.keep};
+    const ProcessInfo process{
+        settings, Incarnation{random_number()}, moment_now(), sync_us, feed_figures, troubles, outlook, keeper};
 
     const auto key = ANEL_TRY(new_key_pair());
     zmq::context_t context{socket_threads};
@@ -241,7 +242,8 @@ Result<Ending> run(Settings settings) {
                    .report_requests = report_requests,
                    .room = ask_copies ? std::optional{Room{settings}} : std::nullopt,
                    .may_change_id = !settings.id,
-                   .tell_paused = [&] { is_paused = true; }},
+                   .tell_paused = [&] { is_paused = true; },
+                   .room_held = [&] { return keeper.seen().held; }},
                   self,
                   settings.node.client_limits,
                   {.status = [&](const Report& report) { return status_json(report, process); },
@@ -268,6 +270,9 @@ Ending run_lives(const Settings& settings) {
         Signals signals;
         const ExitOnSignal meanwhile{signals};
         do {
+            // The limit may be new, or a reader that held it back may be gone. The next start explains any error.
+            FileSystem files;
+            if (settings.keep.any()) (void)prune(files, settings.data, {settings.keep, moment_now().wall_us});
             std::this_thread::sleep_for(Room::look_every);
         } while (!room.is_there());
     }

@@ -29,6 +29,7 @@ Command verify_command();
 Command repair_command();
 Command backup_command();
 Command rotate_command();
+Command prune_command();
 Command migrate_command();
 Command doctor_command();
 Command key_command();

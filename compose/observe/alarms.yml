@@ -36,3 +36,7 @@ groups:
       - alert: AnelRejects
         expr: increase(anel_rejects_total[5m]) > 0
         annotations: {summary: "{{ $labels.instance }} refuses messages of clients"}
+      - alert: AnelReaderBehind
+        # It has not handled a message that was there an hour ago.
+        expr: anel_reader_sequence < ignoring(reader) group_left anel_sequence offset 1h
+        annotations: {summary: "a named reader of {{ $labels.instance }} is more than an hour behind"}

@@ -272,7 +272,7 @@ void Daemon::look_for_room() {
 }
 
 void Daemon::refuse_while_paused(const ClientArrived& arrived) {
-    constexpr auto text = "the disk of this machine is full; try another node";
+    const auto text = with_slow_reader("the disk of this machine is full; try another node");
     const auto refuse = [&](std::string_view client_id, ClientSequence first) {
         parts_.transport.perform(
             ReplyClient{arrived.connection, Reject{std::string{client_id}, first, RejectCode::disk_full, text}});
@@ -307,7 +307,17 @@ void Daemon::perform(ReplyClient& action) {
         const auto& living = parts_.nodes.known();
         if (const auto found = living.find(*holder); found != living.end()) ack->holder = found->second.clients;
     }
+    const auto explain = [this](auto* refusal) {
+        if (refusal != nullptr && refusal->code == RejectCode::disk_full)
+            refusal->text = with_slow_reader(refusal->text);
+    };
+    explain(std::get_if<Reject>(&action.reply));
+    explain(std::get_if<TextError>(&action.reply));
     parts_.transport.perform(action);
+}
+std::string Daemon::with_slow_reader(std::string text) const {
+    const auto held = parts_.room_held();
+    return held.empty() ? text : text + "; " + held;
 }
 void Daemon::perform(const BindLink& action) { pending_.emplace_back(parts_.transport.perform(action, steady_now())); }
 void Daemon::perform(const LookWhoLives&) { pending_.emplace_back(sign_on_and_read()); }

@@ -63,6 +63,7 @@ public:
         std::optional<Room> room;  ///< that this node pauses for; none: the ring shares the disk, and waits as a whole
         bool may_change_id;        ///< nobody has asked for this one
         std::function<void()> tell_paused;
+        std::function<std::string()> room_held;  ///< names the reader for which old files are kept; empty: none
     };
     /// How a report is written, for each audience.
     struct Texts {
@@ -125,6 +126,8 @@ private:
     void perform(const BindLink& action);
     void perform(SendLink& action);
     void perform(ReplyClient& action);
+    /// The text of a refusal for a full disk, with the reader that may be its cause.
+    [[nodiscard]] std::string with_slow_reader(std::string text) const;
     void perform(const auto& action) { parts_.transport.perform(action); }
     /// Starts the sync that MakeDurable asked for. BecameDurable comes back through `Parts::answers`.
     /// @param is_idle  the cycle is over and nothing waits to be sent, so this thread may do a short sync itself

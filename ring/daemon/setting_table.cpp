@@ -97,6 +97,15 @@ Setting bytes(Names names, Range range, Field field, std::string help) {
     return setting;
 }
 
+/// The same setting, which also takes 0. That is its default.
+Setting or_off(Setting setting) {
+    setting.allowed += ", or 0: no limit";
+    setting.set = [set = setting.set](Settings& settings, string_view text) {
+        return text == "0" || set(settings, text);
+    };
+    return setting;
+}
+
 /// One of a few words, each of which means a value.
 template <class Value, class Field>
 Setting word(Names names, std::vector<std::pair<string_view, Value>> words, Field field, std::string help) {
@@ -227,7 +236,12 @@ const std::vector<Setting>& setting_table() {
                "length of a period in seconds; output.txt is finished when it ends (86400: each UTC day); 0: off"),
         number({"output_seconds_min", "ANEL_OUTPUT_SECONDS_MIN"}, {0, 3600},
                at(node, rotation, &OutputRotation::seconds_min),
-               "minimum age of a full output.txt before a new one begins, so that readers see each file"),
+               "minimum age of a full output.txt before a new one begins, so that readers see each file; 0 with "
+               "keep_bytes"),
+        or_off(bytes({"keep_bytes", "ANEL_KEEP_BYTES"}, {64 * kib, gib * gib}, at(&S::keep, &KeepLimits::bytes),
+                     "most output that is kept, with its index; above it the oldest finished files are removed")),
+        number({"keep_days", "ANEL_KEEP_DAYS"}, {0, 36'500}, at(&S::keep, &KeepLimits::days),
+               "days with messages whose files are kept; older ones are removed; 0: all"),
     };
     return table;
 }

@@ -48,6 +48,21 @@ void compute(Settings& settings) {
     if (settings.bind.empty()) settings.bind = "*";
 }
 
+/// Only finished files are removed, so a limit needs new files.
+Result<void> rotate_for_retention(Settings& settings) {
+    auto& rotation = settings.node.rotation;
+    if (settings.keep.bytes != 0) {
+        constexpr std::uint64_t file_bytes_max = std::uint64_t{1} << 30U;
+        if (rotation.bytes == 0) rotation.bytes = std::min(settings.keep.bytes / 8, file_bytes_max);
+        rotation.seconds_min = 0;  // in some seconds one file could outgrow the limit and the disk
+    }
+    if (settings.keep.days == 0) return {};
+    if (rotation.seconds == 0) rotation.seconds = seconds_of_day;
+    if (rotation.seconds <= seconds_of_day) return {};
+    return wrong(fmt::format("output_seconds = {}: keep_days needs a new file each day; allowed: at most {}",
+                             rotation.seconds, seconds_of_day));
+}
+
 Result<void> check_ports(const Settings& settings) {
     std::map<std::uint16_t, const char*> taken;
     for (const auto& [name, port] :
@@ -113,6 +128,7 @@ Result<Settings> resolve_settings(const std::vector<Source>& sources) {
         }
     }
     compute(settings);
+    ANEL_TRY(rotate_for_retention(settings));
     ANEL_TRY(share_memory(settings));
     ANEL_TRY(check_ports(settings));
     return settings;

@@ -16,8 +16,9 @@ Result<void> for_each_entry(FileSystem& files, const Folders& folders, const Out
     const auto& series = output.series();
     for (const auto& file : series) {
         const Round last = file.number < series.size() ? std::min(to, Round{series[file.number].base_round}) : to;
-        if (ANEL_TRY(output.is_removed(file))) continue;
+        // In this order, because retention removes the index after the text.
         auto index = ANEL_TRY(IndexReader::open(files, folders, file));
+        if (ANEL_TRY(output.is_removed(file))) continue;
         for (Round round = std::max(from, Round{file.base_round + 1}); round <= last; round = round.next()) {
             const auto entry = ANEL_TRY(index.first_intact(round, round));
             ANEL_TRY(each(file, round, entry));

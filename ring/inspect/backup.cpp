@@ -89,6 +89,7 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders&
     if (series.back().number < newest.number) {
         series.push_back(newest);
     }
+    ANEL_TRY(copy_index(files, from, to, series));  // first, because retention removes an index after its text
     const std::uint64_t total = moment.end.output_end - std::min(ANEL_TRY(output.begin()), moment.end.output_end);
     std::uint64_t done = 0;
     std::vector<SeriesEntry> entries;
@@ -109,8 +110,7 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders&
         const auto front = ANEL_TRY(read_series_front(files, from.anel.get(), one.number));
         entries.push_back({one, front});
     }
-    ANEL_TRY(write_series(files, to.anel.get(), entries));
-    return copy_index(files, from, to, series);
+    return write_series(files, to.anel.get(), entries);
 }
 
 Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView& view, Output& output,

@@ -82,6 +82,12 @@ ReadResult<Portion> FolderReader::read(const Cursor& cursor, std::size_t bytes) 
     // The cursor may come from another reader of this folder, which has looked later.
     if (!rounds_ || cursor.sequence > end()) ANEL_TRY(look());
     auto portion = read_after(cursor, bytes);
+    if (!portion && portion.error().fault == ReadFault::damaged) {
+        // What was output.txt at the last look may have been finished since, and removed with its index.
+        const auto files_before = series().size();
+        ANEL_TRY(look());
+        if (series().size() > files_before) portion = read_after(cursor, bytes);
+    }
     rounds_->close_files();
     return portion;
 }
@@ -128,6 +134,8 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
                                         "messages now; the ledger ends with {}",
                                         was_restored, at, end().value));
     }
+    // Retention has removed the index. If the next message is gone, too, the reader is told when it asks for that.
+    if (cursor.sequence <= end() && ANEL_TRY(rounds_->output().is_removed(file_of(cursor.sequence)))) return found;
     if (cursor.sequence <= end()) {
         return read_failure(ReadFault::damaged,
                             fmt::format("the reader's place after sequence {} cannot be checked, because {} lacks it: "
@@ -222,9 +230,11 @@ ReadResult<Portion> FolderReader::explain(Sequence sequence, const std::optional
         auto kept = series().begin() + static_cast<std::ptrdiff_t>(file.number);
         while (ANEL_TRY(output.is_removed(*kept))) ++kept;
         const auto others = kept->number > file.number + 1 ? " to " + finished_name(kept->number - 1) : "";
+        const bool has_index = ANEL_TRY(is_named(rounds_->ledger().folders.data.get(), index_name(file.number)));
         return refuse(ReadFault::removed, kept->base_sequence.next(),
-                      fmt::format("{}{} {} not there; a file that is put back is read again", name, others,
-                                  others.empty() ? "is" : "are"));
+                      fmt::format("{}{} {} not there; {}", name, others, others.empty() ? "is" : "are",
+                                  has_index ? "a file that is put back is read again"
+                                            : "what retention has removed can be read from a backup"));
     }
     if (const auto size = output.size_of(file); !size && file.number < output.newest().number) {
         return refuse(ReadFault::damaged, series()[file.number].base_sequence.next(), size.error().text);

@@ -14,5 +14,5 @@ add_library(ring_status STATIC
   figures_text.cpp lookout.cpp metrics_text.cpp outlook.cpp output_tail.cpp report_text.cpp ring_picture.cpp
   status_page.cpp ${page_source})
 target_link_libraries(ring_status
-  PUBLIC common ring_daemon ring_http nlohmann_json::nlohmann_json
+  PUBLIC common ring_daemon ring_http ring_keeping nlohmann_json::nlohmann_json
   PRIVATE ring_ledger fmt::fmt spdlog::spdlog prometheus-cpp::core Threads::Threads)

@@ -52,6 +52,16 @@ public:
         metric.label.push_back({label, std::string{value}});
         metric.gauge.value = 1;
     }
+    /// One gauge for each reader, with its name as a label.
+    void of_readers(const char* name, const char* help, const std::vector<ReaderName>& readers, const auto& value_of) {
+        if (readers.empty()) return;
+        auto& family = families_.emplace_back(MetricFamily{std::string{"anel_"} + name, help, MetricType::Gauge, {}});
+        for (const auto& reader : readers) {
+            auto& metric = family.metric.emplace_back();
+            metric.label.push_back({"reader", reader.name});
+            metric.gauge.value = static_cast<double>(value_of(reader));
+        }
+    }
     [[nodiscard]] std::string text() const { return prometheus::TextSerializer{}.Serialize(families_); }
 
 private:
@@ -185,6 +195,13 @@ void put_output_feed(Families& out, const FeedFigures& feed) {
     out.counter("feed_dropped_total", "Answers to readers that were gone or did not read.", feed.dropped.load());
 }
 
+void put_readers(Families& out, const std::vector<ReaderName>& readers, Sequence end) {
+    out.of_readers("reader_sequence", "The last message that a named reader of this node's folder has handled.",
+                   readers, [](const ReaderName& reader) { return reader.place.value; });
+    out.of_readers("reader_behind_messages", "Messages that a named reader has not handled yet.", readers,
+                   [end](const ReaderName& reader) { return reader.behind(end); });
+}
+
 }  // namespace
 
 std::string metrics_text(const Report& report, const ProcessInfo& process) {
@@ -196,6 +213,7 @@ std::string metrics_text(const Report& report, const ProcessInfo& process) {
     put_transport_counters(out, report.transport);
     put_refusals(out, report.refusals);
     put_output_feed(out, process.output_feed);
+    put_readers(out, process.keeper.seen().readers, report.node.tip.sequence);
     return out.text();
 }
 

@@ -29,6 +29,14 @@ nlohmann::ordered_json timing_json(const Timing& timing) {
             {"leave_patience", ms(timing.leave_patience)}};
 }
 
+nlohmann::ordered_json readers_json(const std::vector<ReaderName>& readers, Sequence end) {
+    auto list = nlohmann::ordered_json::array();
+    for (const auto& reader : readers) {
+        list.push_back({{"name", reader.name}, {"sequence", reader.place.value}, {"behind", reader.behind(end)}});
+    }
+    return list;
+}
+
 /// What only a node on a machine of its own has to say.
 void add_machines(nlohmann::ordered_json& json, const Report& report, const Outlook& outlook) {
     json["copies"] = outlook.copies();
@@ -68,6 +76,11 @@ std::vector<std::string> troubles_of(const Report& report, const ProcessInfo& pr
     if (outlook.is_in_touch() || lines.empty()) {
         for (auto& line : outlook.troubles()) lines.push_back(std::move(line));
     }
+    // A full disk may be a reader's doing, also if the limit is not reached or is applied by hand.
+    const auto kept = process.keeper.seen();
+    const auto& why_full =
+        kept.trouble.empty() && report.node.readiness == Readiness::no_room ? kept.held : kept.trouble;
+    if (!why_full.empty()) lines.push_back(why_full);
     lines.insert(lines.begin(), report.troubles.begin(), report.troubles.end());
     return lines;
 }
@@ -102,6 +115,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"round", node.tip.round.value},
         {"sequence", node.tip.sequence.value},
         {"durable_round", node.durable.value},
+        {"readers", readers_json(process.keeper.seen().readers, node.tip.sequence)},
         {"holder", node.holder},
         {"parked", node.parked},
         {"pending_messages", node.pending_messages},

@@ -11,6 +11,7 @@
 #include "ring/daemon/daemon.hpp"
 #include "ring/daemon/settings.hpp"
 #include "ring/feed/feed_figures.hpp"
+#include "ring/keeping/keeper.hpp"
 #include "ring/status/outlook.hpp"
 
 namespace anel {
@@ -42,6 +43,7 @@ struct ProcessInfo {
     /// What is wrong now with the servers that keep the ledger, as lines for people.
     std::function<std::vector<std::string>()> troubles;
     const SharedOutlook& outlook;  ///< empty on one folder
+    const Keeper& keeper;
 };
 
 /// The phase of the node in one word, for example "operational".

@@ -12,6 +12,7 @@ import os
 import sys
 import time
 
+import keeping
 import longrun
 import machine
 import measure
@@ -105,6 +106,7 @@ def chosen(options, bench):
         waiting.rows() + rows.anel_rows() + rows.peer_rows() + rows.sweep_rows(options.quick) + reading.rows(read_gigabytes)
     if options.before:
         every.append(waiting.fixed_rate(bench.with_binaries(options.before)))
+    every += [] if options.long else keeping.rows()
     if not options.only:
         return every
     patterns = options.only.split(",")

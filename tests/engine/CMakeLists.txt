@@ -3,6 +3,7 @@
 anel_test(engine TIER full FIGURES)
 anel_test(servers TIER full)
 anel_test(reading TIER full)
+anel_test(keeping TIER full)
 anel_test(keys TIER full COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/keys_test.py -v Keys)
 anel_test(keys.slow TIER release COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/keys_test.py -v Slow)
 anel_test(probes TIER full)

@@ -19,6 +19,7 @@
 // a checkpoint: output.sync blocks.write checkpoint.write checkpoint.before_link trim.unlink
 // the first start: probe.write ledger.write ledger.before_link
 // a repair: repair.write repair.before_link; a backup: backup.write
+// a new name of a reader: reader.write reader.before_link; retention: index.last.write index.last.before_link
 // wherever a folder gets its fsync, with the name in the error message: sync the data folder, sync .anel/journal,
 //   sync a checkpoint, ...
 #pragma once

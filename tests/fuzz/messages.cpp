@@ -80,7 +80,10 @@ void read_feed(BytesView input) {
 }
 std::vector<Bytes> feed_messages() {
     const Cursor cursor{{0x5d1c07a9}, {100}, 7};
-    return {encode(FeedRead{cursor, 4096}), encode(Search{1, 2, 3}),
+    return {encode(FeedRead{cursor, 4096}),
+            encode(Search{1, 2, 3}),
+            encode(Keep{"billing", cursor, true}),
+            encode(FeedAnswer{Kept{cursor, true}}),
             encode(FeedAnswer{Extent{cursor.ledger, OutputFormat::jsonl, {1}, {100}, {5}, {9}}}),
             encode(FeedAnswer{Portion{{{{3}, 99, 7, {100}, 1, "hello\n"}}, cursor, {106}}}),
             encode(FeedAnswer{ReadError{ReadFault::removed, "gone", {101}}})};

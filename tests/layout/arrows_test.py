@@ -24,10 +24,11 @@ ARROWS = {
     "ring/keys": ["ring/core", "ring/ledger/disk"],
     "ring/transport": ["ring/core", "ring/keys"],
     "ring/reading": [*LEDGER, "ring/keys"],
+    "ring/keeping": [*LEDGER, "ring/keys", "ring/reading"],
     "ring/inspect": [*LEDGER, "ring/keys", "ring/reading"],
     "ring/feed": [*LEDGER, "ring/keys", "ring/reading", "ring/transport"],
     "ring/replicated": [*LEDGER, "ring/keys", "ring/reading", "ring/inspect", "ring/transport"],
-    "ring/daemon": [*LEDGER, "ring/keys", "ring/reading", "ring/transport", "ring/replicated"],
+    "ring/daemon": [*LEDGER, "ring/keys", "ring/reading", "ring/keeping", "ring/transport", "ring/replicated"],
     "ring": [],
     "client": [],  # the library, which people build into their programs
     "client/command": ["client", "ring"],

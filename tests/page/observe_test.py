@@ -101,6 +101,8 @@ class Observe(unittest.TestCase):
     def setUpClass(cls):
         with HttpRing(1) as ring:
             ring.wait_healthy()
+            ring.anel("read", ring.data, "--reader", "billing")
+            wait_until(lambda: ring.status(0)["readers"], "the node knows the reader")
             # The names as they are asked for: a histogram is asked for by its parts.
             cls.names = {re.sub(r"\{.*", "", name) for name in ring.metrics()}
 
@@ -179,10 +181,14 @@ class Observe(unittest.TestCase):
             'anel_rounds_disk_full_total{instance="a"}': "0x5 1x60",
             'anel_views_total{instance="a"}': "1x5 9x60",
             'anel_rejects_total{instance="a"}': "0x5 1x60",
+            'anel_sequence{instance="a"}': "0+1x400",
+            'anel_reader_sequence{instance="a",reader="stuck"}': "0x400",
+            'anel_reader_sequence{instance="a",reader="a little late"}': "0x9 0+1x390",
         }
         sounds = {"AnelRefusesClients": "80s", "AnelNodeGone": "130s", "AnelNotAnswering": "130s",
                   "AnelCopyMissing": "130s", "AnelTrouble": "130s",
-                  "AnelNotDurable": "100s", "AnelDiskFull": "70s", "AnelViewsChange": "70s", "AnelRejects": "70s"}
+                  "AnelNotDurable": "100s", "AnelDiskFull": "70s", "AnelViewsChange": "70s", "AnelRejects": "70s",
+                  "AnelReaderBehind": "62m"}
         named = re.findall(r"alert: (\w+)", read("compose", "observe", "alarms.yml"))
         self.assertEqual(set(named), set(sounds))
         rules = os.path.join(OBSERVE, "alarms.yml")
@@ -191,6 +197,7 @@ class Observe(unittest.TestCase):
                              read("compose", "observe", "alarms.yml")).group(1).replace("{{ $labels.instance }}", "a")
             labels = {} if alarm == "AnelNotDurable" else {"instance": "a"}
             labels |= {"job": "anel"} if alarm == "AnelNotAnswering" else {}
+            labels |= {"reader": "stuck"} if alarm == "AnelReaderBehind" else {}
             sounding = [{"exp_labels": labels, "exp_annotations": {"summary": text}}]
             test = {"rule_files": [rules], "evaluation_interval": "10s", "tests": [{
                 "interval": "10s",

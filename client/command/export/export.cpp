@@ -89,7 +89,7 @@ private:
     }
 
     /// Checks that the last row of the target belongs to this history of this ledger. The index tells that, even if the
-    /// text was removed.
+    /// text was removed by hand.
     /// @param file  the newest one of the target
     ReadResult<void> check_target(std::uint64_t file) {
         const auto has_no_rows = [&] {
@@ -101,6 +101,7 @@ private:
         if (file < series_.size()) {
             const Sequence last = series_[file].base_sequence;
             const auto entry = ANEL_TRY(reader_.round_of(last));
+            if (!entry && is_away(file)) return {};  // retention has removed the index, too
             if (!entry) {
                 return read_failure(ReadFault::damaged,
                                     fmt::format("{} cannot be checked, because {} lacks sequence {}. To go on, put the "

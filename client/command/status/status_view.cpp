@@ -129,6 +129,23 @@ static std::vector<std::string> trouble_lines(const std::vector<NodeAnswer>& ans
     return lines;
 }
 
+/// The nodes of one folder have the same readers, which are told once. On several machines each has its own.
+static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answers) {
+    std::set<std::string> said;
+    std::vector<std::string> lines;
+    for (const auto& answer : answers) {
+        if (!answer.status || size_of(*answer.status, "readers") == 0) continue;
+        const auto where = answer.status->contains("copies") ? " at " + answer.address : std::string{};
+        for (const auto& reader : answer.status->at("readers")) {
+            const auto who = field_of(reader, "name") + where;
+            if (!said.insert(who).second) continue;
+            lines.push_back(fmt::format("reader {}: {} messages behind, after sequence {}", who,
+                                        field_of(reader, "behind"), field_of(reader, "sequence")));
+        }
+    }
+    return lines;
+}
+
 std::string warning_of(const std::vector<NodeAnswer>& answers) {
     const auto is_open = [](const NodeAnswer& one) {
         return one.status && field_of(*one.status, "open_to_network") == "yes";
@@ -155,6 +172,7 @@ std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
                                     field("sequence"), holder, field("pending_messages")));
         if (const auto why = field("refuses_because"); why != "-") lines.back() += "  " + why;
     }
+    for (auto& line : reader_lines(answers)) lines.push_back(std::move(line));
     for (auto& line : trouble_lines(answers)) lines.push_back(std::move(line));
     return lines;
 }

@@ -32,7 +32,7 @@ enum class Health {
 [[nodiscard]] Health health_of(const std::vector<NodeAnswer>& answers);
 [[nodiscard]] int exit_code_of(Health health);
 [[nodiscard]] std::string name_of(Health health);
-/// The lines of the table: its heading, one for each answer, and one for each trouble.
+/// The lines of the table: its heading, one for each answer, one for each named reader and each trouble.
 [[nodiscard]] std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers);
 /// A line if some node listens beyond its own machine and asks for no key; otherwise empty.
 [[nodiscard]] std::string warning_of(const std::vector<NodeAnswer>& answers);

@@ -2,8 +2,10 @@
 
 #include <fcntl.h>
 
+#include <algorithm>
 #include <cerrno>
 
+#include "common/lines.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/disk/crc32c.hpp"
 
@@ -19,8 +21,28 @@ std::uint32_t crc_of_entry(IndexEntry entry) {
     return crc32c(bytes_of(entry));
 }
 
-Result<Descriptor> open_index(FileSystem& files, const Folders& folders, std::uint64_t file, int flags = O_RDONLY) {
-    return open_existing(files, folders.anel.get(), fmt::format("{}/{}", index_folder, file), flags);
+constexpr std::string_view last_ending = ".last";
+std::string last_name(std::uint64_t file) { return fmt::format("{}{}", file, last_ending); }
+
+Result<Descriptor> open_index(FileSystem& files, const Folders& folders, const std::string& name,
+                              int flags = O_RDONLY) {
+    return open_existing(files, folders.anel.get(), fmt::format("{}/{}", index_folder, name), flags);
+}
+
+/// Invalid: there is none yet.
+Result<Descriptor> open_index_folder(FileSystem& files, const Folders& folders) {
+    return open_existing(files, folders.anel.get(), index_folder, O_RDONLY | O_DIRECTORY);
+}
+
+/// None: the file has no messages, or its index does not tell.
+Result<std::optional<IndexEntry>> last_with_messages(IndexReader& index, const OutputFile& file,
+                                                     const OutputFile& next) {
+    if (file.base_sequence == next.base_sequence) return std::nullopt;
+    for (Round round{next.base_round}; round.value > file.base_round; --round.value) {
+        const auto entry = ANEL_TRY(index.first_intact(round, round));
+        if (!entry || entry->count > 0) return entry;
+    }
+    return std::nullopt;
 }
 
 }  // namespace
@@ -55,12 +77,14 @@ Result<void> IndexWriter::write(FileSystem& files, const Folders& folders) const
     for (const auto& run : runs_) {
         const auto name = index_name(run.file);
         // The checkpoint that wrote the first entries of a file has made its name durable.
-        auto fd = run.offset > 0 ? ANEL_TRY(open_index(files, folders, run.file, O_RDWR)) : Descriptor{};
+        auto fd =
+            run.offset > 0 ? ANEL_TRY(open_index(files, folders, std::to_string(run.file), O_RDWR)) : Descriptor{};
         Descriptor folder;
         if (!fd.valid()) {
             folder = ANEL_TRY(make_folder(files, folders, folders.anel.get(), index_folder));
             fd = ANEL_TRY(open_or_make(files, folder.get(), std::to_string(run.file)));
         }
+        if (!fd.valid()) continue;  // this node was paused, and retention has removed the file meanwhile
         ANEL_TRY(write_all(files, fd.get(), {run.bytes}, run.offset, "index.write", name));
         if (files.fdatasync(fd.get()) != 0) return sync_failure(name, errno);
         if (folder.valid()) ANEL_TRY(fsync_folder(files, folder.get(), ".anel/index"));
@@ -70,14 +94,20 @@ Result<void> IndexWriter::write(FileSystem& files, const Folders& folders) const
 
 Result<IndexReader> IndexReader::open(FileSystem& files, const Folders& folders, const OutputFile& file) {
     IndexReader reader;
-    reader.fd_ = ANEL_TRY(open_index(files, folders, file.number));
+    reader.fd_ = ANEL_TRY(open_index(files, folders, std::to_string(file.number)));
     reader.file_ = file.number;
     reader.base_round_ = file.base_round;
+    if (reader.fd_.valid()) return reader;
+    reader.fd_ = ANEL_TRY(open_index(files, folders, last_name(file.number)));
+    if (!reader.fd_.valid()) return reader;
+    Round round;  // the crc of the entry covers it
+    ANEL_TRY(read_at(reader.fd_.get(), std::as_writable_bytes(std::span{&round, 1}), index_entry_bytes, "an index"));
+    reader.base_round_ = round.value - 1;
     return reader;
 }
 
 Result<std::optional<IndexEntry>> IndexReader::first_intact(Round from, Round to) {
-    for (Round round = from; round <= to && fd_.valid(); round = round.next()) {
+    for (Round round = std::max(from, Round{base_round_ + 1}); round <= to && fd_.valid(); round = round.next()) {
         const std::uint64_t offset = (round.value - base_round_ - 1) * index_entry_bytes;
         if (offset < buffer_offset_ || offset + index_entry_bytes > buffer_offset_ + buffer_.size()) {
             buffer_offset_ = offset;
@@ -93,12 +123,41 @@ Result<std::optional<IndexEntry>> IndexReader::first_intact(Round from, Round to
     return std::nullopt;
 }
 
+Result<std::vector<std::uint64_t>> list_indexed(FileSystem& files, const Folders& folders) {
+    const auto folder = ANEL_TRY(open_index_folder(files, folders));
+    return folder.valid() ? list_numbers(folder.get(), ".anel/index") : std::vector<std::uint64_t>{};
+}
+
+Result<void> drop_index(FileSystem& files, const Folders& folders, const OutputFile& file, const OutputFile& next) {
+    const auto folder = ANEL_TRY(open_index_folder(files, folders));
+    if (!folder.valid()) return {};
+    auto index = ANEL_TRY(IndexReader::open(files, folders, file));
+    std::vector<std::string> unneeded{std::to_string(file.number)};
+    if (const auto last = ANEL_TRY(last_with_messages(index, file, next))) {
+        const auto fd = ANEL_TRY(open_unnamed(files, folder.get(), "an index"));
+        ANEL_TRY(name_file(files, fd.get(), {bytes_of(*last)}, folder.get(), last_name(file.number), "index.last",
+                           ".anel/index"));
+        const auto names = ANEL_TRY(list_names(folder.get(), ".anel/index"));
+        for (const auto& name : names) {
+            const auto number = parse_number(std::string_view{name}.substr(0, name.find('.')));
+            if (number && *number < file.number && name == last_name(*number)) unneeded.push_back(name);
+        }
+    }
+    for (const auto& name : unneeded) {
+        if (files.unlink(folder.get(), name.c_str()) == 0 || errno == ENOENT) continue;
+        return io_failure("remove .anel/index/" + name, errno);
+    }
+    return fsync_folder(files, folder.get(), ".anel/index");
+}
+
 Result<void> copy_index(FileSystem& files, const Folders& from, const Folders& to,
                         const std::vector<OutputFile>& series) {
     const auto folder = ANEL_TRY(make_folder(files, to, to.anel.get(), index_folder));
     for (const auto& file : series) {
-        const auto fd = ANEL_TRY(open_index(files, from, file.number));
-        if (fd.valid()) ANEL_TRY(copy_whole(files, fd.get(), folder.get(), std::to_string(file.number)));
+        for (const auto& name : {std::to_string(file.number), last_name(file.number)}) {
+            const auto fd = ANEL_TRY(open_index(files, from, name));
+            if (fd.valid()) ANEL_TRY(copy_whole(files, fd.get(), folder.get(), name));
+        }
     }
     return fsync_folder(files, folder.get(), ".anel/index");
 }

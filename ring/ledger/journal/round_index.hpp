@@ -3,6 +3,9 @@
 //
 // A checkpoint writes the entries up to its round, before it gets its name. They are given bytes at given offsets, so a
 // late writer does no harm. Entries after the newest checkpoint do not count.
+//
+// Retention removes an index with its file. Only the entry of the last removed message stays, in `<file>.last`, so that
+// the cursor of a reader that goes on with the oldest message can still be checked.
 #pragma once
 
 #include "ring/ledger/disk/folder.hpp"
@@ -63,13 +66,21 @@ public:
 private:
     Descriptor fd_;  ///< invalid: the file is missing
     std::uint64_t file_ = 0;
-    std::uint64_t base_round_ = 0;
+    std::uint64_t base_round_ = 0;  ///< the round before the first entry
     Bytes buffer_;
     std::uint64_t buffer_offset_ = 0;
 };
 
 /// Its path from the data folder.
 [[nodiscard]] std::string index_name(std::uint64_t file);
+
+/// The numbers of the files that have an index.
+[[nodiscard]] Result<std::vector<std::uint64_t>> list_indexed(FileSystem& files, const Folders& folders);
+
+/// Removes the index of a file whose text is gone for good, durably, and the `.last` of earlier files.
+/// @param next  the file after it   @return `disk_full`: the index stays
+[[nodiscard]] Result<void> drop_index(FileSystem& files, const Folders& folders, const OutputFile& file,
+                                      const OutputFile& next);
 
 /// Copies the index of these files to another ledger, durably, as far as it is there.
 [[nodiscard]] Result<void> copy_index(FileSystem& files, const Folders& from, const Folders& to,

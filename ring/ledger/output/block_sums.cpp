@@ -67,6 +67,17 @@ Result<void> put_block_sums(FileSystem& files, const Folders& folders, std::uint
     return first > 0 ? Result<void>{} : fsync_folder(files, folders.anel.get(), ".anel");
 }
 
+void drop_block_sums(FileSystem& files, const Folders& folders, const ByteRange& file) {
+    const auto pages_before = [](std::uint64_t offset) {
+        constexpr std::uint64_t page_bytes = 4096;
+        return static_cast<off_t>(offset / block_bytes * sizeof(std::uint32_t) / page_bytes * page_bytes);
+    };
+    if (pages_before(file.begin) == pages_before(file.end)) return;
+    const auto fd = open_existing(files, folders.anel.get(), blocks_name, O_RDWR);
+    if (!fd || !fd->valid()) return;
+    static_cast<void>(::fallocate(fd->get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, pages_before(file.end)));
+}
+
 Result<std::vector<std::uint32_t>> read_block_sums(FileSystem& files, const Folders& folders, std::uint64_t count) {
     std::vector<std::uint32_t> sums(count);
     if (count == 0) return sums;

@@ -2,6 +2,7 @@
 // journal was trimmed. The sums are made from the records of the journal, never from output.txt itself.
 #pragma once
 
+#include "ring/ledger/disk/byte_range.hpp"
 #include "ring/ledger/disk/folder.hpp"
 
 namespace anel {
@@ -41,6 +42,10 @@ private:
 /// @param first  number of the block that the first sum belongs to
 [[nodiscard]] Result<void> put_block_sums(FileSystem& files, const Folders& folders, std::uint64_t first,
                                           const std::vector<std::uint32_t>& sums);
+
+/// Gives back the space of the sums up to the end of a file that is gone for good, as are all before it. The others keep
+/// their offsets. A page of 4096 bytes has those of a GiB. If the file system cannot do that, they stay.
+void drop_block_sums(FileSystem& files, const Folders& folders, const ByteRange& file);
 
 /// The sums of blocks 0..count-1, as far as they are there.
 [[nodiscard]] Result<std::vector<std::uint32_t>> read_block_sums(FileSystem& files, const Folders& folders,

@@ -337,6 +337,22 @@ function drawNodes(ring, picture) {
   });
   at("nodes").tBodies[0].replaceChildren(...rows);
 }
+/// The nodes of one folder have the same readers. On several machines each folder has its own.
+function drawReaders(picture) {
+  const rows = new Map();
+  for (const node of picture.nodes.filter((one) => one.answers)) {
+    const where = "copies" in node.status ? "node " + node.id : "the folder";
+    for (const reader of node.status.readers || []) {
+      const row = document.createElement("tr");
+      make(row, "th", { scope: "row" }, reader.name);
+      make(row, "td", {}, where);
+      for (const value of [reader.sequence, reader.behind]) make(row, "td", { class: "number" }, number(value));
+      rows.set(reader.name + " " + where, row);
+    }
+  }
+  at("named").hidden = rows.size === 0;
+  at("readers").tBodies[0].replaceChildren(...rows.values());
+}
 function drawOutput(output) {
   put(at("output_bytes"), size(output.bytes));
   const box = at("output");
@@ -379,6 +395,7 @@ function draw(picture) {
   moveToken(ring);
   drawCharts();
   drawNodes(ring, picture);
+  drawReaders(picture);
   drawOutput(picture.output);
   drawViews(picture.views);
 }

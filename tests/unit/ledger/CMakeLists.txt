@@ -10,6 +10,7 @@ add_executable(unit_ledger
   disk_faults_test.cpp
   finished_files_test.cpp
   folder_test.cpp
+  keeping_test.cpp
   key_files_test.cpp
   ledger_test.cpp
   register_files_test.cpp
@@ -28,7 +29,7 @@ add_executable(unit_ledger
   world/volume_record.cpp
   repair_test.cpp
   world/world.cpp)
-target_link_libraries(unit_ledger PRIVATE ring_inspect ring_core fail_points Boost::unit_test_framework)
+target_link_libraries(unit_ledger PRIVATE ring_inspect ring_keeping ring_core fail_points Boost::unit_test_framework)
 target_compile_definitions(unit_ledger PRIVATE BOOST_TEST_DYN_LINK)
 anel_test(ledger SANITIZED COMMAND unit_ledger --run_test=!a_crash:!after_a_power_cut:!disk_faults)
 # Each call of a whole life dies, fails or loses its power. A sanitizer would take hours, and sees the same code above.

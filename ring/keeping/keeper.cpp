@@ -1,0 +1,84 @@
+#include "ring/keeping/keeper.hpp"
+
+#include <fcntl.h>
+#include <spdlog/spdlog.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace anel {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto keeper_rest_min = 50ms;
+constexpr auto keeper_rest_max = 1000ms;
+/// Low, but a machine that is always busy must still get its room back.
+constexpr int keeper_niceness = 10;
+
+}  // namespace
+
+Keeper::Keeper(std::filesystem::path folder, KeepLimits limits)
+    : folder_{std::move(folder)}, limits_{limits}, thread_{[this](const std::stop_token& stop) { run(stop); }} {}
+
+Keeper::Seen Keeper::seen() const {
+    const std::lock_guard lock{mutex_};
+    return seen_;
+}
+
+void Keeper::run(const std::stop_token& stop) {
+    const auto self = static_cast<id_t>(::gettid());  // on Linux each thread has its own priority
+    ::setpriority(PRIO_PROCESS, self, std::max(keeper_niceness, ::getpriority(PRIO_PROCESS, self)));
+    do {
+        tend(stop);
+    } while (rest(limits_.bytes != 0 ? keeper_rest_min : keeper_rest_max, stop));
+}
+
+bool Keeper::rest(std::chrono::milliseconds time, const std::stop_token& stop) {
+    std::unique_lock lock{mutex_};
+    stopped_.wait_for(lock, stop, time, [] { return false; });
+    return !stop.stop_requested();
+}
+
+void Keeper::tend(const std::stop_token& stop) {
+    // A ring can write hundreds of megabytes between two regular looks.
+    const auto output = status_at(AT_FDCWD, (folder_ / "output.txt").c_str()).value_or(FileStatus{});
+    const bool has_grown = output.inode != output_.inode || output.bytes < output_.bytes ||
+                           output.bytes - output_.bytes > limits_.bytes / 32;
+    const auto begun = Clock::now();
+    if (!(has_grown && limits_.bytes != 0) && begun < look_at_) return;
+    output_ = output;
+    Seen seen;
+    const auto report = look(seen, stop);
+    if (!report && limits_.any()) seen.trouble = "retention does not work: " + report.error().text;
+    // What is in the way is usually gone a moment later.
+    look_after_ = has_grown ? keeper_rest_min : std::min<Clock::duration>(2 * look_after_, keeper_rest_max);
+    if (report && report->obstacle == PruneReport::Obstacle::none) look_after_ = keeper_rest_max;
+    look_at_ = begun + look_after_;
+    if (!seen.trouble.empty() && seen.trouble != logged_ && begun >= log_at_) {
+        spdlog::warn("{}", logged_ = seen.trouble);
+        log_at_ = begun + 1min;
+    }
+    const std::lock_guard lock{mutex_};
+    std::swap(seen_, seen);
+}
+
+Result<PruneReport> Keeper::look(Seen& seen, const std::stop_token& stop) {
+    auto folders = ANEL_TRY(open_folder_to_read(folder_));
+    if (ANEL_TRY(open_inner_folders(folders))) seen.readers = ANEL_TRY(list_readers(files_, folders));
+    // Also without limits, because `anel prune` may be what a reader holds back.
+    if (!limits_.any() && seen.readers.empty()) return PruneReport{};
+    const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
+    const PruneOptions options{.limits = limits_, .now_us = now.count(), .pause = [&] { return rest(10ms, stop); }};
+    auto report = ANEL_TRY(prune(files_, folder_, options));
+    for (const auto& file : report.removed) {
+        spdlog::info("retention has removed {}, up to sequence {}", finished_name(file.number), file.last.value);
+    }
+    if (report.slowest) seen.held = report.held_text();
+    if (report.obstacle == PruneReport::Obstacle::reader) seen.trouble = "retention is held back: " + seen.held;
+    return report;
+}
+
+}  // namespace anel

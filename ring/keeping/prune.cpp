@@ -1,0 +1,178 @@
+#include "ring/keeping/prune.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <limits>
+#include <map>
+#include <set>
+
+#include "ring/ledger/journal/round_index.hpp"
+#include "ring/ledger/output/block_sums.hpp"
+#include "ring/reading/opened_ledger.hpp"
+
+namespace anel {
+namespace {
+
+std::string archive_name(std::uint64_t file) { return finished_name(file) + ".zst"; }
+std::string waiting_archive_name(std::uint64_t file) { return waiting_name({.number = file}); }
+
+/// The reader that is furthest behind, if it has not handled this message.
+std::optional<ReaderName> slowest_before(const std::vector<ReaderName>& readers, Sequence last) {
+    const auto slowest = std::ranges::min_element(readers, {}, &ReaderName::place);
+    return slowest != readers.end() && slowest->place < last ? std::optional{*slowest} : std::nullopt;
+}
+
+class Pruner {
+public:
+    Pruner(FileSystem& files, const OpenedLedger& ledger, const PruneOptions& options)
+        : files_{files},
+          folders_{ledger.folders},
+          series_{ledger.output.series()},
+          checkpoint_{ledger.mark ? ledger.mark->round : Round{}},
+          options_{options} {}
+
+    Result<PruneReport> run() {
+        using Obstacle = PruneReport::Obstacle;
+        const auto finished = ANEL_TRY(measure());
+        const auto readers = ANEL_TRY(list_readers(files_, folders_));
+        const auto old_files = count_old_files(series_, options_.limits.days, options_.now_us);
+        for (const auto& [number, bytes] : finished) {
+            const auto& next = series_[number];
+            const bool is_due = is_too_much() || number <= old_files;
+            const bool is_passed = checkpoint_.value > next.base_round;
+            report_.slowest = slowest_before(readers, next.base_sequence);
+            if (is_due && is_passed && !report_.slowest && !options_.dry_run) {
+                // A name may be new, and a power cut must not take a place back into this file.
+                report_.slowest = slowest_before(ANEL_TRY(list_durable_readers(files_, folders_)), next.base_sequence);
+            }
+            if (!is_due || !is_passed || report_.slowest || must_stop_) {
+                report_.oldest = number;
+                if (is_due && !is_passed) report_.obstacle = Obstacle::checkpoint;
+                if (is_due && report_.slowest) report_.obstacle = Obstacle::reader;
+                return report_;
+            }
+            if (options_.dry_run ? text_bytes(number).has_value() : ANEL_TRY(remove(number))) {
+                report_.removed.push_back(
+                    {number, bytes, series_[number - 1].base_sequence.next(), next.base_sequence});
+            }
+            report_.kept_bytes -= bytes;
+        }
+        if (is_too_much()) report_.obstacle = Obstacle::unfinished;
+        return report_;
+    }
+
+private:
+    [[nodiscard]] bool is_too_much() const {
+        return options_.limits.bytes != 0 && report_.kept_bytes > options_.limits.bytes;
+    }
+
+    [[nodiscard]] std::optional<std::uint64_t> bytes_of_file(const std::string& name) const {
+        const auto status = status_at(folders_.data.get(), name.c_str());
+        return status ? std::optional{status->bytes} : std::nullopt;
+    }
+    /// While a file has both names, only one counts: a moment later the other one is gone.
+    [[nodiscard]] std::optional<std::uint64_t> text_bytes(std::uint64_t number) const {
+        const auto plain = bytes_of_file(finished_name(number));
+        return plain ? plain : bytes_of_file(archive_name(number));
+    }
+
+    /// Sets `kept_bytes`. @return the bytes of each finished file of which the text or the index is there
+    Result<std::map<std::uint64_t, std::uint64_t>> measure() {
+        const std::uint64_t newest = series_.back().number;
+        auto numbers = ANEL_TRY(list_indexed(files_, folders_));
+        const auto names = ANEL_TRY(list_names(folders_.data.get(), "the data folder"));
+        for (const auto& name : names) numbers.push_back(finished_number(name).value_or(0));
+        std::map<std::uint64_t, std::uint64_t> finished;
+        for (const auto number : numbers) {
+            if (number == 0 || number >= newest || finished.contains(number)) continue;
+            const auto text = text_bytes(number);
+            const auto index = bytes_of_file(index_name(number));
+            if (text || index) report_.kept_bytes += finished[number] = text.value_or(0) + index.value_or(0);
+        }
+        for (const auto& name : {std::string{Output::name}, index_name(newest), std::string{".anel/series"}}) {
+            report_.kept_bytes += bytes_of_file(name).value_or(0);
+        }
+        return finished;
+    }
+
+    /// The text goes first, and durably. So whoever finds the text of a file after it has opened its index has both.
+    /// @return false: the text was gone already
+    Result<bool> remove(std::uint64_t number) {
+        const int data = folders_.data.get();
+        std::vector<Descriptor> removed;
+        // In this order, a process that is frozen while it compresses the file cannot bring it back.
+        for (const auto& name : {finished_name(number), waiting_archive_name(number), archive_name(number)}) {
+            auto file = open_to_free(name);
+            if (files_.unlink(data, name.c_str()) == 0) removed.push_back(std::move(file));
+            else if (errno != ENOENT) return io_failure("remove " + name, errno);
+        }
+        if (files_.fsync(data) != 0) return io_failure("sync the data folder", errno);
+        for (auto& file : removed) free_in_steps(std::move(file));
+        auto index = open_to_free(index_name(number));
+        auto dropped = drop_index(files_, folders_, series_[number - 1], series_[number]);
+        // On a full disk the next file may give the room that this needs. The next call finds the index again.
+        if (!dropped && dropped.error().code != ErrorCode::disk_full) return forward_error(dropped);
+        if (dropped) free_in_steps(std::move(index));
+        drop_block_sums(files_, folders_, {series_[number - 1].base, series_[number].base});
+        return !removed.empty();
+    }
+
+    /// Invalid: the file has to be freed at once.
+    Descriptor open_to_free(const std::string& name) {
+        if (!options_.pause || bytes_of_file(name).value_or(0) <= step_bytes) return {};
+        auto fd = open_existing(files_, folders_.data.get(), name, O_RDWR | O_NOFOLLOW);
+        return fd ? std::move(*fd) : Descriptor{};
+    }
+
+    /// A file that has another name, or that somebody else has open, is left as it is.
+    void free_in_steps(Descriptor file) {
+        if (!file.valid() || !files_.has_alone(file.get())) return;
+        const auto status = status_at(file.get(), "");
+        for (auto bytes = status && status->names == 0 ? status->bytes : 0; bytes > step_bytes && !must_stop_;) {
+            bytes -= step_bytes;
+            if (files_.shorten(file.get(), static_cast<off_t>(bytes)) != 0) return;
+            must_stop_ = !options_.pause();
+        }
+    }
+
+    static constexpr std::uint64_t step_bytes = 4 << 20;
+    FileSystem& files_;
+    const Folders& folders_;
+    const std::vector<OutputFile>& series_;
+    Round checkpoint_;
+    const PruneOptions& options_;
+    PruneReport report_;
+    bool must_stop_ = false;
+};
+
+}  // namespace
+
+std::uint64_t count_old_files(const std::vector<OutputFile>& series, std::uint64_t days, WallTime now_us) {
+    constexpr auto day_us = static_cast<WallTime>(seconds_of_day) * 1'000'000;
+    std::set<WallTime> days_since;
+    // A file was finished before any later one began. So one that was finished under a fast clock does not block others.
+    WallTime finished_us = std::numeric_limits<WallTime>::max();
+    for (auto number = series.size() - 1; number > 0 && days != 0; --number) {
+        days_since.insert(series[number].begun_us / day_us);
+        finished_us = std::min(finished_us, series[number].begun_us);
+        if (days_since.size() > days && finished_us <= now_us - static_cast<WallTime>(days) * day_us) return number;
+    }
+    return 0;
+}
+
+std::string PruneReport::held_text() const {
+    return fmt::format(
+        "the reader {0} has not read {1} yet, so that file and all later ones stay: let it catch up, or "
+        "run anel reader remove {0}",
+        slowest->name, finished_name(oldest));
+}
+
+Result<PruneReport> prune(FileSystem& files, const std::filesystem::path& folder, const PruneOptions& options) {
+    const auto ledger = ANEL_TRY(open_to_look(files, folder));
+    return Pruner{files, ledger, options}.run();
+}
+
+}  // namespace anel

@@ -1,0 +1,79 @@
+"""Retention on a small file system of its own, under load. Only root can mount one."""
+
+import glob
+import os
+import subprocess
+
+from common import BINARIES, PATIENCE, Ring, enter_namespaces, main, wait_until
+from full_disk_test import SmallDisk
+from parts.load import Load, verify
+from parts.readers import RingWithFeeds
+from parts.reading import ANEL, ReadingTest, run
+
+MIB = 1024 * 1024
+LIMIT = 4 * MIB
+FILE = LIMIT // 8
+JOURNAL = 8 * FILE * 3 // 2  # eight segments with the space that they reserve ahead
+SETTINGS = {"ANEL_KEEP_BYTES": str(LIMIT)}
+
+
+def used_bytes(disk):
+    """With files that are removed, and that somebody still has open."""
+    system = os.statvfs(disk.folder)
+    return (system.f_blocks - system.f_bfree) * system.f_frsize
+
+
+def text_bytes(ring):
+    return sum(os.path.getsize(name) for name in glob.glob(os.path.join(ring.data, "output*")))
+
+
+class Retention(ReadingTest):
+    def test_a_ring_writes_many_times_its_disk_beside_a_reader_and_stays_within_its_limit(self):
+        with SmallDisk(24) as disk, RingWithFeeds(3, folder=disk.folder, settings=SETTINGS) as ring:
+            ring.wait_healthy()
+            self.must("read", ring.feed(2), "--reader", "billing")
+            with open(os.devnull, "wb") as nowhere:
+                watch = self.start("watch", ring.feed(0), "--reader", "billing", stdout=nowhere)
+            with Load(ring, on_demand=True) as load:
+                load.start_everywhere([0, 1, 2], filler=20_000)
+                for _ in range(30):
+                    load.wait_acks(36)  # about 2 MiB
+                    wait_until(lambda: used_bytes(disk) <= LIMIT + FILE + JOURNAL, "the disk has its room back")
+                load.finish()
+                self.assertEqual([one.rejects.get("disk_full") for one in load.pushers], 3 * [None])
+            self.assertIsNone(watch.poll(), "the reader was never told of a removed file")
+            self.assertLess(len(os.listdir(os.path.join(ring.data, ".anel", "index"))), 20)
+            verify(self, ring)
+            ring.stop()
+            self.assertGreater(text_bytes(ring), LIMIT * 3 // 4)
+
+    def test_the_refusal_of_a_disk_that_a_forgotten_reader_has_filled_names_it(self):
+        with SmallDisk(12) as disk, Ring(BINARIES, nodes=2, folder=disk.folder, settings=SETTINGS) as ring:
+            ring.wait_healthy()
+            self.must("read", ring.data, "--reader", "forgotten")
+            with Load(ring, on_demand=True) as load:
+                load.start_everywhere([0, 1], filler=20_000)
+                load.wait_reject("disk_full")
+                for pusher in load.pushers:
+                    pusher.limit = 0
+
+                def is_named():
+                    said = run("send", "--nodes", ring.addresses(), "--retry-for", 0.3, "-", input=b"x" * 900_000)[2]
+                    return "disk_full" in said and "anel reader remove forgotten" in said
+                wait_until(is_named, "the refusal names the reader")
+                self.must("read", ring.data, "--reader", "forgotten", "--count", 1)  # a place needs no room
+                self.must("reader", "remove", "forgotten", "--data", ring.data)
+                load.wait_acks()
+                load.finish()
+            verify(self, ring)
+
+    def test_a_reader_that_cannot_write_the_folder_is_sent_to_a_feed_before_it_prints(self):
+        ring = self.filled(0)
+        done = subprocess.run(["unshare", "--mount", "sh", "-c", 'mount -o bind,ro "$1" "$1" && "$0" read "$1" --reader a',
+                               ANEL, ring.data], capture_output=True, timeout=PATIENCE, check=False)
+        self.assert_fails((done.returncode, done.stdout, done.stderr.decode()), 1, "read-only.*ANEL_FEED_PORT")
+
+
+if __name__ == "__main__":
+    enter_namespaces("--mount")
+    main()

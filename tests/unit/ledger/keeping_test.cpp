@@ -1,0 +1,247 @@
+// Retention and named readers on a real folder: what goes, what stays, and what readers, audits and backups see of it.
+#include <boost/test/unit_test.hpp>
+#include <fstream>
+#include <functional>
+
+#include "ring/inspect/audit.hpp"
+#include "ring/inspect/backup.hpp"
+#include "ring/keeping/prune.hpp"
+#include "ring/ledger/output/block_sums.hpp"
+#include "tests/unit/ledger/world/hooked_files.hpp"
+#include "tests/unit/ledger/world/messages.hpp"
+#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/why.hpp"
+
+using namespace anel;
+using namespace anel::test;
+
+BOOST_AUTO_TEST_SUITE(retention)
+
+namespace {
+
+using Numbers = std::vector<std::uint64_t>;
+using Obstacle = PruneReport::Obstacle;
+constexpr WallTime one_day = 86'400'000'000;
+constexpr KeepLimits nearly_nothing{.bytes = 1, .days = 0};
+
+/// Four finished files and output.txt. Each has two rounds of one message, so file 2 has the sequences 3 and 4.
+struct KeptFolder {
+    KeptFolder() { add_up_to(10); }
+    void add_up_to(std::uint64_t last, bool with_checkpoint = true) {
+        while (rounds < last) {
+            if (rounds > 0 && rounds % 2 == 0) segment = ledger->rotate(segment, {rounds}, one_day).value();
+            must_append(*ledger, segment, make_round(++rounds));
+        }
+        must_sync(*ledger, segment, last);
+        if (with_checkpoint) must_checkpoint(*ledger, last);
+    }
+    PruneReport pruned(const PruneOptions& options = {nearly_nothing}) {
+        auto report = prune(files, folder.path(), options);
+        BOOST_REQUIRE_MESSAGE(report, why(report));
+        return *report;
+    }
+    [[nodiscard]] Numbers finished() const {
+        Numbers there;
+        for (std::uint64_t file = 1; file <= rounds; ++file) {
+            if (std::filesystem::exists(folder.path() / finished_name(file))) there.push_back(file);
+        }
+        return there;
+    }
+    [[nodiscard]] Numbers indexed() { return list_indexed(files, ledger->folders()).value(); }
+    [[nodiscard]] ReadResult<Kept> keep(const std::string& name, std::uint64_t done, const NameUser& user = {}) const {
+        return FolderReader{folder.path()}.keep({name, Cursor{.sequence = {done}}, true}, user);
+    }
+    [[nodiscard]] Cursor cursor_after(std::uint64_t sequence) const {
+        return read_from(folder.path(), {.last = Sequence{sequence}}).cursor;
+    }
+    void check_clean() const {
+        const auto report = audit(folder.path(), AuditScope::all, no_progress).value();
+        BOOST_TEST(!report.difference, report.difference.value_or(""));
+    }
+
+    FileSystem files;
+    Folder folder;
+    std::unique_ptr<FileLedger> ledger = must_open(options_for(folder));
+    SegmentNumber segment = must_grant(*ledger, 0).segment;
+    std::uint64_t rounds = 0;
+};
+
+/// Does something before its n-th change.
+class Interrupted : public HookedFiles {
+public:
+    Interrupted(int change, std::function<void()> action) : left_{change}, action_{std::move(action)} {}
+    [[nodiscard]] bool was_reached() const { return left_ <= 0; }
+
+private:
+    void before_change() override {
+        if (--left_ == 0) action_();
+    }
+    int left_;
+    std::function<void()> action_;
+};
+
+std::uint64_t old_files(const std::vector<WallTime>& begun_on_days, WallTime today) {
+    std::vector<OutputFile> series{OutputFile{}};
+    for (const auto day : begun_on_days) series.push_back({.number = series.size() + 1, .begun_us = day * one_day});
+    return count_old_files(series, 2, today * one_day);
+}
+
+std::string fault_of(const ReadResult<Kept>& kept) { return kept ? "none" : std::string{name_of(kept.error().fault)}; }
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_CASE(the_oldest_files_go_with_their_index_until_the_rest_is_within_the_limit, KeptFolder) {
+    const auto all = pruned({{}}).kept_bytes;
+    BOOST_TEST(pruned({{all, 0}}).removed.empty());
+    const auto trial = pruned({.limits = {all - 1, 0}, .dry_run = true});
+    BOOST_REQUIRE(trial.removed.size() == 1U);
+    BOOST_TEST(finished() == (Numbers{1, 2, 3, 4}));
+    const auto report = pruned({{trial.kept_bytes - 1, 0}});
+    BOOST_TEST((report.obstacle == Obstacle::none));
+    BOOST_TEST(finished() == (Numbers{3, 4}));
+    BOOST_TEST(indexed() == (Numbers{3, 4, 5}));
+    BOOST_TEST(!std::filesystem::exists(folder.path() / ".anel/index/1.last"));
+    BOOST_TEST((pruned().obstacle == Obstacle::unfinished));
+    BOOST_TEST(read_from(folder.path()).sequences == (Numbers{9, 10}));
+    check_clean();
+}
+
+BOOST_FIXTURE_TEST_CASE(a_file_stays_until_a_checkpoint_has_passed_it, KeptFolder) {
+    add_up_to(12, false);
+    BOOST_TEST((pruned().obstacle == Obstacle::checkpoint));
+    BOOST_TEST(finished() == Numbers{5});
+}
+
+BOOST_AUTO_TEST_CASE(a_wrong_clock_takes_one_day_and_blocks_nothing) {
+    BOOST_TEST(old_files({101, 102}, 102) == 0U);
+    BOOST_TEST(old_files({101, 102, 103}, 103) == 1U);
+    BOOST_TEST(old_files({101, 102, 103}, 9000) == 1U);                              // only the pruner's clock
+    BOOST_TEST(old_files({101, 102, 103, 9000}, 9000) == 2U);                        // the ring's, too
+    BOOST_TEST(old_files({101, 102, 103, 9000, 103, 9000, 103, 9000}, 9000) == 2U);  // two machines that disagree
+    BOOST_TEST(old_files({101, 102, 103, 1}, 103) == 2U);                            // a clock that went back
+    BOOST_TEST(old_files({9000, 101, 102, 103}, 103) == 2U);                         // one that was put right
+    BOOST_TEST(old_files({101, 102, 103}, 1) == 0U);
+}
+
+BOOST_FIXTURE_TEST_CASE(no_file_goes_of_which_a_named_reader_lacks_a_message, KeptFolder) {
+    BOOST_REQUIRE(keep("fast", 10) && keep("slow", 3));
+    const auto report = pruned();
+    BOOST_TEST((report.obstacle == Obstacle::reader));
+    BOOST_TEST(report.held_text().starts_with("the reader slow has not read output.000002.txt"));
+    BOOST_TEST(keep("slow", 4)->place->sequence.value == 4U);
+    BOOST_TEST(keep("slow", 1)->place->sequence.value == 4U);
+    pruned();
+    BOOST_TEST(finished() == (Numbers{3, 4}));
+    std::filesystem::resize_file(folder.path() / ".anel/readers/slow", 0);
+    BOOST_TEST((pruned().obstacle == Obstacle::reader));
+    BOOST_TEST(fault_of(keep("slow", 10)) == "name_refused");
+    BOOST_TEST(remove_reader(files, ledger->folders(), "slow").value());
+    BOOST_TEST(fault_of(FolderReader{folder.path()}.keep({"slow", Cursor{}, false})) == "name_refused");
+    pruned();
+    BOOST_TEST(finished().empty());
+}
+
+// The trap: a power cut takes a place back into a file that is gone.
+BOOST_FIXTURE_TEST_CASE(a_place_is_durable_before_the_file_that_it_has_passed_goes, KeptFolder) {
+    struct Watching : FileSystem {
+        int fdatasync(int fd) override {
+            synced.push_back(status_at(fd, "")->inode);
+            return FileSystem::fdatasync(fd);
+        }
+        int unlink(int in, const char* name) override {
+            if (!before_unlink) before_unlink = synced;
+            return FileSystem::unlink(in, name);
+        }
+        Numbers synced;
+        std::optional<Numbers> before_unlink;
+    } watching;
+    BOOST_REQUIRE(keep("billing", 0) && keep("billing", 2));
+    BOOST_REQUIRE(prune(watching, folder.path(), {nearly_nothing}));
+    const auto place = status_at(ledger->folders().anel.get(), "readers/billing")->inode;
+    BOOST_TEST(watching.before_unlink.value() == Numbers{place});
+}
+
+BOOST_FIXTURE_TEST_CASE(a_cursor_before_the_oldest_message_is_checked_and_an_older_one_is_told, KeptFolder) {
+    const auto early = cursor_after(3);
+    auto border = cursor_after(8);
+    FolderReader slow{folder.path()};
+    BOOST_REQUIRE(slow.look());
+    pruned();
+    BOOST_TEST(read_from(folder.path(), {.start = border}).sequences == (Numbers{9, 10}));
+    ++border.hash;
+    BOOST_TEST(name_of(read_from(folder.path(), {.start = border}).error.value().fault) == "other_history");
+    for (const auto& selection : {Selection{.start = early}, Selection{.search = {.since = 1}}}) {
+        const auto error = read_from(folder.path(), selection).error.value();
+        BOOST_TEST(name_of(error.fault) == "removed");
+        BOOST_TEST(error.resume.value == 9U);
+    }
+    BOOST_TEST(keep("late", 1)->place->sequence.value == 8U);
+    BOOST_REQUIRE(keep("late", 99)->place->sequence.value == 10U);
+    add_up_to(14);
+    BOOST_REQUIRE(keep("late", 14));
+    pruned();
+    BOOST_TEST(name_of(slow.read({.sequence = {8}}, 1).error().fault) == "removed");
+}
+
+BOOST_AUTO_TEST_CASE(after_a_death_at_any_step_the_folder_is_sound_and_the_next_run_finishes) {
+    struct Died {};
+    for (int change = 1;; ++change) {
+        KeptFolder kept;
+        BOOST_REQUIRE(kept.keep("billing", 4));
+        const auto border = kept.cursor_after(4);
+        Interrupted dying{change, [] { throw Died{}; }};
+        try {
+            BOOST_REQUIRE(prune(dying, kept.folder.path(), {nearly_nothing}));
+        } catch (const Died&) {
+            kept.check_clean();
+        }
+        kept.pruned();
+        BOOST_TEST(kept.indexed() == (Numbers{3, 4, 5}));
+        BOOST_TEST(read_from(kept.folder.path(), {.start = border}).sequences.size() == 6U);
+        if (!dying.was_reached()) break;
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_backup_is_sound_if_its_files_are_pruned_while_it_copies_them, KeptFolder) {
+    const Folder target;
+    int steps = 0;
+    const auto report = backup(folder.path(), target.path(), [&](std::string_view, std::uint64_t, std::uint64_t) {
+        if (++steps == 3) pruned();
+    });
+    BOOST_REQUIRE_MESSAGE(report, why(report));
+    BOOST_TEST(finished().empty());
+    BOOST_TEST(report->sound());
+    BOOST_TEST(read_from(target.path()).sequences == (Numbers{5, 6, 7, 8, 9, 10}));
+}
+
+BOOST_FIXTURE_TEST_CASE(the_sums_of_removed_blocks_take_no_space_and_the_others_stay_where_they_are, KeptFolder) {
+    const std::vector<std::uint32_t> sums(3000, 7);
+    BOOST_REQUIRE(put_block_sums(files, ledger->folders(), 0, sums));
+    drop_block_sums(files, ledger->folders(), {1000 * block_bytes, 2047 * block_bytes});
+    auto expected = sums;
+    std::fill_n(expected.begin(), 1024, 0);
+    BOOST_TEST((read_block_sums(files, ledger->folders(), 3000).value() == expected));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_name_is_for_its_key_alone_and_strangers_leave_room_for_others, KeptFolder) {
+    const NameUser alice{true, "alice"};
+    const NameUser stranger{true, ""};
+    BOOST_REQUIRE(keep("own", 1, alice) && keep("local", 1));
+    BOOST_TEST(fault_of(keep("own", 5, {true, "bob"})) == "name_refused");
+    BOOST_TEST(fault_of(keep("local", 5, alice)) == "name_refused");
+    BOOST_TEST(keep("own", 2)->place->sequence.value == 2U);
+    BOOST_TEST(fault_of(keep("../ledger", 1, stranger)) == "malformed");
+    const auto made_by = [&](const NameUser& user) {
+        std::size_t made = 0;
+        while (made < 1000 && keep(user.key + std::to_string(made), 1, user)) ++made;
+        return made;
+    };
+    BOOST_TEST(made_by(alice) == limits::reader_names_of_key_max - 1);
+    BOOST_TEST(made_by(stranger) == limits::reader_names_feed_max - limits::reader_names_of_key_max - 1);
+    BOOST_TEST(fault_of(keep("own", 3, alice)) == "none");
+    BOOST_TEST(fault_of(keep("operator", 3)) == "none");
+    const Cursor of_another_history{cursor_after(9).ledger, {9}, 1};
+    BOOST_TEST(fault_of(FolderReader{folder.path()}.keep({"own", of_another_history})) == "other_history");
+}
+
+BOOST_AUTO_TEST_SUITE_END()
