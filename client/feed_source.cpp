@@ -68,7 +68,7 @@ ReadResult<std::optional<Extent>> FeedSource::find(const Search& search, std::ch
 
 ReadResult<std::optional<Portion>> FeedSource::read(const Cursor& cursor, std::size_t bytes,
                                                     std::chrono::milliseconds wait) {
-    auto answer = ANEL_TRY(ask(FeedRead{cursor, bytes}, wait));
+    auto answer = ANEL_TRY(ask(FeedRead{.cursor = cursor, .bytes = bytes, .asks_files = true}, wait));
     if (!answer) return std::nullopt;
     auto& portion = std::get<Portion>(*answer);
     // Another node may have more, because this one may be cut off from the others.

@@ -62,14 +62,16 @@ Result<FeedRequest> read_keep(FieldReader& reader) {
     return Keep{std::string{*name}, cursor, *make != 0};
 }
 
-Result<FeedRequest> read_read(FieldReader& reader) {
+Result<FeedRequest> read_read(FieldReader& reader, bool has_files) {
     const auto text = reader.text();
     if (!text) return reader.wrong("the cursor", cursor_form);
     const auto cursor = parse_cursor(*text);
     if (!cursor) return bad_frame(fmt::format("the cursor cannot be read; allowed: {}", cursor_form));
     const auto bytes = reader.number();
     if (!bytes) return reader.wrong("bytes", whole_number);
-    return FeedRead{*cursor, *bytes};
+    const auto files = has_files ? reader.number() : std::optional<std::uint64_t>{0};
+    if (!files) return reader.wrong("files", "0 or 1");
+    return FeedRead{*cursor, *bytes, *files != 0};
 }
 
 std::optional<FeedAnswer> read_extent(FieldReader& reader) {
@@ -103,7 +105,7 @@ std::optional<RoundText> read_round(FieldReader& reader) {
     return round;
 }
 
-std::optional<FeedAnswer> read_portion(FieldReader& reader) {
+std::optional<FeedAnswer> read_portion(FieldReader& reader, bool has_begins) {
     Portion portion;
     const auto next = parse_cursor(reader.text().value_or(""));
     const auto count = next && read_numbers(reader, portion.end.value) ? reader.array() : std::nullopt;
@@ -114,6 +116,10 @@ std::optional<FeedAnswer> read_portion(FieldReader& reader) {
         if (!round) return std::nullopt;
         portion.rounds.push_back(*round);
     }
+    if (!has_begins) return portion;
+    const auto begins = reader.number();
+    if (!begins) return std::nullopt;
+    portion.begins_file = *begins != 0;
     return portion;
 }
 
@@ -139,7 +145,9 @@ std::optional<FeedAnswer> read_reject(FieldReader& reader) {
 
 Bytes encode(const FeedRequest& request) {
     if (const auto* read = std::get_if<FeedRead>(&request)) {
-        return message(feed_protocol_version, "read", to_text(read->cursor), read->bytes);
+        const auto cursor = to_text(read->cursor);
+        return read->asks_files ? message(feed_protocol_version, "read", cursor, read->bytes, std::uint64_t{1})
+                                : message(feed_protocol_version, "read", cursor, read->bytes);
     }
     if (const auto* keep = std::get_if<Keep>(&request)) {
         return message(feed_protocol_version, "keep", keep->name, text_if_any(keep->done), one_if(keep->may_make));
@@ -153,7 +161,11 @@ Bytes encode(const FeedAnswer& answer) {
         return message(feed_protocol_version, "reject", name_of(error->fault), error->text, error->resume);
     }
     if (const auto* portion = std::get_if<Portion>(&answer)) {
-        return message(feed_protocol_version, "portion", to_text(portion->next), portion->end, portion->rounds);
+        const auto next = to_text(portion->next);
+        if (!portion->begins_file)
+            return message(feed_protocol_version, "portion", next, portion->end, portion->rounds);
+        return message(feed_protocol_version, "portion", next, portion->end, portion->rounds,
+                       one_if(*portion->begins_file));
     }
     if (const auto* kept = std::get_if<Kept>(&answer)) {
         return message(feed_protocol_version, "kept", text_if_any(kept->place), one_if(kept->is_copy));
@@ -179,10 +191,12 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
     if (kind == "find" && fields != 3) {
         return bad_frame(fmt::format("find has 3 fields: since, until, offset; this one has {}", fields));
     }
-    if (kind == "read" && fields != 2) {
-        return bad_frame(fmt::format("read has 2 fields: cursor, bytes; this one has {}", fields));
+    if (kind == "read" && fields != 2 && fields != 3) {
+        return bad_frame(fmt::format("read has 2 or 3 fields: cursor, bytes, files; this one has {}", fields));
     }
-    auto request = kind == "find" ? read_find(reader) : kind == "read" ? read_read(reader) : read_keep(reader);
+    auto request = kind == "find"   ? read_find(reader)
+                   : kind == "read" ? read_read(reader, fields == 3)
+                                    : read_keep(reader);
     return request && !reader.done() ? bad_frame("there are bytes after the request") : request;
 }
 
@@ -191,7 +205,7 @@ Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
     std::optional<FeedAnswer> answer;
     if (kind == "extent" && fields == 8) answer = read_extent(reader);
-    if (kind == "portion" && fields == 3) answer = read_portion(reader);
+    if (kind == "portion" && (fields == 3 || fields == 4)) answer = read_portion(reader, fields == 4);
     if (kind == "kept" && fields == 2) answer = read_kept(reader);
     if (kind == "reject" && fields == 3) answer = read_reject(reader);
     if (!answer || !reader.done()) return bad_frame("it does not answer as a feed does; is this its ANEL_FEED_PORT?");

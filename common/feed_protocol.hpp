@@ -35,6 +35,7 @@ inline constexpr std::chrono::seconds feed_heartbeat{1};
 struct FeedRead {
     Cursor cursor;
     std::uint64_t bytes = 0;  ///< how much text is wanted; with 0 the node answers at once and only checks the cursor
+    bool asks_files = false;  ///< a portion with messages is to say whether it begins a file
     friend bool operator==(const FeedRead&, const FeedRead&) = default;
 };
 using FeedRequest = std::variant<Search, FeedRead, Keep>;

@@ -46,6 +46,8 @@ struct Portion {
     std::vector<RoundText> rounds;  ///< their text is valid until the source is asked again
     Cursor next;                    ///< after them
     Sequence end;                   ///< the last durable message
+    /// Whether its first message is the first one of a file of the output; no other one is. None: it does not say.
+    std::optional<bool> begins_file{};
     friend bool operator==(const Portion&, const Portion&) = default;
 };
 

@@ -188,13 +188,14 @@ private:
             ANEL_TRY(check_end_is_known());
             return ANEL_TRY(reader_.find(*search));
         }
-        const auto& [cursor, bytes] = std::get<FeedRead>(request);
+        const auto& [cursor, bytes, asks_files] = std::get<FeedRead>(request);
         auto portion = ANEL_TRY(reader_.read(cursor, bytes));
         if (cursor.sequence > portion.end && ahead_.is_lost(cursor, reader_.last_round(), options_.now())) {
             return tl::unexpected{ends_before(cursor, portion.end)};
         }
         if (portion.rounds.empty()) ANEL_TRY(check_end_is_known());
         shorten(portion, bytes);
+        if (!asks_files) portion.begins_file.reset();
         if (!portion.rounds.empty()) ++options_.figures.answers;
         for (const auto& round : portion.rounds) options_.figures.bytes += round.text.size();
         return portion;

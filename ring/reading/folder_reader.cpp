@@ -108,6 +108,7 @@ ReadResult<Portion> FolderReader::read_after(const Cursor& cursor, std::size_t b
     auto& first = portion.rounds.front();
     first = first.without(wanted.value - first.first.value);
     portion.next = {portion.next.ledger, portion.rounds.back().last(), portion.rounds.back().hash};
+    portion.begins_file = file_of(wanted).base_sequence == cursor.sequence;
     return portion;
 }
 

@@ -86,9 +86,9 @@ class Node(threading.Thread):
                 return "bye", name
             case "find", *_:
                 return "extent", LEDGER, "classic", 1, 1, 1, 1, 0, 0
-            case "read", cursor, 0:
+            case "read", cursor, 0, *_:
                 return "portion", cursor, 1, []
-            case "read", cursor, _ if ":0:" in cursor:
+            case "read", cursor, *_ if ":0:" in cursor:
                 return "portion", f"{LEDGER}:1:{HASH}", 1, [[1, 1, HASH, 1, 1, TEXT]]
 
 

@@ -47,6 +47,15 @@ BOOST_AUTO_TEST_CASE(an_answer_reads_back) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(the_question_whether_a_portion_begins_a_file_and_both_answers_read_back) {
+    const FeedRequest request = FeedRead{.cursor = {}, .bytes = 1, .asks_files = true};
+    BOOST_TEST((decode_feed_request(encode(request)).value() == request));
+    for (const bool begins : {false, true}) {
+        const FeedAnswer answer = Portion{{}, {}, {}, begins};
+        BOOST_TEST((decode_feed_answer(encode(answer)).value() == answer));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(each_fault_has_a_name_of_its_own) {
     for (int number = 0; number <= static_cast<int>(ReadFault::shutting_down); ++number) {
         const auto fault = static_cast<ReadFault>(number);
