@@ -39,6 +39,9 @@ add_executable(anel
   command/status/status.cpp
   command/up/demo.cpp command/up/up.cpp
   command/read/options.cpp command/read/read.cpp)
+target_sources(anel PRIVATE command/read/chosen_source.cpp command/signing/prove.cpp command/signing/sign.cpp
+                            command/signing/verify_signed.cpp)
+target_link_libraries(anel PRIVATE ring_signing)
 target_link_libraries(anel PRIVATE
   anel_client anel_local_ring anel_ask anel_doctor ring_inspect ring_keeping CLI11::CLI11
   PkgConfig::zmq nlohmann_json::nlohmann_json)

@@ -16,6 +16,7 @@ FROM base AS runtime-base
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libzmq5 '^libfmt[0-9]+$' '^libspdlog1[.][0-9]+$' \
         '^libprometheus-cpp-core1[.][0-9]+$' '^libnats3[.][0-9]+' libzstd1 libxxhash0 '^libtomlplusplus3(t64)?$' \
+        '^libssl3(t64)?$' \
     && rm -rf /var/lib/apt/lists/*
 ARG UID=1000
 ARG GID=1000

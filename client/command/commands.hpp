@@ -26,6 +26,8 @@ Command demo_command();
 Command completion_command();
 Command export_command();
 Command verify_command();
+Command sign_command();
+Command prove_command();
 Command repair_command();
 Command backup_command();
 Command rotate_command();

@@ -1,10 +1,11 @@
-// `anel verify`: audits the whole ledger against the output.
+// `anel verify`: audits the whole ledger against the output, and both against signed heads; or checks a proof.
 #include <fmt/format.h>
 
 #include "client/command/commands.hpp"
 #include "client/command/moved_folder.hpp"
 #include "client/command/progress_line.hpp"
 #include "client/command/report_json.hpp"
+#include "client/command/signing/verify_signed.hpp"
 #include "ring/inspect/audit.hpp"
 
 namespace anel::command {
@@ -14,6 +15,9 @@ constexpr int exit_differs = 1;
 
 struct VerifyFlags {
     std::string folder;
+    std::optional<std::string> public_key;  ///< an empty one, from a variable that is not set, must not pass for none
+    std::string heads;
+    std::string proof;
     bool journal = false;
     bool quiet = false;
     bool json = false;
@@ -46,19 +50,45 @@ nlohmann::json report_as_json(const AuditReport& report) {
             {"last_round_pending", report.last_round_pending}};
 }
 
-int run(const VerifyFlags& flags) {
+/// @param key  none: only the ledger's own checksums are asked
+int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicKey>& key) {
     const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
-    const auto report =
+    auto report =
         audit(folder, flags.journal ? AuditScope::journal : AuditScope::all, ProgressLine{"verify"}.callback());
     if (!report) return fail("verify", report.error().text, exit_usage);
+    std::optional<signing::HeadsReport> of_heads;
+    if (key) {
+        auto audited = signing::audit_heads(folder, flags.heads, *key, ProgressLine{"verify"}.callback());
+        if (!audited) return fail("verify", "--heads " + audited.error().text, exit_usage);
+        of_heads = std::move(*audited);
+        if (const auto difference = of_heads->difference()) {
+            if (report->difference && report->unreadable.empty()) report->unreadable = {*report->difference};
+            report->difference = difference;
+        }
+    }
     if (flags.json) {
-        print_json(report_as_json(*report));
+        auto json = report_as_json(*report);
+        if (of_heads) json["heads"] = heads_as_json(*of_heads);
+        print_json(json);
     } else if (!flags.quiet) {
-        for (const auto& line : describe(*report)) fmt::print("{}\n", line);
+        auto lines = describe(*report);
+        const auto more = of_heads ? signing::describe(*of_heads) : std::vector<std::string>{};
+        lines.insert(lines.end() - 1, more.begin(), more.end());  // the verdict stays the last line
+        for (const auto& line : lines) fmt::print("{}\n", line);
     }
     warn_if_moved("verify", folder);
     if (report->difference) return fail("verify", *report->difference, exit_differs);
     return exit_success;
+}
+
+int run(const VerifyFlags& flags) {
+    if (!flags.public_key) return verify_folder(flags, std::nullopt);
+    const auto key = public_key_from(*flags.public_key);
+    if (!key) return fail("verify", key.error());
+    if (!flags.heads.empty()) return verify_folder(flags, *key);
+    if (flags.proof.empty()) return fail("verify", "--public-key needs --heads or --proof", exit_usage);
+    const auto output = flags.quiet ? ProofOutput::nothing : ProofOutput::text;
+    return verify_proof(flags.proof, *key, flags.json ? ProofOutput::json : output);
 }
 
 }  // namespace
@@ -70,10 +100,24 @@ Command verify_command() {
     command.add("--journal", &flags->journal, "Check only the part of the output that the journal still has");
     command.add("--quiet", &flags->quiet, "Print only differences");
     command.add("--json", &flags->json, "Print the report as JSON").excludes = {"--quiet"};
+    const std::function<void(const std::string&)> take_key = [flags](const std::string& key) {
+        flags->public_key = key;
+    };
+    command.add("--public-key", take_key, "The signer's public key, or a file with it", "KEY|FILE");
+    auto& heads =
+        command.add("--heads", &flags->heads, "Also check the messages against these heads of anel sign", "DIR");
+    heads.needs = "--public-key";
+    heads.excludes = {"--journal"};
+    auto& proof =
+        command.add("--proof", &flags->proof, "Only check this proof of anel prove, and print its message", "FILE");
+    proof.needs = "--public-key";
+    proof.excludes = {"folder", "--journal", "--heads"};
     command.footer =
-        "It only reads, so the ring may be running.\n"
+        "It only reads, so the ring may be running. Checksums find accidents; only signed heads find forgeries.\n"
         "Exit code: 0 everything matches, 1 something differs, 2 there is nothing to audit.\n\n"
-        "Example:\n  anel verify shared_data";
+        "Examples:\n  anel verify shared_data\n"
+        "  anel verify shared_data --heads heads --public-key signing.key.pub\n"
+        "  anel verify --proof 42.tlog-proof --public-key signing.key.pub";
     return command;
 }
 

@@ -45,6 +45,8 @@ public:
     [[nodiscard]] bool is_settled() const { return rounds_->is_settled(); }
     /// All files of the output that were ever begun, the oldest first.
     [[nodiscard]] const std::vector<OutputFile>& series() const { return rounds_->output().series(); }
+    /// The bytes of these files, unchecked.
+    [[nodiscard]] const Output& output() const { return rounds_->output(); }
     /// The entry of the round with this durable message; none: the index does not have it.
     [[nodiscard]] Result<std::optional<IndexEntry>> round_of(Sequence sequence);
 

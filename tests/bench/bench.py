@@ -20,6 +20,7 @@ import page
 import pictures
 import reading
 import rows
+import signing
 import tables
 import waiting
 from common import TimedOut
@@ -107,6 +108,7 @@ def chosen(options, bench):
     if options.before:
         every.append(waiting.fixed_rate(bench.with_binaries(options.before)))
     every += [] if options.long else keeping.rows()
+    every += [] if options.long else signing.rows(options.quick)
     if not options.only:
         return every
     patterns = options.only.split(",")

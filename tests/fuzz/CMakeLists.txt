@@ -6,7 +6,8 @@ endif()
 
 add_executable(fuzz main.cpp conversations.cpp files.cpp http.cpp messages.cpp no_checksums.cpp
   ../unit/transport/random_messages.cpp)
-target_link_libraries(fuzz PRIVATE PkgConfig::xxhash)
+target_sources(fuzz PRIVATE signing.cpp)
+target_link_libraries(fuzz PRIVATE PkgConfig::xxhash ring_signing)
 target_link_libraries(fuzz PRIVATE anel_client anel_command ring_feed ring_http ring_settings ring_ledger ring_replicated
                                    ring_transport fmt::fmt nlohmann_json::nlohmann_json)
 target_link_options(fuzz PRIVATE -fsanitize=fuzzer)

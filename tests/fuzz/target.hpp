@@ -20,6 +20,7 @@ std::vector<Target> message_targets();
 std::vector<Target> file_targets();
 std::vector<Target> conversation_targets();
 Target http_target();
+Target signing_target();
 
 inline std::vector<Bytes> inputs(std::initializer_list<std::string_view> texts) {
     std::vector<Bytes> all;

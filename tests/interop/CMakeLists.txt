@@ -24,3 +24,4 @@ endforeach()
 foreach(language Java Rust)
   anel_test(example_${language} TIER full COMPILES COMMAND ${example} ${language} -v)
 endforeach()
+anel_test(go TIER release COMPILES)  # Go is a large install

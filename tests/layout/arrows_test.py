@@ -26,6 +26,7 @@ ARROWS = {
     "ring/reading": [*LEDGER, "ring/keys"],
     "ring/keeping": [*LEDGER, "ring/keys", "ring/reading"],
     "ring/inspect": [*LEDGER, "ring/keys", "ring/reading"],
+    "ring/signing": [*LEDGER, "ring/reading", "ring/inspect"],
     "ring/feed": [*LEDGER, "ring/keys", "ring/reading", "ring/transport"],
     "ring/replicated": [*LEDGER, "ring/keys", "ring/reading", "ring/inspect", "ring/transport"],
     "ring/daemon": [*LEDGER, "ring/keys", "ring/reading", "ring/keeping", "ring/transport", "ring/replicated"],

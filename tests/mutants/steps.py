@@ -18,6 +18,7 @@ UNITS = {
     "ledger": ("unit_ledger", ["--run_test=!a_crash:!processes:!after_a_power_cut:!disk_faults"], 240),
     "ledger crash": ("unit_ledger", ["--run_test=a_crash,processes,after_a_power_cut,disk_faults"], 900),
     "replicated": ("unit_replicated", [], 240),
+    "signing": ("unit_signing", [], 120),
     "transport": ("unit_transport", [], 240),
 }
 

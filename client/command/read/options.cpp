@@ -2,16 +2,14 @@
 #include "client/command/read/options.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "client/command/commands.hpp"
+#include "client/command/read/chosen_source.hpp"
 #include "client/command/read/time_text.hpp"
-#include "client/feed_source.hpp"
-#include "client/options.hpp"
 #include "common/lines.hpp"
 #include "common/reading/named_reader.hpp"
+#include "common/try.hpp"
 #include "ring/daemon/clock.hpp"
-#include "ring/reading/folder_source.hpp"
 
 namespace anel::command {
 namespace {
@@ -87,18 +85,9 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
 }
 
 Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
-    const auto where = flags.where.empty() ? default_data_folder() : fmt::format("{}", fmt::join(flags.where, ","));
-    const std::filesystem::path path{where};
-    const auto folder = path.filename() == Output::name ? (path.has_parent_path() ? path.parent_path() : ".") : path;
-    if (std::error_code ignored; std::filesystem::is_directory(folder, ignored)) {
-        options.source = std::make_unique<FolderSource>(folder);
-        options.folder = folder;
-        return {};
-    }
-    const auto feeds = client::parse_nodes(where);
-    if (!feeds) return misuse("{}: there is no such folder; allowed: a data folder, or host:port of each feed", where);
-    const auto key_file = flags.key_file.empty() ? std::nullopt : std::optional<std::filesystem::path>{flags.key_file};
-    options.source = ANEL_TRY(client::FeedSource::open(*feeds, key_file));
+    auto chosen = ANEL_TRY(open_source(flags.where, flags.key_file));
+    options.source = std::move(chosen.source);
+    options.folder = std::move(chosen.folder);
     return {};
 }
 
@@ -120,9 +109,7 @@ Command reading_command(const char* name, const char* summary, bool follow) {
         return std::function<void(const std::string&)>{[&value](const std::string& text) { value = text; }};
     };
     Command command{name, summary, [flags] { return run(*flags); }};
-    command.add("where", &flags->where,
-                "The data folder (default: ANEL_DATA, shared_data or .), or the feeds of nodes, written as for --nodes",
-                "FOLDER|HOST:PORT");
+    add_where_option(command, flags->where);
     command.add("--sequence", into(flags->sequence), "The messages with these numbers, as acks name them",
                 "N|N..M|N..");
     command.add("--since", into(flags->since), fmt::format("From this time of the ring on: {}", time_forms), "TIME");

@@ -1,0 +1,251 @@
+#include "ring/signing/heads_audit.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+
+#include "ring/reading/folder_reader.hpp"
+#include "ring/signing/heads_folder.hpp"
+
+namespace anel::signing {
+namespace {
+
+struct HeadFile {
+    std::filesystem::path path;
+    Head head;
+};
+
+/// The heads that the key has signed, the smallest first. All other files go into the report.
+Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, const PublicKey& key,
+                                         HeadsReport& report) {
+    std::vector<HeadFile> found;
+    // A signer may be at work. If its newest head is read first, the list has all that it kept before that one.
+    const auto newest = read_head(heads / newest_head_name, &key);
+    const auto paths = ANEL_TRY(list_heads(heads));
+    for (const auto& path : paths) {
+        auto head = newest && path == heads / newest_head_name ? newest : read_head(path, &key);
+        if (!head) {
+            report.refused.push_back(head.error().text);
+        } else if (!found.empty() && head->origin != found.front().head.origin) {
+            report.refused.push_back(fmt::format("{} and {} are heads of two trees: the signer has begun anew",
+                                                 found.front().path.string(), path.string()));
+        } else {
+            found.push_back({path, std::move(*head)});
+        }
+    }
+    std::ranges::stable_sort(found, {}, [](const HeadFile& file) { return file.head.size; });
+    if (paths.empty()) report.refused.push_back(fmt::format("{} has no head", heads.string()));
+    if (!found.empty()) report.newest = found.back().head;
+    report.heads = found.size();
+    return found;
+}
+
+/// Goes once through the messages, from each head to the next.
+class HeadsAuditor {
+public:
+    HeadsAuditor(FolderReader& reader, const Extent& extent, HeadsReport& report, const Progress& progress)
+        : reader_{reader}, extent_{extent}, report_{report}, progress_{progress} {}
+
+    void run(const std::vector<HeadFile>& heads) {
+        const Sequence first = newest().origin.first;
+        judged_ = {std::max(first, extent_.oldest).value - 1};
+        name_the_ends();
+        if (judged_ < first) tree_.emplace();
+        if (extent_.oldest >= first && extent_.unnumbered_bytes == 0) {
+            accounted_ = reader_.output().oldest().value_or(OutputFile{}).base;
+        }
+        for (const auto& file : heads) {
+            if (file.head.last() > extent_.end) return note_cut();
+            if (file.head.last() >= judged_) judge(file);
+        }
+    }
+
+private:
+    [[nodiscard]] const Head& newest() const { return *report_.newest; }
+
+    void name_the_ends() {
+        const auto name = [&](std::uint64_t first, std::uint64_t last, const char* why) {
+            if (first <= last) report_.unvouched.push_back({{first}, {last}, why});
+        };
+        name(1, extent_.oldest.value - 1, "removed from the folder");
+        name(extent_.oldest.value, std::min(newest().origin.first.value - 1, extent_.end.value), "older than the tree");
+        name(std::max(newest().last().next(), extent_.oldest).value, extent_.end.value, "newer than the newest head");
+        report_.unnumbered_bytes = extent_.unnumbered_bytes;
+    }
+
+    void note_cut() {
+        report_.differing.push_back(
+            {std::min(judged_, extent_.end).next(), newest().last(),
+             fmt::format("cut off: the ledger ends with {}, but {} was signed{}{}", extent_.end.value,
+                         newest().last().value,
+                         extent_.is_copy ? "; this is one machine's copy, and others may have more" : "", stranger())});
+    }
+
+    [[nodiscard]] const char* stranger() const {
+        return are_related(extent_.ledger, newest().origin.ledger) ? "" : "; the heads were made for another ledger";
+    }
+
+    /// Judges the messages that this head covers and the one before does not.
+    void judge(const HeadFile& file) {
+        const Stretch stretch{judged_.next(), file.head.last()};
+        const bool has_messages = stretch.first <= stretch.last;
+        if (!has_messages && tree_ && tree_->root() != file.head.root) {
+            report_.refused.push_back(fmt::format("{}: another head has another root for the same {} messages",
+                                                  file.path.string(), file.head.size));
+        }
+        if (const auto checked = has_messages ? check(file.head) : ReadResult<void>{}; !checked) {
+            report_.differing.push_back({stretch.first, stretch.last, checked.error().text});
+            tree_.reset();
+            accounted_.reset();
+        } else if (has_messages && !report_.vouched.empty() && report_.vouched.back().last == judged_) {
+            report_.vouched.back().last = stretch.last;
+        } else if (has_messages) {
+            report_.vouched.push_back(stretch);
+        }
+        judged_ = stretch.last;
+        if (!tree_) tree_ = read_tree(file.path, file.head);
+    }
+
+    ReadResult<void> check(const Head& head) {
+        if (!tree_) {
+            return differs(fmt::format("cannot be checked without {:020}{} and its {}; put them back", judged_.value,
+                                       head_extension, edge_extension));
+        }
+        constexpr std::uint64_t usual_message_bytes = 128;
+        constexpr std::uint64_t messages_at_once = 2048;
+        for (Sequence at = judged_; at < head.last();) {
+            progress_("hashing", at.value - (extent_.oldest.value - 1), extent_.end.value - (extent_.oldest.value - 1));
+            const auto bytes = usual_message_bytes * std::min(messages_at_once, head.last().value - at.value);
+            const auto portion = ANEL_TRY(reader_.read({.sequence = at}, bytes));
+            if (portion.rounds.empty() || portion.rounds.front().first != at.next()) return differs("cannot be read");
+            at = ANEL_TRY(take(portion, head.last()));
+        }
+        if (tree_->root() == head.root) return {};
+        return differs(fmt::format("a message was changed, removed or inserted{}", stranger()));
+    }
+
+    /// Adds the messages of a portion to the tree, up to `last`. @return the last one that it has added
+    ReadResult<Sequence> take(const Portion& portion, Sequence last) {
+        const auto& front = portion.rounds.front();
+        const auto entry = ANEL_TRY(reader_.round_of(front.first));
+        if (!entry) return differs("cannot be read");
+        text_.clear();
+        Sequence taken;
+        for (const auto& whole : portion.rounds) {
+            if (whole.first > last) break;
+            const auto round = whole.front(last.value - whole.first.value + 1);
+            ANEL_TRY(for_each_leaf(round, [&](Sequence, std::string_view leaf) { tree_->add(leaf_hash(leaf)); }));
+            text_ += round.text;
+            taken = round.last();
+        }
+        ANEL_TRY(account_for(entry->output_end() - front.text.size(), front.first));
+        return taken;
+    }
+
+    /// Checks that the files have `text_` at this offset, and only blanks between the last text and that. The reader
+    /// goes by the index and the journal, so an editor could show it the signed messages, and others to `cat`.
+    ReadResult<void> account_for(std::uint64_t offset, Sequence first) {
+        constexpr std::uint64_t gap_bytes_at_once = 64 * 1024;
+        std::uint64_t at = accounted_.value_or(offset);
+        while (at < offset) {
+            const auto gap = ANEL_TRY(bytes_at(at, std::min(gap_bytes_at_once, offset - at)));
+            if (gap.empty() || gap.find_first_not_of(" \n") != gap.npos) break;
+            at += gap.size();
+        }
+        if (at != offset) {
+            return differs(
+                fmt::format("before sequence {} the output has text that is no signed message, at or after "
+                            "its byte {}",
+                            first.value, at));
+        }
+        if (ANEL_TRY(bytes_at(offset, text_.size())) != text_) {
+            return differs(
+                "the journal has them, but the output has other text or none; if the ring has just crashed, "
+                "start it and ask again");
+        }
+        accounted_ = offset + text_.size();
+        return {};
+    }
+
+    /// Valid until the next call.
+    Result<std::string_view> bytes_at(std::uint64_t offset, std::size_t count) {
+        bytes_.resize(count);
+        const auto got = ANEL_TRY(reader_.output().read(bytes_, offset));
+        return as_text(bytes_).substr(0, got);
+    }
+
+    static tl::unexpected<ReadError> differs(std::string why) {
+        return read_failure(ReadFault::damaged, std::move(why));
+    }
+
+    FolderReader& reader_;
+    const Extent& extent_;
+    HeadsReport& report_;
+    const Progress& progress_;
+    Sequence judged_;                         ///< the report has all messages up to this one
+    std::optional<Tree> tree_;                ///< of those messages, as they were signed; none: it is not known
+    std::optional<std::uint64_t> accounted_;  ///< the offset at which their text ends; none: it is not known
+    std::string text_;
+    Bytes bytes_;
+};
+
+}  // namespace
+
+std::string Stretch::text() const { return sequences_text(first, last) + (why.empty() ? "" : ": " + why); }
+
+std::optional<std::string> HeadsReport::difference() const {
+    if (!refused.empty()) return refused.front();
+    if (!differing.empty()) return differing.front().text();
+    if (vouched.empty()) return "the folder has none of the messages that these heads cover";
+    return std::nullopt;
+}
+
+Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::filesystem::path& heads,
+                                const PublicKey& key, const Progress& progress) {
+    HeadsReport of_heads;
+    // The heads are read first, so the ledger has all that they cover.
+    const auto files = ANEL_TRY(read_heads(heads, key, of_heads));
+    if (files.empty()) return of_heads;
+    FolderReader reader{folder};
+    auto extent = reader.find({});
+    for (int attempt = 1;; ++attempt) {
+        auto report = of_heads;
+        if (!extent) {
+            report.differing.push_back({report.newest->origin.first, report.newest->last(), extent.error().text});
+            return report;
+        }
+        HeadsAuditor{reader, *extent, report, progress}.run(files);
+        if (report.differing.empty() || attempt == attempts_max) return report;
+        // Retention may have removed a file before its turn. Then the audit begins again, at the next one.
+        const Sequence oldest = extent->oldest;
+        extent = reader.find({});
+        if (!extent || extent->oldest <= std::max(oldest, report.differing.front().first)) return report;
+    }
+}
+
+std::vector<std::string> describe(const HeadsReport& report) {
+    constexpr std::size_t lines_max = 20;
+    std::vector<std::string> lines;
+    const auto list = [&](const char* label, const auto& all, const auto& text_of) {
+        for (std::size_t at = 0; at < std::min(all.size(), lines_max); ++at) {
+            lines.push_back(fmt::format("{}: {}", label, std::invoke(text_of, all[at])));
+        }
+        if (all.size() > lines_max) lines.push_back(fmt::format("{}: {} more", label, all.size() - lines_max));
+    };
+    if (report.newest) {
+        lines.push_back(fmt::format("heads: {} of the tree {}, the newest ends with sequence {}", report.heads,
+                                    report.newest->origin.text(), report.newest->last().value));
+    }
+    list("as signed", report.vouched, &Stretch::text);
+    list("not vouched for", report.unvouched, &Stretch::text);
+    if (report.unnumbered_bytes > 0) {
+        lines.push_back(fmt::format("not vouched for: {} bytes without sequences, which anel repair --adopt accepted",
+                                    report.unnumbered_bytes));
+    }
+    list("NOT AS SIGNED", report.differing, &Stretch::text);
+    list("BAD HEAD", report.refused, std::identity{});
+    return lines;
+}
+
+}  // namespace anel::signing

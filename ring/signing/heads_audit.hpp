@@ -1,0 +1,47 @@
+// `anel verify --heads`: compares the messages of a data folder with signed heads.
+//
+// It believes nothing but the public key. The data folder may have been rewritten with all its checksums, and files may
+// have been taken from the heads. What it cannot check, it names.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ring/inspect/progress.hpp"
+#include "ring/signing/head.hpp"
+
+namespace anel::signing {
+
+/// Messages in a row, and what is to be said of them.
+struct Stretch {
+    Sequence first;
+    Sequence last;
+    std::string why{};
+
+    [[nodiscard]] std::string text() const;
+};
+
+struct HeadsReport {
+    std::uint64_t heads = 0;             ///< that the key has signed
+    std::optional<Head> newest;          ///< of those
+    std::vector<std::string> refused;    ///< a line for each other file, and for each head of another tree
+    std::vector<Stretch> vouched;        ///< these are as they were signed
+    std::vector<Stretch> unvouched;      ///< before and after what can be checked. That is no fault
+    std::vector<Stretch> differing;      ///< these were signed and should be there, but differ or cannot be checked
+    std::uint64_t unnumbered_bytes = 0;  ///< text without sequences, which no head covers
+
+    /// The first reason why the audit fails; none: it has passed.
+    [[nodiscard]] std::optional<std::string> difference() const;
+};
+
+/// It only reads, so the ring and the signer may be running. `bad_configuration`: the heads cannot be listed.
+/// @param heads  a folder, or one head
+[[nodiscard]] Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::filesystem::path& heads,
+                                              const PublicKey& key, const Progress& progress = no_progress);
+
+/// The report for people, line by line, without the verdict.
+[[nodiscard]] std::vector<std::string> describe(const HeadsReport& report);
+
+}  // namespace anel::signing

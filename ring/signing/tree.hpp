@@ -1,0 +1,72 @@
+// The hash tree of RFC 6962, section 2.1, with one leaf for each message.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <initializer_list>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/reading/source.hpp"
+
+namespace anel::signing {
+
+using Hash = std::array<unsigned char, 32>;
+
+/// Of all these bytes in a row.
+[[nodiscard]] Hash sha256(std::initializer_list<std::string_view> parts);
+[[nodiscard]] Hash leaf_hash(std::string_view leaf);
+[[nodiscard]] Hash node_hash(const Hash& left, const Hash& right);
+
+/// Calls `each(sequence, leaf)` for the messages of a round. A leaf is the message as the output has it: one line in
+/// `jsonl`, two in `classic`, with their line feeds. `damaged`: the text has anything else but the line of `#`.
+[[nodiscard]] ReadResult<void> for_each_leaf(const RoundText& round, const auto& each) {
+    MessageParser parser{round};
+    while (const auto* message = parser.next()) each(message->sequence, message->text);
+    if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
+    return {};
+}
+
+/// A tree of which only the right edge is known: the roots of its full subtrees, the largest first. That is enough to
+/// add leaves and to compute the root. For example, a tree of 13 leaves has an edge of three hashes: those of the first
+/// 8 leaves, of the next 4, and of the last one.
+class Tree {
+public:
+    /// None: a tree of this size has an edge of another length.
+    [[nodiscard]] static std::optional<Tree> with_edge(std::uint64_t size, std::vector<Hash> edge);
+
+    void add(Hash leaf);
+    [[nodiscard]] std::uint64_t size() const { return size_; }
+    [[nodiscard]] const std::vector<Hash>& edge() const { return edge_; }
+    [[nodiscard]] Hash root() const;
+
+private:
+    std::uint64_t size_ = 0;
+    std::vector<Hash> edge_;
+};
+
+/// Finds the audit path of one leaf (RFC 6962, section 2.1.1) while the leaves pass by in their order. The subtrees to
+/// the left of the leaf are the edge of the tree before it, so it can begin at any earlier edge.
+class PathFinder {
+public:
+    /// @param start  has at most `index` leaves   @param index  of the leaf, from 0
+    PathFinder(Tree start, std::uint64_t index) : left_{std::move(start)}, index_{index}, size_{left_.size()} {}
+
+    void add(const Hash& leaf);
+    /// In the tree of all leaves so far, which must include the wanted one. The leaf's sibling comes first.
+    [[nodiscard]] std::vector<Hash> path() const;
+
+private:
+    Tree left_;
+    std::array<Tree, 64> right_;  ///< the siblings on the right, by their height
+    std::uint64_t index_;
+    std::uint64_t size_;
+};
+
+/// The root that an audit path leads to; none: a leaf with this index in a tree of this size has no such path.
+[[nodiscard]] std::optional<Hash> root_by_path(Hash leaf, std::uint64_t index, std::uint64_t size,
+                                               const std::vector<Hash>& path);
+
+}  // namespace anel::signing

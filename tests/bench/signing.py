@@ -1,0 +1,42 @@
+"""How fast `anel sign` catches up with an output of messages of 100 bytes, on one core.
+
+The time is that of the clock, with the start of the process and the syncs of all heads. The output is in the page cache,
+as it is for a signer that follows a ring.
+"""
+
+import json
+import os
+import time
+
+import measure
+import reading
+from common import Ring
+from rows import Row
+
+
+def measured(place, output_format, megabytes, count):
+    with place.folder() as folder, \
+            Ring(place.binaries, nodes=1, folder=folder, settings={"ANEL_FORMAT": output_format}) as ring:
+        ring.wait_healthy()
+        output = reading.Output(place, ring)
+        output.grow_to(megabytes * 1e6)
+        key = os.path.join(folder, "signing.key")
+        measure.run([output.anel, "sign", "--new-key", "bench", "--signing-key", key], reading.PATIENCE)
+        one_core = ["taskset", "--cpu-list", str(min(os.sched_getaffinity(0)))]
+        runs = []
+        for turn in range(count):
+            heads = os.path.join(folder, f"heads-{turn}")
+            begun = time.monotonic()
+            signed = json.loads(measure.run([*one_core, output.anel, "sign", ring.data, "--signing-key", key, "--heads", heads,
+                                             "--until-end", "--json"], reading.PATIENCE))
+            runs.append({"messages_per_second": signed["last"] / (time.monotonic() - begun)})
+            if signed["last"] != output.messages:
+                raise measure.Failed(f"anel sign has signed {signed['last']} of {output.messages} messages")
+        measure.run([output.anel, "verify", ring.data, "--heads", heads, "--public-key", key + ".pub"], reading.PATIENCE)
+        return runs
+
+
+def rows(quick):
+    return [Row(f"sign-{name}", "anel", f"signing messages of 100 B in the format {name}, on one core",
+                lambda bench, count, _, name=name: measured(bench.place, name, 20 if quick else 500, count))
+            for name in reading.FORMATS]

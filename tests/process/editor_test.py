@@ -1,0 +1,165 @@
+"""An editor can write the whole data folder, and makes every checksum right again. Plain `anel verify` finds nothing.
+With the heads it finds each change, also if the editor can remove or replace files among them."""
+
+import pathlib
+import shutil
+import struct
+
+from common import main, output_bytes
+from parts.reading import FORMATS, change, numbered, run
+from parts.signing import SigningTest
+
+ENTRY = struct.Struct("<QqQQQIIII")  # of the index; docs/DISK.md has all layouts
+OFFSET, COUNT, TEXT_BYTES, TEXT_CRC, CRC = 2, 5, 6, 7, 8
+SEPARATOR = 56 * b"#" + b"\n"
+
+
+def crc32c(data):
+    crc = 0xffffffff
+    for byte in data:
+        crc ^= byte
+        for _ in range(8):
+            crc = crc >> 1 ^ 0x82f63b78 * (crc & 1)
+    return crc ^ 0xffffffff
+
+
+def mend_checksums(ring, edit_entry=lambda entry: None):
+    """After a change of the same length in output.000001.txt, of an output below one MiB."""
+    output = output_bytes(ring.data)
+    entries = [list(entry) for entry in ENTRY.iter_unpack(ring.index(1).read_bytes())]
+    for round_number, entry in enumerate(entries, 1):
+        edit_entry(entry)
+        entry[TEXT_CRC], entry[CRC] = crc32c(output[entry[OFFSET]:][:entry[TEXT_BYTES]]), 0
+        entry[CRC] = crc32c(ENTRY.pack(*entry) + struct.pack("<Q", round_number))
+    ring.index(1).write_bytes(b"".join(ENTRY.pack(*entry) for entry in entries))
+    for path in pathlib.Path(ring.data, ".anel", "checkpoint").iterdir():
+        checkpoint = bytearray(path.read_bytes())
+        struct.pack_into("<I", checkpoint, 108, crc32c(output[:struct.unpack_from("<Q", checkpoint, 56)[0]]))
+        struct.pack_into("<I", checkpoint, 12, crc32c(checkpoint[16:112]))
+        path.write_bytes(checkpoint)
+
+
+class Editor(SigningTest):
+    def signed_ring(self, output_format="classic"):
+        """Stopped, with 14 messages. Heads are kept after 6 and 12."""
+        shutil.rmtree(self.heads, ignore_errors=True)
+        ring = self.filled(2, output_format)
+        self.sign(ring.data, "--unnamed")
+        ring.stop()
+        self.assert_passes(ring.data, vouched=[(1, 14)])
+        return ring
+
+    def assert_only_heads_find(self, ring, why):
+        self.assertIn(b"clean", self.must("verify", ring.data))
+        return self.assert_caught(ring.data, why)
+
+    def test_each_changed_message_of_a_finished_file_is_found_and_gets_no_proof(self):
+        for output_format in FORMATS:
+            ring = self.signed_ring(output_format)
+            true = ring.file(1).read_bytes()
+            for message in numbered(1, 6):
+                ring.file(1).write_bytes(true.replace(message, b"pay 90000"))
+                mend_checksums(ring)
+                self.assertIn(b"pay 90000", self.must("read", ring.data))
+                self.assertEqual(self.assert_only_heads_find(ring, "sequences 1 to 6: a message was changed"),
+                                 {"vouched": [(7, 14)], "differing": [(1, 6)]})
+            self.assert_fails(run("prove", 6, ring.data, "--heads", self.heads), 1, "1 to 6, and they are not as")
+            printed = run("verify", ring.data, "--heads", self.heads, "--public-key", self.public)[1]
+            self.assertNotIn(b"clean", printed)
+            self.assertIn(b"as signed: sequences 7 to 14\nNOT AS SIGNED: sequences 1 to 6", printed)
+
+    def test_a_ledger_that_the_ring_itself_has_written_anew_with_other_messages_is_found(self):
+        ring = self.filled(1)
+        self.must("backup", ring.data, self.desk / "backup")
+        true = numbered(9, 14)
+        ring.write(true)
+        self.sign(ring.data, "--unnamed")
+        for forged, why in ((true[:2] + true[3:] + [b"later"], "changed, removed or inserted"),
+                            (true[:2] + [b"inserted"] + true[2:], "changed, removed or inserted"),
+                            (true[::-1], "changed, removed or inserted"),
+                            (true[:-1], "cut off: the ledger ends with 13, but 14 was signed")):
+            ring.stop()
+            shutil.rmtree(ring.data)
+            shutil.copytree(self.desk / "backup", ring.data)
+            self.must("repair", "--adopt", ring.data)
+            ring.start()
+            ring.write(forged)
+            ranges = self.assert_only_heads_find(ring, why)
+            self.assertEqual((ranges["vouched"], ranges["differing"]), ([(1, 6)], [(7, 14)]))
+
+    def test_a_message_that_the_index_hides_from_readers_is_found(self):
+        ring = self.signed_ring()
+        true, index = ring.file(1).read_bytes(), ring.index(1).read_bytes()
+        inserted = b"Container 0 \nMensagem: pay 900".ljust(len(SEPARATOR) - 1) + b"\n"
+        for sequence, why in (2, "1 to 6: before sequence 3"), (6, "7 to 12: before sequence 7"):
+            def pass_over_it(entry, sequence=sequence):
+                if entry[COUNT] and entry[0] == sequence - 1:
+                    entry[TEXT_BYTES] -= len(inserted)
+            line = b"message %d\n" % sequence
+            ring.file(1).write_bytes(true.replace(line + SEPARATOR, line + inserted))
+            ring.index(1).write_bytes(index)
+            mend_checksums(ring, pass_over_it)
+            self.assertNotIn(b"pay 900", self.must("read", ring.data))
+            self.assert_only_heads_find(ring, why + " the output has text that is no signed message")
+        ring.index(1).write_bytes(index)
+        mend_checksums(ring)
+        self.assert_only_heads_find(ring, "1 to 6: .*not what a ring writes")
+
+    def test_text_that_readers_take_from_the_journal_is_compared_with_the_file(self):
+        ring = self.filled(0)
+        ring.nodes[0].kill()
+        self.sign(ring.data, "--unnamed")
+        change(pathlib.Path(ring.data, "output.txt"), b"message 2", b"pay 90000")
+        self.assertEqual(self.assert_caught(ring.data, "sequences 1 to 2: the journal has them"), {"differing": [(1, 2)]})
+
+    def test_a_loss_that_repair_has_accepted_and_a_missing_file_or_index_are_found(self):
+        ring = self.signed_ring()
+        for path in ring.file(2), ring.index(2):
+            aside = shutil.move(path, self.desk)
+            self.assertEqual(self.assert_caught(ring.data, "sequences 7 to 12"),
+                             {"vouched": [(1, 6), (13, 14)], "differing": [(7, 12)]})
+            shutil.move(aside, path)
+        change(ring.file(2), b"message 9", b"message 0")
+        self.must("repair", "--adopt", ring.data)
+        self.assertEqual(self.assert_only_heads_find(ring, "sequences 9 to 10 cannot be read")["differing"], [(7, 12)])
+
+    def test_old_files_that_are_removed_are_named_and_nothing_after_them_passes_without_its_edge(self):
+        ring = self.signed_ring()
+        ring.file(1).unlink()
+        self.assert_passes(ring.data, vouched=[(7, 14)], unvouched=[(1, 6)])
+        head, edge = self.kept(6), self.kept(6, "edge")
+        unchecked = {"vouched": [(13, 14)], "unvouched": [(1, 6)], "differing": [(7, 12)]}
+        shutil.copy(self.kept(12, "edge"), edge)
+        for damage in (lambda: None), edge.unlink, head.unlink:
+            damage()
+            self.assertEqual(self.assert_caught(ring.data, f"7 to 12: cannot be checked without {head.name}"), unchecked)
+        ring.file(2).unlink()
+        self.assert_caught(ring.data, "none of the messages that these heads cover", self.kept(12))
+
+    def test_heads_that_are_removed_replaced_or_signed_anew_do_not_hide_a_change(self):
+        ring = self.signed_ring()
+        held = shutil.copy(self.heads / "checkpoint", self.desk / "held")
+        change(ring.file(1), b"message 3", b"pay 90000")
+        mend_checksums(ring)
+        self.assert_caught(ring.data, "sequences 1 to 14: a message was changed", held)
+        self.kept(6).unlink()
+        self.assert_caught(ring.data, "sequences 1 to 12: a message was changed")
+        self.kept(12).write_text(self.kept(12).read_text().replace("\n12\n", "\n11\n"))
+        self.assert_caught(ring.data, "12.head: its signature is wrong")
+        shutil.rmtree(self.heads)
+        self.heads.mkdir()
+        self.assert_caught(ring.data, "heads has no head")
+
+        self.sign(ring.data, "--unnamed")  # the editor has made the true signer begin anew
+        shutil.copy(held, self.heads)
+        self.assert_caught(ring.data, "heads of two trees")
+
+        shutil.rmtree(self.heads)
+        self.secret = self.desk / "editor.key"
+        self.must("sign", "--new-key", "example.com/orders", "--signing-key", self.secret)
+        self.sign(ring.data, "--unnamed")
+        self.assert_caught(ring.data, "it is not signed with this key")
+
+
+if __name__ == "__main__":
+    main()

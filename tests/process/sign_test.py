@@ -1,0 +1,126 @@
+"""`anel sign`, `prove` and `verify --heads` beside a real ring. tests/process/editor_test.py has the forgeries."""
+
+import json
+import os
+import shutil
+
+from common import PATIENCE, free_ports, main, wait_until
+from parts.reading import FORMATS, change, numbered, run
+from parts.signing import SigningTest, head_in, leaves_of, root_of
+
+
+class Heads(SigningTest):
+    def test_heads_from_folder_and_feed_are_those_of_the_messages_and_prove_them_after_old_files_are_gone(self):
+        for output_format in FORMATS:
+            ring = self.filled(2, output_format)
+            ring.write([b"", b"two\nlines", b"\xff#"])
+            leaves = leaves_of(self.must("read", ring.data))
+            for where in ring.places():
+                shutil.rmtree(self.heads, ignore_errors=True)
+                self.assertEqual(self.sign(where), b"signed: sequences 1 to 17\n")
+                for size, path in (6, self.kept(6)), (12, self.kept(12)), (17, self.heads / "checkpoint"):
+                    self.assertEqual(head_in(path)[1:], (size, root_of(leaves[:size])))
+            self.assert_passes(ring.data, vouched=[(1, 17)])
+            ring.write([b"later"])
+            ring.file(1).unlink()
+            self.assert_passes(ring.data, vouched=[(7, 17)], unvouched=[(1, 6), (18, 18)])
+            for sequence, where in zip((7, 12, 16, 17), 2 * ring.places()):
+                self.assertEqual(self.proved(sequence, where), leaves[sequence - 1])
+            prove = [ring.data, "--heads", self.heads, "--wait", 0]
+            self.assert_fails(run("prove", 6, *prove), 1, "to 6 cannot be read")
+            self.assert_fails(run("prove", 18, *prove), 1, "no head .* covers sequence 18")
+
+    def test_a_tree_that_was_begun_late_says_so(self):
+        ring = self.filled(2)
+        change(ring.file(1), b"message 3", b"massage")
+        self.assert_fails(run(*self.signing(ring.data)), 1, "sequences 3 to 4 cannot be read.*another folder.*--first 5")
+        shutil.rmtree(self.heads)
+        self.assertEqual(self.sign(ring.data, "--first", 5), b"signed: sequences 5 to 14\n")
+        change(ring.file(1), b"massage 3", b"message")
+        self.assertRegex(head_in(self.heads / "checkpoint")[0], "/from/5$")
+        self.assert_passes(ring.data, vouched=[(5, 14)], unvouched=[(1, 4)])
+        self.assertIn(b"message 5\n", self.proved(5, ring.data))
+        self.assert_fails(run("prove", 4, ring.data, "--heads", self.heads), 1, "never signed.*begins with 5")
+        self.assert_fails(run(*self.signing(ring.data), "--first", 1), 2, "begins with 5")
+        ring.file(1).unlink()
+        self.assertEqual(json.loads(self.sign(ring.feed(0), "--json", heads=self.desk / "late"))["first"], 7)
+
+    def test_a_signer_follows_across_kills_and_its_name_holds_what_it_has_not_signed(self):
+        ring = self.filled(0)
+        copies = self.desk / "copies"
+        copies.mkdir()
+        for turn, where in enumerate(2 * ring.places()):
+            signer = self.start(*self.signing(where), "--interval-ms", 0)
+            ring.write(numbered(2 * turn + 3, 2 * turn + 4))
+            wait_until(lambda turn=turn: self.signed() == 2 * turn + 4, "the new messages are signed")
+            shutil.copy(self.heads / "checkpoint", copies / f"copy {turn}")
+            signer.kill()
+            signer.wait()
+        self.assert_passes(ring.data, copies, vouched=[(1, 10)])
+        signer = self.start(*self.signing(ring.feed(0)), "--reader", "slow", "--interval-ms", 3_600_000)
+        ring.write(numbered(11, 11))
+        wait_until(lambda: self.place_of(ring, "slow") == 11, "the first head is written, and its place is told")
+        self.assert_fails(run(*self.signing(ring.data)), 2, "another anel sign is using it")
+        ring.write(numbered(12, 12))
+        self.assertEqual((self.signed(), self.place_of(ring, "slow")), (11, 11))
+        signer.terminate()
+        self.assertEqual(signer.wait(PATIENCE), 0)
+        self.assertEqual(self.place_of(ring, "slow"), self.signed())
+
+    def place_of(self, ring, name):
+        readers = json.loads(self.must("reader", "list", "--data", ring.data, "--json"))["readers"]
+        return {reader["name"]: reader["sequence"] for reader in readers}.get(name)
+
+    def test_a_signer_goes_on_after_an_adoption_but_not_after_a_restore_that_lacks_what_it_has_signed(self):
+        ring = self.filled(1)
+        self.must("backup", ring.data, self.desk / "old")
+        ring.write(numbered(9, 10))
+        signer = self.start(*self.signing(ring.feed(0)), "--interval-ms", 0)
+        wait_until(lambda: self.signed() == 10, "all is signed")
+        self.must("backup", ring.data, self.desk / "whole")
+
+        def restore(name):
+            ring.stop()
+            shutil.rmtree(ring.data)
+            shutil.copytree(self.desk / name, ring.data)
+            self.must("repair", "--adopt", ring.data)
+            ring.start()
+        restore("whole")
+        ring.write(numbered(11, 12))
+        wait_until(lambda: self.signed() == 12 or signer.poll(), "the signer goes on")
+        self.assert_passes(ring.data, vouched=[(1, 12)])
+        newest = (self.heads / "checkpoint").read_bytes()
+        restore("old")
+        ring.write([b"other"] * 6)
+        self.assertEqual(signer.wait(PATIENCE), 1)
+        self.assert_fails(run(*self.signing(ring.data)), 1, "restored.*begin a new tree with another folder")
+        self.assertEqual((self.heads / "checkpoint").read_bytes(), newest)
+        self.assertEqual(self.assert_caught(ring.data, "sequences 7 to 12")["vouched"], [(1, 6)])
+        self.sign(ring.data, heads=self.desk / "new")
+        self.assert_passes(ring.data, self.desk / "new", vouched=[(1, 14)])
+        self.assertNotEqual(head_in(self.desk / "new" / "checkpoint")[0], head_in(self.heads / "checkpoint")[0])
+
+    def test_wrong_usage_gets_one_line_and_no_key_is_replaced_or_shown(self):
+        secret = self.secret.read_text()
+        self.assertEqual(os.stat(self.secret).st_mode & 0o777, 0o600)
+        self.assertEqual((self.desk / "signing.key.pub").read_text(), self.public + "\n")
+        for words, why in ((["sign", "--new-key", "a", "--signing-key", self.secret], "is there already"),
+                           (["sign", "--new-key", "a b", "--signing-key", self.heads], "allowed: .*without blanks"),
+                           (["sign", self.desk, "--signing-key", self.secret], "--heads is required"),
+                           (["sign", self.desk, "--signing-key", f"{self.secret}.pub", "--heads", self.heads], "no signing key"),
+                           ([*self.signing(self.desk), "--until-end"], "no ledger"),
+                           (["prove", 1, self.desk, "--heads", self.desk / "nothing"], "nothing: No such file"),
+                           (["verify", self.desk, "--heads", self.heads], "--public-key"),
+                           (["verify", self.desk, "--public-key", self.public], "needs --heads or --proof"),
+                           (["verify", self.desk, "--heads", self.heads, "--public-key", ""], "--public-key"),
+                           (["verify", "--proof", "-", "--public-key", secret.strip()], "--public-key: it is no key")):
+            result = run(*words)
+            self.assert_fails(result, 2, why)
+            self.assertNotIn("PRIVATE", result[2])
+        self.assertEqual(self.secret.read_text(), secret)
+        self.assert_fails(run("verify", "--proof", "-", "--public-key", self.public, input=b"x"), 1, "it is no proof")
+        self.assert_fails(run(*self.signing(f"127.0.0.1:{free_ports(1)[0]}"), "--until-end"), 4, "no node answers")
+
+
+if __name__ == "__main__":
+    main()

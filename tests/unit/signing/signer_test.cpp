@@ -1,0 +1,181 @@
+// A signer that is killed at any call never signs two trees, and keeps few heads.
+#include "ring/signing/signer.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <boost/test/unit_test.hpp>
+#include <cerrno>
+#include <set>
+
+#include "tests/unit/temporary_folder.hpp"
+
+BOOST_AUTO_TEST_SUITE(the_signer)
+
+using namespace anel;
+using namespace anel::signing;
+
+namespace {
+
+constexpr WallTime minute_us = 60'000'000;
+
+/// Real files, of a process that is dead after so many calls. It leaves syncs out, and only notes them.
+struct MortalFiles : FileSystem {
+    int calls_left = 1'000'000;
+    std::string calls;
+
+    bool lives() {
+        errno = EIO;
+        return calls_left-- > 0;
+    }
+    int open(int folder, const char* name, int flags, mode_t mode) override {
+        return lives() ? FileSystem::open(folder, name, flags, mode) : -1;
+    }
+    int make_folder(int folder, const char* name, mode_t mode) override {
+        return lives() ? FileSystem::make_folder(folder, name, mode) : -1;
+    }
+    ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
+        return lives() ? FileSystem::write(fd, pieces, count, offset) : -1;
+    }
+    int fsync(int fd) override {
+        calls += status_at(fd, "").value().is_regular ? "sync, " : "sync folder, ";
+        return lives() ? 0 : -1;
+    }
+    int rename(int folder, const char* from, const char* name) override {
+        calls += fmt::format("{}, ", name);
+        return lives() ? FileSystem::rename(folder, from, name) : -1;
+    }
+};
+
+struct Desk {
+    anel::testing::TemporaryFolder folder{"heads"};
+    SigningKey key = SigningKey::make("test").value();
+    MortalFiles files;
+
+    Signer open() {
+        auto signer = Signer::open(files, folder.path(), key).value();
+        if (signer.is_empty()) signer.begin({1}, {1});
+        return signer;
+    }
+    std::string refusal() {
+        return Signer::open(files, folder.path(), key).map([](auto&&) {}).error().text;
+    }
+    [[nodiscard]] std::vector<Head> heads() const {
+        std::vector<Head> all;
+        const auto paths = list_heads(folder.path()).value();
+        for (const auto& path : paths) all.push_back(read_head(path, &key.public_key()).value());
+        return all;
+    }
+    /// The sizes of the heads that have their edges.
+    [[nodiscard]] std::set<std::uint64_t> kept() const {
+        std::set<std::uint64_t> sizes;
+        const auto paths = list_heads(folder.path()).value();
+        for (const auto& path : paths) {
+            if (const auto tree = read_tree(path, read_head(path, nullptr).value())) sizes.insert(tree->size());
+        }
+        return sizes;
+    }
+};
+
+std::string leaf_of(std::string_view payload) { return fmt::format("Container 0 \nMensagem: {}\n", payload); }
+
+/// Gives the signer a round with one message.
+ReadResult<void> give(Signer& signer, const std::string& text, bool begins_file = false, WallTime wall_us = 0) {
+    const Sequence next = signer.cursor().sequence.next();
+    return signer.take({{{{next.value}, wall_us, 5, next, 1, text}}, {}, {}, begins_file});
+}
+
+/// Signs up to message 5, with a new file at each odd one, and notes what it was given. @return false: it died
+bool sign_five(Signer& signer, std::string_view history, std::vector<std::string>& leaves) {
+    for (leaves.resize(signer.cursor().sequence.value); leaves.size() < 5;) {
+        leaves.push_back(leaf_of(fmt::format("{} {}", history, leaves.size())));
+        if (!give(signer, leaves.back(), leaves.size() % 2 == 1)) return false;
+        if (leaves.size() != 2 && !signer.sign()) return false;
+    }
+    return true;
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(after_a_kill_at_any_call_all_heads_are_of_one_tree_though_the_ledger_has_other_messages) {
+    bool survived = false;
+    for (int calls = 0; !survived; ++calls) {
+        BOOST_TEST_INFO_SCOPE("killed after " << calls << " calls");
+        Desk desk;
+        std::vector<std::string> leaves;
+        std::vector<Head> shown;
+        {
+            auto signer = desk.open();
+            desk.files.calls_left = calls;
+            survived = sign_five(signer, "first", leaves);
+            shown = desk.heads();
+        }
+        desk.files.calls_left = 1'000'000;
+        auto signer = desk.open();
+        BOOST_REQUIRE(sign_five(signer, "restored", leaves));
+        for (const auto& head : desk.heads()) shown.push_back(head);
+        for (const auto& head : shown) {
+            Tree tree;
+            while (tree.size() < head.size) tree.add(leaf_hash(leaves.at(tree.size())));
+            BOOST_REQUIRE(tree.root() == head.root && head.origin == shown.back().origin);
+        }
+        BOOST_REQUIRE(shown.back().size == 5U);
+        BOOST_REQUIRE((desk.kept() == std::set<std::uint64_t>{2, 4}));
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(the_state_is_durable_before_its_head_is_shown, Desk) {
+    auto signer = open();
+    BOOST_REQUIRE(give(signer, leaf_of("one")) && signer.sign() && signer.sign());
+    BOOST_TEST(files.calls == "sync, signer.state, sync folder, sync, checkpoint, sync folder, ");
+}
+
+BOOST_FIXTURE_TEST_CASE(of_a_head_every_ten_minutes_one_is_kept_for_each_hour_also_across_restarts, Desk) {
+    for (WallTime minute = 0; minute < 200; minute += 10) {
+        auto signer = open();
+        BOOST_REQUIRE(give(signer, leaf_of("tick"), false, minute * minute_us) && signer.sign());
+    }
+    BOOST_TEST((kept() == std::set<std::uint64_t>{6, 12, 18}));
+    BOOST_TEST(heads().size() == 4U);
+    BOOST_TEST(std::filesystem::exists(folder.path() / "1970-01/00000000000000000006.head"));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_head_is_kept_after_16_mib_also_across_restarts, Desk) {
+    const auto text = leaf_of(std::string(stretch_bytes_max / 2, 'x'));
+    for (const auto& leaf : {text, text, leaf_of("a"), leaf_of("b")}) {
+        auto signer = open();
+        BOOST_REQUIRE(give(signer, leaf) && signer.sign());
+    }
+    BOOST_TEST((kept() == std::set<std::uint64_t>{2}));
+}
+
+BOOST_FIXTURE_TEST_CASE(nothing_is_signed_of_a_round_that_has_other_text_after_its_messages, Desk) {
+    auto signer = open();
+    BOOST_TEST((give(signer, leaf_of("one") + "more\n").error().fault == ReadFault::damaged));
+    BOOST_REQUIRE(give(signer, leaf_of("two")) && signer.sign());
+    BOOST_TEST((signer.newest().value().root == leaf_hash(leaf_of("two"))));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_state_that_is_in_use_old_damaged_missing_or_of_another_key_is_refused, Desk) {
+    const auto path = folder.path() / signer_state_name;
+    std::string old;
+    {
+        auto signer = open();
+        BOOST_REQUIRE(give(signer, leaf_of("one")) && signer.sign());
+        old = read_whole(path).value();
+        BOOST_REQUIRE(give(signer, leaf_of("two")) && signer.sign());
+        BOOST_TEST(refusal().find("another anel sign") != std::string::npos);
+    }
+    const auto good = read_whole(path).value();
+    const auto is_refused = [&](const std::string& text, std::string_view why) {
+        return replace_file(files, path, text) && refusal().find(why) != std::string::npos;
+    };
+    BOOST_TEST(is_refused(old, "signer.state is older than"));
+    BOOST_TEST(is_refused(old.substr(0, old.find("\n\n")) + good.substr(good.find("\n\n")), "damaged"));
+    key = SigningKey::make("test").value();
+    BOOST_TEST(is_refused(good, "not signed with this key"));
+    std::filesystem::remove(path);
+    BOOST_TEST(refusal().find("but no signer.state") != std::string::npos);
+}
+
+BOOST_AUTO_TEST_SUITE_END()

@@ -1,0 +1,98 @@
+// The tree has the hashes of RFC 6962, and each leaf has exactly one path.
+#include "ring/signing/tree.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <bit>
+#include <boost/test/unit_test.hpp>
+#include <span>
+
+BOOST_AUTO_TEST_SUITE(the_tree)
+
+using namespace anel::signing;
+using namespace std::string_view_literals;
+
+namespace {
+
+std::string hex(const Hash& hash) { return fmt::format("{:02x}", fmt::join(hash, "")); }
+
+// The two definitions of RFC 6962, section 2.1, as they stand there.
+Hash defined_root(std::span<const Hash> leaves) {
+    if (leaves.size() == 1) return leaves[0];
+    const auto left = std::bit_floor(leaves.size() - 1);
+    return node_hash(defined_root(leaves.first(left)), defined_root(leaves.subspan(left)));
+}
+std::vector<Hash> defined_path(std::size_t index, std::span<const Hash> leaves) {
+    if (leaves.size() == 1) return {};
+    const auto left = std::bit_floor(leaves.size() - 1);
+    auto path =
+        index < left ? defined_path(index, leaves.first(left)) : defined_path(index - left, leaves.subspan(left));
+    path.push_back(defined_root(index < left ? leaves.subspan(left) : leaves.first(left)));
+    return path;
+}
+
+std::vector<Hash> some_leaves(std::size_t count) {
+    std::vector<Hash> leaves;
+    while (leaves.size() < count) leaves.push_back(leaf_hash(std::to_string(leaves.size())));
+    return leaves;
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(the_eight_leaves_that_certificate_transparency_tests_with_give_their_known_roots) {
+    const std::vector<std::pair<std::string_view, std::string>> known{
+        {""sv, "6e340b9cffb37a989ca544e6bb780a2c78901d3fb33738768511a30617afa01d"},
+        {"\x00"sv, "fac54203e7cc696cf0dfcb42c92a1d9dbaf70ad9e621f4bd8d98662f00e3c125"},
+        {"\x10"sv, "aeb6bcfe274b70a14fb067a5e5578264db0fa9b51af5e0ba159158f329e06e77"},
+        {"\x20\x21"sv, "d37ee418976dd95753c1c73862b9398fa2a2cf9b4ff0fdfe8b30cd95209614b7"},
+        {"01"sv, "4e3bbb1f7b478dcfe71fb631631519a3bca12c9aefca1612bfce4c13a86264d4"},
+        {"@ABC"sv, "76e67dadbcdf1e10e1b74ddc608abd2f98dfb16fbce75277b5232a127f2087ef"},
+        {"PQRSTUVW"sv, "ddb89be403809e325750d3d263cd78929c2942b7942a34b77e122c9594a74c8c"},
+        {"`abcdefghijklmno"sv, "5dc9da79a70659a9ad559cb701ded9a2ab9d823aad2f4960cfe370eff4604328"}};
+    Tree tree;
+    BOOST_TEST(hex(tree.root()) == "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
+    for (const auto& [leaf, root] : known) {
+        tree.add(leaf_hash(leaf));
+        BOOST_TEST(hex(tree.root()) == root);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(each_path_is_that_of_the_definition_at_whichever_edge_the_search_begins) {
+    for (std::size_t size = 1; size <= 18; ++size) {
+        const auto leaves = some_leaves(size);
+        for (std::size_t index = 0; index < size; ++index) {
+            const auto path = defined_path(index, leaves);
+            BOOST_REQUIRE(root_by_path(leaves[index], index, size, path) == defined_root(leaves));
+            for (Tree start; start.size() <= index; start.add(leaves[start.size()])) {
+                PathFinder finder{Tree::with_edge(start.size(), start.edge()).value(), index};
+                for (const auto& leaf : std::span{leaves}.subspan(start.size())) finder.add(leaf);
+                BOOST_REQUIRE(finder.path() == path);
+            }
+        }
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_path_holds_at_no_other_index_and_with_no_hash_more_or_less) {
+    for (std::size_t size = 2; size <= 13; ++size) {
+        const auto leaves = some_leaves(size);
+        const auto root = defined_root(leaves);
+        for (std::size_t index = 0; index < size; ++index) {
+            auto path = defined_path(index, leaves);
+            for (std::size_t other = 0; other < 2 * size + 16; ++other) {
+                BOOST_REQUIRE((root_by_path(leaves[index], other, size, path) == root) == (other == index));
+            }
+            path.push_back(root);
+            BOOST_REQUIRE(!root_by_path(leaves[index], index, size, path));
+            path.resize(path.size() - 2);
+            BOOST_REQUIRE(!root_by_path(leaves[index], index, size, path));
+        }
+    }
+}
+
+BOOST_AUTO_TEST_CASE(an_edge_has_one_hash_for_each_bit_of_the_size) {
+    BOOST_TEST(Tree::with_edge(13, some_leaves(3)).has_value());
+    BOOST_TEST(!Tree::with_edge(13, some_leaves(1)).has_value());
+}
+
+BOOST_AUTO_TEST_SUITE_END()
