@@ -107,7 +107,7 @@ healthy() {
 # given programs, and nothing that a developer left there.
 build_image() {
     mkdir "$stage/compose"
-    cp -r "$root/compose/Dockerfile" "$root"/compose/docker-compose*.yml "$root/compose/elastic.yml" "$root/compose/share" "$stage/compose/"
+    cp -r "$root/compose/Dockerfile" "$root"/compose/docker-compose*.yml "$root"/compose/{audit,elastic}.yml "$root/compose/share" "$stage/compose/"
     cp "$root/.env" "$root/.dockerignore" "$root/LICENSE" "$stage/"
     if [ "$1" = --from-sources ]; then
         export ANEL_BUILD_TARGET=runtime

@@ -1,0 +1,67 @@
+# On top of docker-compose.yml: a signer, and an auditor who checks the ring's messages against its heads.
+#
+#   docker compose -f compose/docker-compose.yml -f compose/audit.yml up --build
+#
+# docs/AUDIT.md goes through it step by step. Settings, from the environment: ANEL_AUDIT (the folder for the key and the
+# heads, ../audit), ANEL_SIGNER_UID (the signer's user, 2000; it must not be the ring's) and ANEL_SIGNER_NAME (of a new
+# key, example.com/anel). If clients need keys, give the signer one, as share/readers.secure.yml does for its reader.
+
+x-audit: &audit
+  pull_policy: build
+  image: ${ANEL_IMAGE:-anel:local}
+  build:
+    context: ..
+    dockerfile: compose/Dockerfile
+    target: ${ANEL_BUILD_TARGET:-runtime}
+    args:
+      UID: ${ANEL_UID:-1000}
+      GID: ${ANEL_GID:-1000}
+      ANEL_DEBIAN:
+  user: "${ANEL_SIGNER_UID:-2000}:${ANEL_SIGNER_UID:-2000}"
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  mem_limit: 2g
+  pids_limit: 256
+  # The health check of the image is for nodes.
+  healthcheck:
+    disable: true
+  volumes:
+    - ${ANEL_AUDIT:-../audit}:/audit
+  working_dir: /audit
+
+services:
+  # Makes the key at the first start, and gives the folder to the signer. Only that user can read signing.key.
+  signing_key:
+    <<: *audit
+    user: "0:0"
+    cap_add: [CHOWN, DAC_OVERRIDE]
+    network_mode: none
+    command:
+      - sh
+      - -euc
+      - |
+        [ -e signing.key ] || anel sign --new-key "${ANEL_SIGNER_NAME:-example.com/anel}" --signing-key signing.key
+        mkdir -p heads
+        chown ${ANEL_SIGNER_UID:-2000}:${ANEL_SIGNER_UID:-2000} . heads signing.key
+
+  # It has no access to the data folder, so it could as well run on another machine. It is not started again when it
+  # ends by itself: then messages are missing or were taken back, and somebody has to read its last line.
+  signer:
+    <<: *audit
+    command: [anel, sign, "cluster_sync_1:7000", "cluster_sync_2:7000", "cluster_sync_3:7000",
+              --signing-key, signing.key, --heads, heads]
+    depends_on:
+      signing_key:
+        condition: service_completed_successfully
+
+  # For `docker compose run auditor COMMAND`. It writes nothing, and cannot read the secret key.
+  auditor:
+    <<: *audit
+    profiles: [auditor]
+    user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"
+    network_mode: none
+    volumes:
+      - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:ro
+      - ${ANEL_AUDIT:-../audit}:/audit:ro
+    command: [anel, verify, --heads, heads, --public-key, signing.key.pub]
