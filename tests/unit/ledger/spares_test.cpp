@@ -244,6 +244,12 @@ BOOST_AUTO_TEST_CASE(a_node_that_is_paused_at_any_call_of_a_round_or_a_rotation_
             other = yard.granted();
             if (other->end().value().position.round.value == round) yard.text += text_of(++yard.round, "sleeper");
             yard.work(*other, 5);
+            BOOST_TEST(yard.life() != 0U);
+            // The last segment is offered only files that are as old as the sleeper's.
+            for (const auto spare : yard.folder.numbers("spare")) {
+                if (spare > segment.value) std::filesystem::remove(yard.file("spare", spare));
+            }
+            yard.rotate(*other);
             yard.say(*other);
         };
         const auto done = append(*sleeper, segment, make_round(round, "sleeper")).and_then([&] {
@@ -254,7 +260,6 @@ BOOST_AUTO_TEST_CASE(a_node_that_is_paused_at_any_call_of_a_round_or_a_rotation_
             return;
         }
         BOOST_TEST((done || done.error().code == ErrorCode::fenced), why(done));
-        BOOST_TEST(yard.life() != 0U);
         BOOST_TEST(yard.rounds_after_a_power_cut() == yard.round);
         yard.check();
     }
