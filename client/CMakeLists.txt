@@ -32,10 +32,11 @@ target_link_libraries(anel_local_ring PUBLIC anel_command PRIVATE anel_client an
 
 add_executable(anel
   command/backup.cpp command/command_line.cpp command/completion.cpp command/key.cpp command/key_change.cpp
-  command/main.cpp command/repair.cpp command/rotate.cpp command/send.cpp command/verify.cpp
+  command/main.cpp command/repair.cpp command/rotate.cpp command/verify.cpp
   command/prune.cpp command/reader_names.cpp
   command/doctor/command.cpp
   command/export/export.cpp
+  command/send/command.cpp command/send/plain.cpp command/send/summary.cpp
   command/status/status.cpp
   command/up/demo.cpp command/up/up.cpp
   command/read/options.cpp command/read/read.cpp)

@@ -1,0 +1,41 @@
+// The options of `anel send`, and its ways to run.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/options.hpp"
+
+namespace anel::command {
+
+inline constexpr int exit_send_refused = 1;
+inline constexpr int exit_send_unknown = 3;
+
+struct SendOptions {
+    std::vector<std::string> messages;
+    std::string file;
+    std::uint64_t count = 1;
+    std::string id;
+    std::optional<Timestamp> timestamp;
+    std::string nodes;
+    std::string key_file;
+    std::size_t first_node = 0;
+    std::string outbox;
+    double retry_for_s = 30;
+    bool new_ring = false;
+    bool stay = false;
+    bool split_at_nul = false;
+    bool sequences = false;
+    bool json = false;
+    bool quiet = false;
+};
+
+/// The options of the library that every way has. Its push() does not wait for room.
+[[nodiscard]] Result<client::Options> client_options(const SendOptions& options);
+
+/// Sends the input from its beginning. @return the exit code
+[[nodiscard]] int send_plainly(const SendOptions& options);
+
+}  // namespace anel::command
