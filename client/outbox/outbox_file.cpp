@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "client/outbox/outbox_records.hpp"
+#include "client/target_of_links.hpp"
 #include "common/escape.hpp"
 #include "common/try.hpp"
 
@@ -38,17 +39,6 @@ bool has_name(int file, const std::string& path) {
     struct stat named {};
     return ::fstat(file, &own) == 0 && ::stat(path.c_str(), &named) == 0 && own.st_ino == named.st_ino &&
            own.st_dev == named.st_dev;
-}
-
-/// Follows symbolic links, even if their target does not exist yet.
-std::filesystem::path target_of_links(std::filesystem::path path) {
-    constexpr int links_max = 40;  // as in Linux
-    std::error_code no_link;
-    for (int links = 0; links < links_max && !no_link; ++links) {
-        const auto target = std::filesystem::read_symlink(path, no_link);
-        if (!no_link) path = path.parent_path() / target;
-    }
-    return path;
 }
 
 /// Copies owner and mode, as far as this user and the file system allow it.

@@ -8,6 +8,7 @@
 #include <array>
 #include <cerrno>
 
+#include "client/target_of_links.hpp"
 #include "common/lines.hpp"
 #include "ring/ledger/disk/files.hpp"
 
@@ -20,18 +21,6 @@ tl::unexpected<Error> refuse_cursor_file(const std::filesystem::path& path, std:
     return failure(ErrorCode::bad_configuration, fmt::format("--cursor-file {}: {}", path.string(), why));
 }
 
-/// The end of a chain of symbolic links, which need not exist yet.
-std::filesystem::path target_of(std::filesystem::path path) {
-    constexpr int links_max = 40;
-    std::error_code no_link;
-    for (int links = 0; links < links_max; ++links) {
-        const auto target = std::filesystem::read_symlink(path, no_link);
-        if (no_link) break;
-        path = path.parent_path() / target;
-    }
-    return path;
-}
-
 }  // namespace
 
 Result<CursorFile> CursorFile::open(std::filesystem::path path) {
@@ -39,7 +28,7 @@ Result<CursorFile> CursorFile::open(std::filesystem::path path) {
     const auto refuse = [&](std::string_view why) { return refuse_cursor_file(path, why); };
     if (!path.has_filename()) return refuse("allowed: the name of a file");
     CursorFile file;
-    file.path_ = target_of(path);
+    file.path_ = client::target_of_links(path);
     FileSystem files;
     auto fd = open_existing(files, AT_FDCWD, path, O_RDONLY | O_NONBLOCK);
     if (!fd) return refuse(fd.error().text);
