@@ -2,7 +2,8 @@
 add_library(anel_client STATIC
   client.cpp dealer.cpp feed_source.cpp greeting.cpp key.cpp link.cpp options.cpp reader.cpp resolver.cpp shell.cpp
   outbox/outbox_file.cpp outbox/outbox_records.cpp
-  session/batch.cpp session/following.cpp session/session.cpp session/session_link.cpp session/session_replies.cpp)
+  session/batch.cpp session/following.cpp session/session.cpp session/session_link.cpp session/session_pinned.cpp
+  session/session_replies.cpp)
 add_library(anel::client ALIAS anel_client)
 target_link_libraries(anel_client PUBLIC common Threads::Threads PRIVATE PkgConfig::zmq)
 include(install.cmake)
@@ -12,8 +13,9 @@ add_library(anel_command STATIC
   command/listening.cpp
   command/export/export_folder.cpp
   command/read/client_filter.cpp command/read/cursor_file.cpp command/read/rows.cpp command/read/time_text.cpp
+  command/send/state.cpp command/send/state_file.cpp
   command/status/status_view.cpp)
-target_link_libraries(anel_command PUBLIC anel_flags common ring_inspect fmt::fmt nlohmann_json::nlohmann_json)
+target_link_libraries(anel_command PUBLIC anel_flags common ring_inspect fmt::fmt nlohmann_json::nlohmann_json PkgConfig::xxhash)
 
 # Asking nodes for their status: `anel status` and `anel doctor` do it.
 add_library(anel_ask STATIC command/status/ask_nodes.cpp)
@@ -36,7 +38,9 @@ add_executable(anel
   command/prune.cpp command/reader_names.cpp
   command/doctor/command.cpp
   command/export/export.cpp
-  command/send/command.cpp command/send/plain.cpp command/send/summary.cpp
+  command/send/command.cpp command/send/follower.cpp command/send/line_reader.cpp command/send/log_folder.cpp
+  command/send/one_source.cpp command/send/plain.cpp command/send/resuming.cpp command/send/rotation.cpp
+  command/send/summary.cpp command/send/takeover.cpp
   command/status/status.cpp
   command/up/demo.cpp command/up/up.cpp
   command/read/options.cpp command/read/read.cpp)

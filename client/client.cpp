@@ -78,5 +78,6 @@ std::uint64_t Client::restored() const { return shell_->restored; }
 std::size_t Client::unsettled() const { return shell_->unsettled(); }
 bool Client::ended() const { return shell_->ended(); }
 std::string Client::trouble() const { return shell_->trouble(); }
+Standing Client::standing() const { return shell_->standing(); }
 
 }  // namespace anel::client

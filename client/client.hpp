@@ -17,6 +17,8 @@
 
 namespace anel::client {
 
+struct Standing;
+
 /// Receives the outcome of one message.
 using Callback = std::function<void(const Outcome&)>;
 
@@ -95,6 +97,8 @@ public:
     [[nodiscard]] bool ended() const;
     /// Why the client makes no progress, with the name of the node; empty if all is well.
     [[nodiscard]] std::string trouble() const;
+    /// Only with Options::pinned.
+    [[nodiscard]] Standing standing() const;
 
 private:
     class Shell;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -13,6 +14,8 @@
 #include "common/result.hpp"
 
 namespace anel::client {
+
+struct Pinned;
 
 /// What push() does when the window is full.
 enum class WhenFull {
@@ -56,6 +59,8 @@ struct Options {
     /// Under lasting load the client goes to the node that holds the token, where it is served faster, even if `nodes`
     /// does not name that one. With this it stays at its node for as long as that serves it.
     bool stay = false;
+    /// For `anel send --resume`, and not with an outbox file. The type is not among the installed headers.
+    std::shared_ptr<const Pinned> pinned{};
 };
 
 /// Checks the options as far as that is possible without a node.

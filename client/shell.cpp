@@ -244,6 +244,11 @@ std::string Client::Shell::trouble() {
     return fmt::format("{} (now at {})", session_.trouble(), session_.node());
 }
 
+Standing Client::Shell::standing() {
+    const std::lock_guard lock{mutex_};
+    return session_.standing();
+}
+
 void Client::Shell::wake() {
     if (woken_.exchange(true)) return;
     const std::uint64_t one = 1;

@@ -45,6 +45,7 @@ public:
     std::size_t unsettled();
     bool ended();
     std::string trouble();
+    Standing standing();
 
 private:
     struct Waiting {

@@ -55,7 +55,8 @@ Session::Session(Options options, std::function<Instance()> fresh_instance, cons
         if (++taken == kept.sent && !open_.empty()) seal_open();
     }
     if (kept.sent == 0) {
-        instance_ = fresh_instance_();
+        if (options_.pinned) pin(*options_.pinned);
+        else instance_ = fresh_instance_();
         return;
     }
     instance_ = kept.instance;
@@ -240,6 +241,7 @@ void Session::settle_unknown(const std::string& why, Actions& actions) {
     }
     for (; has_numbered(); outbox_.pop_front()) settle(outbox_.front(), Unknown{why}, actions);
     send_next_from(0);
+    if (options_.pinned) return;  // it ends, and its count of durable messages stays
     acked_ = assigned_;
     actions.emplace_back(ForgetKept{acked_, place_});
 }

@@ -15,6 +15,7 @@
 #include "client/options.hpp"
 #include "client/session/batch.hpp"
 #include "client/session/following.hpp"
+#include "client/session/pinned.hpp"
 #include "common/client_protocol.hpp"
 #include "common/instant.hpp"
 
@@ -174,6 +175,7 @@ public:
     [[nodiscard]] std::string trouble() const;
     /// What a restart needs: all messages whose outcome is not known. Do not call it after the session has ended.
     [[nodiscard]] KeptOutbox outbox() const;
+    [[nodiscard]] Standing standing() const;
 
 private:
     struct Entry {
@@ -212,6 +214,10 @@ private:
     void refuse_entry(std::size_t index, const Refused& refusal, Actions& actions);
     void end(const std::string& why, const Refused& unsent, Actions& actions);
     void send_next_from(std::size_t index);
+
+    // session_pinned.cpp
+    void pin(const Pinned& pinned);
+    void pin_count(const Welcome& welcome, Actions& actions);
 
     // session_link.cpp: the link, what goes out over it, and time-outs
     void on(const LookingUp& input, Instant now, Actions& actions);
@@ -285,6 +291,7 @@ private:
     Instant slow_until_{};
     bool leave_requested_ = false;
     bool bye_sent_ = false;
+    bool count_is_pinned_ = false;
     limits::ClientLimits node_limits_;
     Instant pause_until_{};
     Instant answer_deadline_{};

@@ -184,6 +184,9 @@ void Session::send_pending(Instant now, Actions& actions) {
             send_next(actions);
         } else if (entry.batch.count() > 1) {
             split(next_, entry.batch.count() / 2);
+        } else if (options_.pinned && !entry.sent_before) {
+            end("too_large: " + *too_large, {"too_large", *too_large}, actions);
+            return;
         } else if (!entry.sent_before) {
             refuse_entry(next_, {"too_large", *too_large}, actions);
         } else {

@@ -123,6 +123,8 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         return;
     }
     forget_doubt();
+    if (options_.pinned && !count_is_pinned_) pin_count(welcome, actions);
+    if (state_ == LinkState::ended) return;
     // A welcome is not an ack: what it calls written need not be durable yet. So the last message that is written is
     // sent again, in a batch of its own. Its ack covers all before it.
     //
@@ -212,7 +214,8 @@ void Session::leave_session(const Refused& refusal, Instant now, Actions& action
     const bool inherited = numbering_ == Numbering::inherited;
     const bool nothing_lost = !has_numbered();
     settle_unknown(inherited ? fmt::format("{}; {}", text, stale_outbox_hint) : text, actions);
-    if (inherited || (nothing_lost && refusal.code == name_of(RejectCode::session_retired))) {
+    const bool goes_on = inherited || (nothing_lost && refusal.code == name_of(RejectCode::session_retired));
+    if (goes_on && !options_.pinned) {
         renew_instance(now, actions);
         return;
     }
@@ -237,6 +240,10 @@ void Session::lose_history(const Lost& lost, Instant now, Actions& actions) {
         return;
     }
     actions.emplace_back(lost);  // before the outbox forgets the place, so that a crash cannot keep it secret
+    if (options_.pinned) {
+        end(text_of(refusal), refusal, actions);
+        return;
+    }
     follow_ledger();
     // What is left of its messages is still shown, if only without a hash, because an older backup may come next.
     place_ = {.ledger = ledger_, .sequence = Sequence{lost.first ? lost.first->value - 1 : 0}};
@@ -309,8 +316,8 @@ void Session::leave_node(const Refused& refusal, Instant now, Actions& actions) 
 /// is found. The messages after it must not be lost.
 void Session::on_refused_batch(const Reject& reject, Instant now, Actions& actions) {
     const auto refusal = refusal_of(reject);
-    if (state_ == LinkState::greeting && reject.sequence.value == 0) {
-        // The hello itself is refused, as any node would do.
+    if ((state_ == LinkState::greeting && reject.sequence.value == 0) || options_.pinned) {
+        // The hello itself is refused, as any node would do. Or this client must leave no message out.
         end(text_of(refusal), refusal, actions);
         return;
     }

@@ -30,6 +30,13 @@ struct SendOptions {
     bool sequences = false;
     bool json = false;
     bool quiet = false;
+    bool resume = false;
+    std::string follow;
+    std::string state;
+    std::string restart_at;
+    bool finished = false;
+
+    [[nodiscard]] char separator() const { return split_at_nul ? '\0' : '\n'; }
 };
 
 /// The options of the library that every way has. Its push() does not wait for room.
@@ -37,5 +44,7 @@ struct SendOptions {
 
 /// Sends the input from its beginning. @return the exit code
 [[nodiscard]] int send_plainly(const SendOptions& options);
+/// Sends what earlier runs have not sent: `--resume` and `--follow`. @return the exit code
+[[nodiscard]] int send_resuming(const SendOptions& options);
 
 }  // namespace anel::command

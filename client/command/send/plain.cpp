@@ -162,7 +162,7 @@ Result<bool> push_lines(int file, std::string_view name, char separator, Sender&
 
 Result<void> push_all(const SendOptions& options, const Descriptor& file, Sender& sender) {
     const auto stopped = failure(ErrorCode::io_failed, "stopped before the end of the input; the rest was not sent");
-    const char separator = options.split_at_nul ? '\0' : '\n';
+    const char separator = options.separator();
     for (std::uint64_t turn = 0; turn < options.count; ++turn) {
         for (const std::string_view message : options.messages) {
             if (signalled()) return stopped;

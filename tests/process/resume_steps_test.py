@@ -1,0 +1,73 @@
+"""The system calls of `anel send --follow`, under strace: it is killed at each step, syncs before it pushes, and does not
+poll."""
+
+import itertools
+import os
+import shutil
+import signal
+import subprocess
+
+from common import main, skip_file, wait_until
+from parts.resuming import Sending
+
+
+class Steps(Sending):
+    MODE = ("--follow", "app.log")
+
+    def start_traced(self, *options, **others):
+        """Only the main thread is traced. The process that is returned is the sender itself."""
+        self.trace = self.home / "trace"
+        return self.start(before=["strace", "-D", "-y", "-o", self.trace, *options], **others)
+
+    def test_a_kill_before_any_write_sync_or_rename_loses_and_doubles_nothing(self):
+        for call in "pwritev", "fdatasync", "rename", "fsync":
+            for number in itertools.count(1):
+                self.write(2)
+                if self.state_file.exists():  # before that, a rotated file is an old one
+                    self.log.rename(self.logs / f"app.log.{20260000 + self.written}")
+                self.write(2)
+                before = self.state()["instance"]
+                sender = self.start_traced("-e", f"inject=/^{call}:signal=KILL:when={number}")
+
+                def has_all():
+                    state = self.state()
+                    return state["instance"] != before and state["durable"] == len(self.expected)
+                wait_until(lambda: sender.poll() is not None or has_all(), "the sender is killed, or has sent all")
+                sender.terminate()
+                if sender.wait() != -signal.SIGKILL:
+                    self.assertEqual((sender.returncode, number > 1), (0, True), self.said())
+                    break
+                self.assertNotIn("possible loss", self.said())
+                sender = self.start_welcomed()
+                self.wait_for_all()
+                sender.kill()
+                sender.wait()
+        self.assert_all()
+
+    def test_no_line_is_pushed_before_its_file_and_its_note_are_on_the_disk(self):
+        resume = ("--resume", "--file", "app.log")
+        self.write(2)
+        # The syncs of a run: the state with the new instance, the state with its birth, the source, the portion.
+        for number, file in (3, "app.log"), (4, "tea.state"):
+            sender = self.start_traced("-e", f"inject=fdatasync:error=EIO:when={number}", mode=resume)
+            self.assertNotEqual(sender.wait(), 0)
+            self.assertRegex(self.said(), f"cannot sync .*{file}: Input/output error")
+            self.assertEqual(self.ring.output().messages, [])
+        self.send(mode=resume)
+        self.assert_all()
+
+    def test_an_idle_follower_does_not_touch_its_file(self):
+        self.write(1)
+        sender = self.start_traced()
+        wait_until(lambda: self.state().get("durable") == 1, "the sender is idle")
+        begin = len(self.trace.read_text())
+        wait_until(lambda: self.trace.read_text()[begin:].count("(Timeout)") >= 4, "the sender has waited four times")
+        self.assertNotIn(str(self.logs), self.trace.read_text()[begin:])
+        sender.terminate()
+        self.assertEqual(sender.wait(), 0)
+
+
+if __name__ == "__main__":
+    if not shutil.which("strace") or subprocess.call(["strace", "-o", os.devnull, "true"]) != 0:
+        skip_file("strace is missing, or may not trace here")
+    main()

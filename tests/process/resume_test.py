@@ -1,0 +1,210 @@
+"""`anel send --resume` writes each line of its source once, and refuses where it would have to guess."""
+
+import json
+import os
+import re
+import shutil
+
+from common import end_session, main, wait_until
+from parts.resuming import Sending, numbered, text_of
+
+STREAM = ("--resume",)
+
+
+class Resume(Sending):
+    MODE = ("--resume", "--file", "app.log")
+
+    def restart_at(self, where, refusal):
+        """Follows the advice of a refusal."""
+        self.assertIn(f"--restart-at {where} ", refusal)
+        self.send("--restart-at", where)
+        self.send()
+
+    def test_each_run_sends_what_is_new_from_a_file_or_a_pipe(self):
+        self.write(3)
+        self.send()
+        self.send()
+        self.write(2)
+        self.send("--json", "-", mode=STREAM, given=self.log.read_bytes())
+        summary = json.loads(self.printed)
+        self.assertEqual([summary[key] for key in ("durable", "last_line", "last_sequence")], [2, 5, 5])
+        self.assert_all()
+
+    def test_a_sender_and_nodes_that_are_killed_under_load_lose_and_double_nothing(self):
+        self.setUp(nodes=3)
+        self.write(30_000)
+        output = self.home / "data" / "output.txt"
+        for turn in range(4):
+            size = output.stat().st_size
+            sender = self.start(mode=STREAM)
+            sender.stdin.write(text_of(self.expected[:6000 * (turn + 1)]))
+            wait_until(lambda: output.stat().st_size > size, "some lines are written")
+            if turn % 2:
+                self.ring.nodes[turn // 2].kill()
+            sender.kill()
+            sender.wait()
+        self.send()
+        self.assert_all()
+
+    def test_the_count_of_the_ledger_may_end_anywhere_in_a_portion_with_empty_and_long_lines(self):
+        self.setUp(ANEL_MESSAGE_BYTES="1024")
+        lines = [b"", b"a" * 1024, b"b" * 2049, b"", b"last"]
+        messages = [b"", b"a" * 1024, b"b" * 1024, b"b" * 1024, b"b", b"", b"last"]
+        given = b""
+        for written in 0, 1, 3, 7:
+            sender = self.start(mode=STREAM)
+            sender.stdin.write(given + b"first\n")
+            self.expected += [b"first"]
+            self.wait_for_all()
+            self.kill_with_a_portion_open(sender, lambda: sender.stdin.write(text_of(lines)) and messages, written)
+            self.assertRegex(self.said(), r"standard input: line \d+ is longer than a message, .* pieces of 1024 bytes")
+            given += b"first\n" + text_of(lines)
+            if written:
+                self.assertIn("does not begin with", self.send(mode=STREAM, given=given[:-2] + b"?\n", code=2))
+            self.expected += messages
+        self.send(mode=STREAM, given=given)
+        self.assert_all()
+
+    def test_a_source_that_differs_anywhere_is_refused_and_each_way_on_works(self):
+        self.write(50)
+        self.send()
+        self.write(50)
+        self.send()
+        true = self.log.read_bytes()
+        for other in true.replace(b"line 1\n", b"line 0\n"), true[:-9], true.replace(b"line 70", b"line 07") + b"new\n":
+            self.log.write_bytes(other)
+            refusal = self.send(code=2)
+            self.assertIn("of which 100 lines are in the ledger", refusal)
+        self.assert_all()
+        self.restart_at("101", refusal)
+        self.log.write_bytes(b"another\n")
+        self.restart_at("1", self.send(code=2))
+        self.expected += [b"new", b"another"]
+        self.send("--restart-at", "3")
+        self.assertIn("has only 1 lines", self.send(code=2))
+        self.assert_all()
+
+    def test_a_stream_that_stays_open_and_lacks_the_old_lines_is_refused(self):
+        self.send(mode=STREAM, given=b"one\ntwo\n")
+        sender = self.start("--retry-for", "0.5", mode=STREAM)
+        sender.stdin.write(b"one\n")
+        self.assertIn(sender.wait(), (2, 1))  # 1: on a busy machine the ring was too slow for that time
+        self.assertEqual(self.ring.output().messages, [b"one", b"two"])
+
+    def test_a_last_line_without_its_end_waits_until_it_has_one_or_the_source_is_finished(self):
+        self.assertIn("line 2 has no end yet", self.send(mode=STREAM, given=b"one\nhalf", code=1))
+        self.log.write_bytes(b"one\nhalf and rest\nend")
+        self.send(code=1)
+        self.assertEqual(self.ring.output().messages, [b"one", b"half and rest"])
+        self.send("--finished")
+        self.send()
+        self.assertEqual(self.ring.output().messages, [b"one", b"half and rest", b"end"])
+
+    def test_with_z_lines_end_at_nul_and_the_state_says_so(self):
+        self.send("-z", mode=STREAM, given=b"a\nb\0")
+        self.assertIn("has sent with --resume -z, not with --resume", self.send(mode=STREAM, given=b"a\nb\0c\n", code=2))
+        self.send("-z", mode=STREAM, given=b"a\nb\0c\0")
+        self.assertEqual(self.ring.output().messages, [b"a\\nb", b"c"])
+
+    def test_a_state_file_that_is_gone_old_or_damaged_is_refused(self):
+        self.write(2)
+        self.send()
+        old = self.state_file.read_bytes()
+        self.write(2)
+        self.send()
+        newest = self.state_file.read_bytes().splitlines(keepends=True)
+        self.write(1)
+        for state, why in ((old, "is an old copy"), (b"".join(newest[:2]), "more than that file has noted"),
+                           (b"something else\n", "it is damaged")):
+            self.state_file.write_bytes(state)
+            self.assertIn(why, self.send(code=2))
+        self.state_file.unlink()
+        refusal = self.send(code=2)
+        self.assertRegex(refusal, "knows nothing of it .*\nwhat to do: .*--restart-at N ")
+        self.assertIn("knows no acks", self.send("--restart-at", "acked", code=2))
+        self.send("--restart-at", "5")
+        self.send()
+        self.assert_all()
+
+    def test_a_session_that_is_gone_or_was_used_by_another_process_is_refused(self):
+        self.write(2)
+        self.send()
+        end_session(self.ring, "tea")
+        self.write(2)
+        refusal = self.send(code=2)
+        self.assertIn("has no session of client id 'tea' any more", refusal)
+        self.restart_at("acked", refusal)
+        self.send("stranger", mode=())
+        self.expected += [b"stranger"]
+        self.write(2)
+        refusal = self.send(code=2)
+        self.assertIn("another process has used client id 'tea'", refusal)
+        self.restart_at("acked", refusal)
+        self.assert_all()
+
+    def test_the_messages_of_a_stranger_are_not_taken_for_lines_that_were_in_flight(self):
+        sender = self.start_welcomed(mode=STREAM)
+        self.kill_with_a_portion_open(sender, lambda: sender.stdin.write(b"a\nb\nc\n") and [b"a", b"b", b"c"], 0)
+        self.send("stranger", mode=())
+        self.assertIn("may write up to 3 twice", self.send(mode=STREAM, given=b"a\nb\nc\n", code=2))
+
+    def test_a_second_sender_with_the_same_id_does_not_disturb_the_first(self):
+        first = self.start_welcomed(mode=STREAM)
+        self.write(1, expected=False)
+        self.assertIn("another anel send is using it", self.send(code=2))
+        self.assertIn("knows nothing of it", self.send("--state", "../other", code=2))
+        first.communicate(b"mine\n")
+        self.assertEqual((first.returncode, self.ring.output().messages), (0, [b"mine"]))
+
+    def test_of_two_copies_of_one_state_only_the_later_one_writes(self):
+        first = self.start(mode=STREAM)
+        first.stdin.write(text_of(self.write(2)))
+        self.wait_for_all()
+        shutil.copy(self.state_file, self.home / "copy")
+        new = self.write(2)
+        self.send("--state", "../copy")
+        first.communicate(text_of(new))
+        self.assertEqual(first.returncode, 3)
+        self.assertIn("another process has used", self.send(code=2))
+        self.assert_all()
+
+    def test_a_restored_ledger_is_reported_each_time_until_the_user_says_where_to_go_on(self):
+        self.write(2)
+        self.send()
+        backup = self.home / "backup"
+        self.assertEqual(self.ring.anel("backup", self.ring.data, backup).returncode, 0)
+        self.write(2)
+        self.send()
+        self.ring.stop()
+        shutil.rmtree(self.ring.data)
+        os.rename(backup, self.ring.data)
+        self.assertEqual(self.ring.anel("repair", "--adopt", self.ring.data).returncode, 0)
+        self.ring.start()
+        for _ in range(2):
+            self.assertRegex(self.send(code=3), "^anel send: lost: .*\nwhat to do: .*--restart-at N ")
+        self.send("--restart-at", "3")
+        self.send()
+        self.assert_all()
+
+    def test_without_a_ring_nothing_is_a_success(self):
+        sender = self.start_welcomed(mode=STREAM)
+        self.ring.nodes[0].kill()
+        sender.stdin.write(text_of(self.write(2)))
+        wait_until(lambda: self.state()["portions"], "the lines are noted")
+        self.assertIn("nothing was sent", self.send("--retry-for", "0.1", "--state", "../other", code=1))
+        sender.terminate()
+        self.assertEqual(sender.wait(), 3)
+        self.assertIn("2 messages have no ack", self.said())
+
+    def test_options_that_make_no_sense_get_one_line(self):
+        self.write(1)
+        for arguments in (["--resume", "text"], ["--resume", "--outbox", "box"], ["--state", "file", "text"],
+                          ["--resume", "--restart-at", "0"], ["--follow", "."], ["--finished", "-"],
+                          ["--resume", "--file", "missing"], ["--resume", "--state", "app.log"]):
+            self.assertTrue(re.fullmatch(r"anel send: .*\n", self.send(*arguments, mode=(), code=2)), self.said())
+        self.assertEqual(self.log.read_bytes(), text_of(numbered(1, 1)))
+        self.assertIn("need an --id", self.ring.anel("send", "--resume", input="").stderr)
+
+
+if __name__ == "__main__":
+    main()
