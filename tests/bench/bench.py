@@ -20,6 +20,7 @@ import page
 import pictures
 import reading
 import rows
+import sending
 import signing
 import tables
 import waiting
@@ -89,7 +90,8 @@ def arguments():
     parser.add_argument("--sessions", type=int, default=1_000_000, help="--long: how many (%(default)s)")
     parser.add_argument("--clients", type=int, default=10_000, help="--long: how many (%(default)s)")
     parser.add_argument("--minutes", type=float, default=60, help="--long: of full load (%(default)s)")
-    parser.add_argument("--read-gigabytes", type=float, help="size of the output that the rows read-* read (1)")
+    parser.add_argument("--read-gigabytes", type=float, help="size of the output that the rows read-* read, and of the "
+                        "source of send-resume (1)")
     parser.add_argument("--only", metavar="NAMES", help="rows whose names match, with commas between: 'anel-*,redis-*'")
     parser.add_argument("--before", metavar="FOLDER", help="the programs of an earlier build: they are measured in turn "
                         "with today's, and a table says how these compare")
@@ -104,7 +106,8 @@ def arguments():
 def chosen(options, bench):
     read_gigabytes = options.read_gigabytes or (0.02 if options.quick else 1)
     every = longrun.rows(options) if options.long else \
-        waiting.rows() + rows.anel_rows() + rows.peer_rows() + rows.sweep_rows(options.quick) + reading.rows(read_gigabytes)
+        waiting.rows() + rows.anel_rows() + rows.peer_rows() + rows.sweep_rows(options.quick) + \
+        reading.rows(read_gigabytes) + sending.rows(read_gigabytes)
     if options.before:
         every.append(waiting.fixed_rate(bench.with_binaries(options.before)))
     every += [] if options.long else keeping.rows()
@@ -138,7 +141,7 @@ def main():
             bench.take_in_turn(several)
         print(f"{len(picked)} rows in {(time.monotonic() - begun) / 60:.1f} minutes")
     made = tables.all_tables(bench.results)
-    for name in ("waiting", "lone", "musts", "peers", "reading", "long" if options.long else "latency"):
+    for name in ("waiting", "lone", "musts", "peers", "reading", "sending", "long" if options.long else "latency"):
         print(f"\n{made[name]}")
     if options.before:
         print(f"\n{tables.before_table(bench.results)}")

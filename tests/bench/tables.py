@@ -5,6 +5,7 @@ import re
 import musts
 import reading
 import rows
+import sending
 import waiting
 
 
@@ -185,6 +186,13 @@ def reading_table(results):
     return markdown(head, body)
 
 
+def sending_table(results):
+    head = ("from the source", "measured", "must", "")
+    body = [(what, number(value), must, {None: "", True: "PASS", False: "FAIL"}[holds])
+            for run in results.values("send-resume") for what, value, must, holds in sending.judged(run)]
+    return markdown(head, body or [("not measured yet", "-", "", "")])
+
+
 def machine_table(about):
     return markdown(("", ""), list(about.items()))
 
@@ -212,4 +220,5 @@ def all_tables(results):
         "clients": sweep_table(results, "clients", rows.CLIENTS, "clients"),
         "long": long_table(results),
         "reading": reading_table(results),
+        "sending": sending_table(results),
     }

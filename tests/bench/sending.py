@@ -1,0 +1,112 @@
+"""What exactly once from the source costs: `anel send --resume` and `--follow` in turn with plain `anel send -`.
+
+The source is in the page cache and on the disk. A time includes the start of the process.
+"""
+
+import itertools
+import os
+import statistics
+import subprocess
+import time
+
+import measure
+from common import Ring, wait_until
+from reading import PAYLOAD, TURNS, in_turn, seconds_of
+from rows import Row
+
+LONE_LINES = 100
+SHARE_OF_PLAIN = 80  # per cent, at least
+FOLLOWED_MS = 10  # at most
+
+
+class Senders:
+    """Each run of a sender has a client id of its own, unless it is to go on."""
+
+    def __init__(self, place, ring):
+        self.anel, self.ring = place.program("anel"), ring
+        self.path = os.path.join(ring.folder, "app.log")
+        self.ids = (f"bench-{number}" for number in itertools.count())
+        self.lines = 0
+
+    def grow_to(self, size):
+        with open(self.path, "ab") as file:
+            while file.tell() < size:
+                file.write(b"".join(PAYLOAD % (self.lines + number) + b"\n" for number in range(10_000)))
+                self.lines += 10_000
+        os.sync()
+
+    def command(self, *options, name=None):
+        name = name or next(self.ids)
+        state = ["--state", os.path.join(self.ring.folder, name)] if options != ("-",) else []
+        return [self.anel, "send", "--quiet", "--nodes", self.ring.addresses(), "--id", name, *state, *options]
+
+    def piped(self, *options):
+        return seconds_of(["sh", "-c", 'cat "$0" | "$@"', self.path, *self.command(*options)])
+
+    def followed(self):
+        """Until the ledger has all lines, and the follower has their acks."""
+        last = self.ring.status(0)["sequence"] + self.lines
+        begun = time.monotonic()
+        with subprocess.Popen(self.command("--follow", self.path)) as follower:
+            try:
+                wait_until(lambda: self.ring.status(0)["sequence"] >= last, "the log is sent", step=0.005)
+                took = time.monotonic() - begun
+            finally:
+                follower.terminate()
+        if follower.returncode != 0:
+            raise measure.Failed(f"anel send --follow: exit code {follower.returncode}")
+        return took
+
+    def lone_line_ms(self):
+        """From the write until `anel watch` shows the line. It shows only what is durable, so the ack is no later."""
+        path, times = os.path.join(self.ring.folder, "lone.log"), []
+        watching = [self.anel, "watch", self.ring.data, "--from", str(self.ring.status(0)["sequence"] + 1), "--raw"]
+        with open(path, "ab", buffering=0) as log, subprocess.Popen(self.command("--follow", path)) as follower, \
+                subprocess.Popen(watching, stdout=subprocess.PIPE) as watch:
+            try:
+                for _ in range(LONE_LINES):
+                    time.sleep(0.01)
+                    begun = time.monotonic()
+                    log.write(b"a lone line\n")
+                    watch.stdout.readline()
+                    times.append(time.monotonic() - begun)
+            finally:
+                follower.terminate()
+                watch.terminate()
+        return 1000 * statistics.median(times)
+
+
+def measured(place, gigabytes):
+    """The speeds are those of a tenth of the size."""
+    with place.folder() as folder, Ring(place.binaries, nodes=3, folder=folder) as ring:
+        ring.wait_healthy()
+        senders = Senders(place, ring)
+        figures = {"lone_line_ms": senders.lone_line_ms()}
+        senders.grow_to(gigabytes * 1e8)
+        seconds = in_turn(TURNS, {"plain": lambda: senders.piped("-"), "resume": lambda: senders.piped("--resume"),
+                                  "follow": senders.followed})
+        figures |= {f"{name}_lines_s": senders.lines / took for name, took in seconds.items()}
+        senders.grow_to(gigabytes * 1e9)
+        again = senders.command("--resume", "--file", senders.path, name="again")
+        seconds_of(again)
+        seconds_of(["cat", senders.path])
+        seconds = in_turn(TURNS, {"resuming": lambda: seconds_of(again),
+                                  "sha256sum": lambda: seconds_of(["sha256sum", senders.path])})
+        return figures | {f"{name}_ms": 1000 * took for name, took in seconds.items()}
+
+
+def judged(figures):
+    """[(what, its value, what it must be, whether it is)]"""
+    rows = [("`anel send -`, lines a second", figures["plain_lines_s"], "", None)]
+    for name in "resume", "follow":
+        share = 100 * figures[f"{name}_lines_s"] / figures["plain_lines_s"]
+        rows.append((f"`--{name}`, % of that", share, f"at least {SHARE_OF_PLAIN}", share >= SHARE_OF_PLAIN))
+    share = 100 * figures["resuming_ms"] / figures["sha256sum_ms"]
+    return rows + [("resuming in a large file, % of the time of `sha256sum`", share, "at most 100", share <= 100),
+                   ("a followed line is durable, median ms", figures["lone_line_ms"], f"at most {FOLLOWED_MS}",
+                    figures["lone_line_ms"] <= FOLLOWED_MS)]
+
+
+def rows(gigabytes):
+    return [Row("send-resume", "anel", f"--resume and --follow, with a source of {gigabytes:g} GB",
+                lambda bench, *_: [measured(bench.place, gigabytes)])]
