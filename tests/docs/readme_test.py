@@ -125,7 +125,9 @@ class Readme(unittest.TestCase):
                     words += PATIENT
                 if words[1] == "repair":
                     words.append("--dry-run")  # the ring runs
-                self.run_anel(words, cwd=ring.folder.name, input="from standard input\n")
+                words = words[:words.index("<")] if "<" in words else words
+                self.run_anel(words, cwd=ring.folder.name, input="from standard input\n",
+                              env=os.environ | {"XDG_STATE_HOME": ring.folder.name})
             self.assertEqual(ring.output().count("Mensagem: hello, ring\n"), 2)
             self.assertEqual(ring.output().count("Mensagem: from standard input\n"), 1)
         self.assertEqual(ring.code, 0)
