@@ -2,11 +2,11 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/resource.h>
 
 #include <algorithm>
 #include <cerrno>
 
+#include "common/descriptor_limit.hpp"
 #include "ring/keys/shared_key_files.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
@@ -24,14 +24,6 @@ struct Moment {
     std::vector<std::unique_ptr<Segment>> segments;
     Position end;  ///< of the last decided round
 };
-
-/// A moment needs a descriptor for each segment, and the usual soft limit is only 1024.
-void allow_all_descriptors() {
-    rlimit limit{};
-    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
-    limit.rlim_cur = limit.rlim_max;
-    ::setrlimit(RLIMIT_NOFILE, &limit);
-}
 
 Result<Moment> hold_moment(const LedgerView& view) {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
@@ -163,7 +155,7 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
 
 Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,
                                  const Progress& progress) {
-    allow_all_descriptors();
+    allow_all_descriptors();  // a moment needs one for each segment
     FileSystem files;
     auto from = ANEL_TRY(open_to_look(files, folder));
     const LedgerView view = from.view(files);

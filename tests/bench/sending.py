@@ -58,17 +58,19 @@ class Senders:
         return took
 
     def lone_line_ms(self):
-        """From the write until `anel watch` shows the line. It shows only what is durable, so the ack is no later."""
+        """From the write until `anel watch` shows the line. It shows only what is durable, so the ack is no later.
+        The ledger must be empty."""
         path, times = os.path.join(self.ring.folder, "lone.log"), []
-        watching = [self.anel, "watch", self.ring.data, "--from", str(self.ring.status(0)["sequence"] + 1), "--raw"]
+        watching = [self.anel, "watch", self.ring.data, "--from", "start", "--raw"]
         with open(path, "ab", buffering=0) as log, subprocess.Popen(self.command("--follow", path)) as follower, \
                 subprocess.Popen(watching, stdout=subprocess.PIPE) as watch:
             try:
-                for _ in range(LONE_LINES):
+                for line in (b"lone line %d\n" % number for number in range(LONE_LINES)):
                     time.sleep(0.01)
                     begun = time.monotonic()
-                    log.write(b"a lone line\n")
-                    watch.stdout.readline()
+                    log.write(line)
+                    if watch.stdout.readline() != line:
+                        raise measure.Failed(f"anel watch does not show {line}")
                     times.append(time.monotonic() - begun)
             finally:
                 follower.terminate()

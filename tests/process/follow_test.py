@@ -68,6 +68,17 @@ class Follow(Sending):
             self.follow()
         self.stop()
 
+    def test_more_files_may_have_been_rotated_than_a_process_may_usually_open(self):
+        self.follow()
+        self.stop()
+        for day in range(40):
+            self.log.rename(self.logs / f"app.log-{20260100 + day}")
+            self.write(1)
+        self.sender = self.start_welcomed(before=["prlimit", "--nofile=40:1000"])
+        self.wait_for_all()
+        wait_until(lambda: len(self.state()["files"]) == 5, "only four finished files stay open")
+        self.stop()
+
     def test_rotated_files_may_have_dates_also_before_the_extension(self):
         self.follow()
         self.stop()

@@ -16,7 +16,7 @@ class Resume(Sending):
 
     def restart_at(self, where, refusal):
         """Follows the advice of a refusal."""
-        self.assertIn(f"--restart-at {where} ", refusal)
+        self.assertRegex(refusal, rf"--restart-at {where}\b")
         self.send("--restart-at", where)
         self.send()
 
@@ -184,6 +184,18 @@ class Resume(Sending):
             self.assertRegex(self.send(code=3), "^anel send: lost: .*\nwhat to do: .*--restart-at N ")
         self.send("--restart-at", "3")
         self.send()
+        self.assert_all()
+
+    def test_a_source_stays_with_its_ring_until_it_is_told_to_go_on_in_another(self):
+        self.write(2, expected=False)
+        self.send()
+        self.ring.stop()
+        shutil.rmtree(self.ring.data)
+        os.mkdir(self.ring.data)
+        self.ring.start()
+        self.write(2)
+        wait_until(lambda: "is a node of another ring" in self.send("--retry-for", "0.2", code=1), "the node has answered")
+        self.restart_at("acked", self.said())
         self.assert_all()
 
     def test_without_a_ring_nothing_is_a_success(self):

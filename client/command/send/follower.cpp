@@ -12,6 +12,7 @@
 #include "client/command/commands.hpp"
 #include "client/command/send/line_source.hpp"
 #include "client/command/send/rotation.hpp"
+#include "common/descriptor_limit.hpp"
 #include "common/random_number.hpp"
 
 namespace anel::command {
@@ -63,6 +64,7 @@ public:
         if (!folder_.wait(wait) && !may_have_lines_ && !looks_again_) return ReadLines{};
         may_have_lines_ = looks_again_ = false;
         ANEL_TRY(look_if_needed());
+        ANEL_TRY(close_finished());
         // The sizes come first. Whatever was written to an old file before a newer one had text is then read before it.
         std::size_t with_text = 0;
         for (std::size_t index = 0; index < state_.files.size(); ++index) {
@@ -295,6 +297,8 @@ Result<std::unique_ptr<LineSource>> open_follower(const SendOptions& options, Se
         return failure(ErrorCode::bad_configuration,
                        fmt::format("--follow {}: allowed: a regular file; for a pipe use --resume", options.follow));
     }
+    // All files that were rotated during an absence are opened at once, before another rotation can remove them.
+    allow_all_descriptors();
     auto follower = std::make_unique<LogFollower>(options, state);
     ANEL_TRY(follower->begin());
     return follower;

@@ -1,0 +1,16 @@
+// For commands that hold many files open at once.
+#pragma once
+
+#include <sys/resource.h>
+
+namespace anel {
+
+/// Raises the soft limit on descriptors, which is usually only 1024, to the hard one.
+inline void allow_all_descriptors() {
+    rlimit limit{};
+    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+    limit.rlim_cur = limit.rlim_max;
+    ::setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+}  // namespace anel
