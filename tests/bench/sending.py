@@ -4,13 +4,14 @@ The source is in the page cache and on the disk. A time includes the start of th
 """
 
 import itertools
+import json
 import os
 import statistics
 import subprocess
 import time
 
 import measure
-from common import Ring, wait_until
+from common import Dealer, Ring, wait_until
 from reading import PAYLOAD, TURNS, in_turn, seconds_of
 from rows import Row
 
@@ -58,23 +59,25 @@ class Senders:
         return took
 
     def lone_line_ms(self):
-        """From the write until `anel watch` shows the line. It shows only what is durable, so the ack is no later.
-        The ledger must be empty."""
+        """From the write until the follower's node says that the line is durable, which is when it acks."""
         path, times = os.path.join(self.ring.folder, "lone.log"), []
-        watching = [self.anel, "watch", self.ring.data, "--from", "start", "--raw"]
-        with open(path, "ab", buffering=0) as log, subprocess.Popen(self.command("--follow", path)) as follower, \
-                subprocess.Popen(watching, stdout=subprocess.PIPE) as watch:
+
+        def is_durable(sequence):
+            asking.send("status")
+            status = json.loads(asking.receive()[1])
+            return status["sequence"] >= sequence and status["durable_round"] >= status["round"]
+        before = self.ring.status(0)["sequence"]
+        with open(path, "ab", buffering=0) as log, Dealer(self.ring, 0, "", 0) as asking, \
+                subprocess.Popen(self.command("--follow", path)) as follower:
             try:
-                for line in (b"lone line %d\n" % number for number in range(LONE_LINES)):
-                    time.sleep(0.01)
+                for sequence in range(before + 1, before + 1 + LONE_LINES):
+                    time.sleep(0.02)
                     begun = time.monotonic()
-                    log.write(line)
-                    if watch.stdout.readline() != line:
-                        raise measure.Failed(f"anel watch does not show {line}")
+                    log.write(b"a lone line\n")
+                    wait_until(lambda wanted=sequence: is_durable(wanted), "the line is durable", step=0.0002)
                     times.append(time.monotonic() - begun)
             finally:
                 follower.terminate()
-                watch.terminate()
         return 1000 * statistics.median(times)
 
 
