@@ -117,7 +117,7 @@ bool LogFolder::read_events() {
     bool any = false;
     std::array<char, 4096> bytes{};
     for (ssize_t got = 0; (got = ::read(watch_.descriptor(), bytes.data(), bytes.size())) > 0;) {
-        inotify_event event{};
+        inotify_event event;
         for (std::size_t at = 0; at < static_cast<std::size_t>(got); at += sizeof event + event.len) {
             std::memcpy(&event, bytes.data() + at, sizeof event);
             const std::string_view name = event.len == 0 ? "" : bytes.data() + at + sizeof event;
