@@ -2,6 +2,7 @@
 find_package(PkgConfig REQUIRED)
 find_package(Boost CONFIG REQUIRED)  # for Beast, which has headers only
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET GLOBAL libxxhash)
+pkg_check_modules(zstd REQUIRED IMPORTED_TARGET GLOBAL libzstd)
 include(CheckSymbolExists)
 block()
   set(CMAKE_REQUIRED_LIBRARIES PkgConfig::xxhash)

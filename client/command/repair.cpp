@@ -37,6 +37,7 @@ nlohmann::json report_as_json(const RepairReport& report) {
             {"sums_lost_from", json_of(report.sums_lost_from)},
             {"index_rewritten", rounds_of(report.index_rewritten)},
             {"index_lost", rounds_of(report.index_lost)},
+            {"archives_put_aside", report.archives_put_aside},
             {"output_missing", report.output_missing},
             {"output_replaced", report.output_replaced},
             {"ledger_copied", report.ledger_copied},

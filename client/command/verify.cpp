@@ -32,6 +32,8 @@ nlohmann::json report_as_json(const AuditReport& report) {
             {"last_sequence", report.last_sequence.value},
             {"output_bytes", report.output_bytes},
             {"files", report.files},
+            {"archives", report.archives},
+            {"archives_without_seek_table", report.slow_archives},
             {"removed_files", report.removed_files},
             {"removed_bytes", report.removed_bytes},
             {"exact_from", report.exact_from},

@@ -9,5 +9,6 @@ add_library(ring_inspect STATIC
   migrate.cpp
   new_ledger.cpp
   repair.cpp
-  repair_report.cpp)
+  repair_report.cpp
+  unpack_archives.cpp)
 target_link_libraries(ring_inspect PUBLIC ring_core ring_keys ring_reading)

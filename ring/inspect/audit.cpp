@@ -67,6 +67,8 @@ private:
     Result<void> check_series() {
         auto series = ANEL_TRY(output_.check_series());
         report_.files = series.files;
+        report_.archives = series.archives;
+        report_.slow_archives = series.archives_without_table;
         report_.removed_files = series.removed_files;
         report_.removed_bytes = series.removed_bytes;
         const auto& fault = series.missing ? series.missing : series.longer;

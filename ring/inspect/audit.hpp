@@ -22,6 +22,8 @@ struct AuditReport {
     std::uint64_t output_bytes = 0;     ///< length of the output up to the last round
     std::uint64_t adopted_bytes = 0;    ///< text that was there before the ledger was made
     std::uint64_t files = 1;            ///< files of the output that exist
+    std::uint64_t archives = 0;         ///< how many of them are compressed
+    std::uint64_t slow_archives = 0;    ///< how many of those have no seek table
     std::uint64_t removed_files = 0;    ///< the oldest files, which were removed
     std::uint64_t removed_bytes = 0;    ///< length of the removed files together
     std::uint64_t exact_from = 0;       ///< from this byte on, output was compared with the records

@@ -54,7 +54,15 @@ Result<SeriesAudit> OutputAudit::check_series() const {
         }
         // It may be shorter after a power cut, before the ring has started again. The comparison of its text finds
         // that.
-        if (size && *size > bytes) {
+        if (const auto end = size ? ANEL_TRY(output_.archive_end(file)) : std::nullopt) {
+            ++found.archives;
+            found.archives_without_table += end->has_table ? 0 : 1;
+            if (*size < bytes || (*size == bytes && end->is_clean)) continue;
+            found.longer = fmt::format(
+                "{0} has more than the ring wrote, or is damaged after its text: put a good copy back, or unpack it "
+                "(zstd -dc {0} | head -c {1} > {2} && rm {0})",
+                archive_name(file.number), bytes, name);
+        } else if (size && *size > bytes) {
             found.longer = fmt::format("{} has {} bytes, the ring wrote {}: cut off the rest (truncate -s {} {})", name,
                                        *size, bytes, bytes, name);
         }

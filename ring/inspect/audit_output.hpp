@@ -32,6 +32,8 @@ struct Overlay {
 /// Which files of the output exist. The oldest may be missing, but none between others.
 struct SeriesAudit {
     std::uint64_t files = 1;
+    std::uint64_t archives = 0;
+    std::uint64_t archives_without_table = 0;
     std::uint64_t removed_files = 0;
     std::uint64_t removed_bytes = 0;
     std::optional<std::string> missing;  ///< a file between others is missing: which one, and what to do

@@ -29,6 +29,10 @@ std::vector<std::string> describe(const AuditReport& report) {
     if (report.files > 1 || report.removed_files > 0) {
         say(fmt::format("files of the output: {}, the newest is output.txt", report.files));
     }
+    if (report.archives > 0) {
+        const auto slow = fmt::format(", {} without a seek table and slow to search", report.slow_archives);
+        say(fmt::format("archives: {} of these files{}", report.archives, report.slow_archives > 0 ? slow : ""));
+    }
     if (report.removed_files > 0) {
         say(fmt::format("removed: the {} oldest, with output from byte 0 to {}", report.removed_files,
                         report.removed_bytes));

@@ -94,7 +94,11 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders&
             return output.read(into, one.base + at);
         };
         const std::uint64_t bytes = (last ? moment.end.output_end : output.end_of(one.number)) - one.base;
-        if (last || ANEL_TRY(output.size_of(one))) {
+        const bool is_there = last || ANEL_TRY(output.size_of(one));
+        if (const auto archive = is_there && !last ? output.archive_of(one) : std::nullopt) {
+            ANEL_TRY(copy_whole(files, *archive, to.data.get(), archive_name(one.number)));
+            progress("copying", done += bytes, total);
+        } else if (is_there) {
             ANEL_TRY(
                 copy_bytes(files, read, bytes, {}, to.data.get(), last ? Output::name : finished_name(one.number)));
         }

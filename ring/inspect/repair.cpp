@@ -9,6 +9,7 @@
 #include "ring/core/sessions.hpp"
 #include "ring/inspect/audit_output.hpp"
 #include "ring/inspect/new_ledger.hpp"
+#include "ring/inspect/unpack_archives.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
@@ -38,6 +39,7 @@ public:
         if (report_.adopted) {
             ANEL_TRY(adopt());
         } else if (report_.may_rewrite() && report_.needs_rewrite()) {
+            ANEL_TRY(unpack({}));
             ANEL_TRY(write_journal());
             if (!report_.index_rewritten.empty()) ANEL_TRY(end_.index.write(view_.files, view_.folders));
         }
@@ -230,6 +232,12 @@ private:
         }
     }
 
+    Result<void> unpack(const std::vector<ByteRange>& in_doubt) {
+        report_.archives_put_aside =
+            ANEL_TRY(unpack_archives(view_.files, view_.folders, *output_, report_.rewritten, in_doubt));
+        return {};
+    }
+
     Result<void> write_journal() {
         writing_ = true;
         audit_.emplace(*output_);
@@ -238,6 +246,11 @@ private:
     }
 
     Result<void> adopt() {
+        std::vector<ByteRange> in_doubt;
+        for (const auto* ranges : {&report_.lost, &report_.changed, &report_.unchecked}) {
+            in_doubt.insert(in_doubt.end(), ranges->begin(), ranges->end());
+        }
+        ANEL_TRY(unpack(in_doubt));
         // Make the blanks durable before text is written after them: a power cut must not leave a hole that looks like
         // text.
         for (const auto& range : report_.lost) {

@@ -47,6 +47,7 @@ struct RepairReport {
     std::optional<std::uint64_t> sums_lost_from;  ///< `.anel/blocks` ends at this byte of output.txt
     std::vector<IndexDamage> index_rewritten;     ///< entries that the journal has; written again with the text
     std::vector<IndexDamage> index_lost;          ///< older ones. Readers cannot number the messages of those rounds
+    std::vector<std::string> archives_put_aside;  ///< damaged ones, which were unpacked, by their new names
     bool output_missing = false;
     bool output_replaced = false;
     bool ledger_copied = false;

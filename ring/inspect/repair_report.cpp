@@ -25,6 +25,9 @@ void say_files(const RepairReport& report, Lines& lines) {
     } else if (report.output_replaced) {
         lines.push_back("restored: output.txt is not the ledger's own file");
     }
+    for (const auto& name : report.archives_put_aside) {
+        lines.push_back(fmt::format("unpacked: a damaged archive; it is kept as {}, which may be removed", name));
+    }
     if (report.sums_lost_from) {
         lines.push_back(
             fmt::format("missing: checksums (.anel/blocks) of the output from byte {} on", *report.sums_lost_from));

@@ -16,9 +16,6 @@
 namespace anel {
 namespace {
 
-std::string archive_name(std::uint64_t file) { return finished_name(file) + ".zst"; }
-std::string waiting_archive_name(std::uint64_t file) { return waiting_name({.number = file}); }
-
 /// The reader that is furthest behind, if it has not handled this message.
 std::optional<ReaderName> slowest_before(const std::vector<ReaderName>& readers, Sequence last) {
     const auto slowest = std::ranges::min_element(readers, {}, &ReaderName::place);

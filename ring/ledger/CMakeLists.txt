@@ -8,8 +8,10 @@ add_library(ring_ledger STATIC
   disk/folder_lock.cpp
   disk/folder_trouble.cpp
   disk/mapped_page.cpp
+  output/archive.cpp
   output/block_sums.cpp
   output/output.cpp
+  output/output_finished.cpp
   output/output_next_file.cpp
   output/series_file.cpp
   journal/checkpoint_file.cpp
@@ -31,5 +33,5 @@ add_library(ring_ledger STATIC
   register_files.cpp
   open.cpp
   read.cpp)
-target_link_libraries(ring_ledger PRIVATE PkgConfig::xxhash)
+target_link_libraries(ring_ledger PRIVATE PkgConfig::xxhash PkgConfig::zstd)
 target_link_libraries(ring_ledger PUBLIC common Threads::Threads)

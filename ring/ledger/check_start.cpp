@@ -49,7 +49,8 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
             "{}",
             where, remedy::adopt(folders.path));
     }
-    auto finished = ANEL_TRY(is_named(folders.data.get(), finished_name(output.newest().number)));
+    const bool finished = ANEL_TRY(is_named(folders.data.get(), finished_name(output.newest().number))) ||
+                          ANEL_TRY(is_named(folders.data.get(), archive_name(output.newest().number)));
     if (!same_file(output.identity(), output_of(file.identity(), output.newest()))) {
         if (finished) return series_is_cut(folders.path);
         return modified_externally("{}/output.txt was replaced by another file: put the old file back, or {}", where,
@@ -111,7 +112,7 @@ Result<void> check_no_finished_files(const Folders& folders) {
     auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
     for (const auto& name : names) {
         const auto number = finished_number(name);
-        if (!number || name != finished_name(*number)) continue;
+        if (!number || (name != finished_name(*number) && name != archive_name(*number))) continue;
         return unusable(fmt::format("{} is a finished file of an earlier ledger: move all of those to another folder",
                                     (folders.path / name).string()));
     }

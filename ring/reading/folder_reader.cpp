@@ -222,7 +222,7 @@ Result<Sequence> FolderReader::next_readable(Sequence after) {
 ReadResult<Portion> FolderReader::explain(Sequence sequence, const std::optional<IndexEntry>& entry) {
     const auto& output = rounds_->output();
     const auto& file = file_of(sequence);
-    const auto name = file.number < output.newest().number ? finished_name(file.number) : Output::name;
+    const auto name = output.name_of(file);
     const auto refuse = [&](ReadFault fault, Sequence resume, const std::string& why) {
         return read_failure(
             fault, fmt::format("{} cannot be read: {}", sequences_text(sequence, {resume.value - 1}), why), resume);
@@ -243,9 +243,9 @@ ReadResult<Portion> FolderReader::explain(Sequence sequence, const std::optional
     const Sequence resume = ANEL_TRY(next_readable(sequence));
     if (entry) {
         return refuse(ReadFault::damaged, resume,
-                      fmt::format("{} was changed or cut after its byte {}; anel repair restores recent text, and a "
+                      fmt::format("{} was changed or cut after its byte {}{}; anel repair restores recent text, and a "
                                   "backup has the rest",
-                                  name, entry->output_offset - file.base));
+                                  name, entry->output_offset - file.base, name.ends_with(".zst") ? " of text" : ""));
     }
     const auto reaches_it = [&](const IndexEntry& one) { return one.last() >= sequence; };
     const Round round = ANEL_TRY(first_round_that(*rounds_, {1}, last_round(), reaches_it));

@@ -5,7 +5,6 @@ add_subdirectory(nats)
 
 # The ledger of a ring that spans machines: such a log, and a copy on each machine.
 # Records are compressed on their way (docs/decisions/0021).
-pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
 add_library(ring_replicated STATIC copy_thread.cpp find_start.cpp local_copy.cpp log_entry.cpp log_ledger.cpp
                                    log_ledger_trust.cpp log_search.cpp own_log.cpp round_parts.cpp)
 target_link_libraries(ring_replicated PUBLIC common ring_core ring_engines ring_ledger

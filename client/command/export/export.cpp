@@ -81,9 +81,18 @@ public:
 private:
     /// Whether a file is removed. One that is being copied back counts as removed until it has all its bytes.
     [[nodiscard]] bool is_away(std::uint64_t file) {
-        const auto status = status_at(AT_FDCWD, (std::filesystem::path{flags_.folder} / finished_name(file)).c_str());
-        if (status) return seen_removed_.contains(file) && status->bytes < series_[file].base - series_[file - 1].base;
+        const std::filesystem::path folder{flags_.folder};
+        const std::uint64_t bytes = series_[file].base - series_[file - 1].base;
+        const auto status = status_at(AT_FDCWD, (folder / finished_name(file)).c_str());
+        if (status) return seen_removed_.contains(file) && status->bytes < bytes;
         if (errno != ENOENT) return false;  // reading it will tell why
+        const Descriptor archive{open_at(AT_FDCWD, (folder / archive_name(file)).c_str(), O_RDONLY | O_NONBLOCK)};
+        if (archive.valid()) {
+            const auto is_complete = [&](ArchiveReader reader) { return reader.is_complete(archive.get()); };
+            return seen_removed_.contains(file) &&
+                   !ArchiveReader::open(archive.get(), archive_name(file), bytes).and_then(is_complete).value_or(true);
+        }
+        if (errno != ENOENT) return false;
         seen_removed_.insert(file);
         return true;
     }
@@ -197,9 +206,10 @@ Command export_command() {
     command.add("--follow", &flags->follow, "Keep exporting files as they are finished, until stopped");
     command.add("--json", &flags->json, "Print one JSON object for each exported file");
     command.footer =
-        "The finished files are output.NNNNNN.txt. Each becomes one file in TARGET, with the rows of anel read "
-        "--json,\n"
-        "which gets its name only when it is complete and durable. Files that TARGET has are left alone.\n"
+        "The finished files are output.NNNNNN.txt, or their archives. Each becomes one file in TARGET, with the rows "
+        "of\n"
+        "anel read --json, which gets its name only when it is complete and durable. Files that TARGET has are left "
+        "alone.\n"
         "Exit code: 0 exported, 1 messages are removed or damaged, TARGET has rows of another history, or it was\n"
         "stopped early without --follow, 2 usage, or there is no ledger.\n\n"
         "Example:\n  anel export shared_data /srv/rows --format csv --follow";

@@ -60,7 +60,7 @@ Result<void> check_parts(const Folders& folders) {
     std::filesystem::directory_iterator file{folders.path, problem};
     for (; file != std::filesystem::directory_iterator{}; file.increment(problem)) {
         const auto name = file->path().filename().string();  // output.txt, or a finished one such as output.000001.txt
-        if (name == "output.txt" || ::fnmatch("output.[0-9]*.txt", name.c_str(), 0) == 0)
+        if (name == "output.txt" || ::fnmatch("output.[0-9]*.txt?(.zst)", name.c_str(), FNM_EXTMATCH) == 0)
             ANEL_TRY(check_part(folders, file->path()));
     }
     const auto anel = folders.path / ledger_folder;

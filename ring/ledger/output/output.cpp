@@ -35,32 +35,20 @@ std::uint64_t Output::end_of(std::uint64_t file) const {
     return file < series_.size() ? series_[file].base : std::numeric_limits<std::uint64_t>::max();
 }
 
-Result<Descriptor> Output::open_finished(std::uint64_t number) const {
-    const auto file = finished_name(number);
-    const bool is_special = !status_at(data_, file.c_str()).value_or(FileStatus{.is_regular = true}).is_regular;
-    if (!writable_)
-        return is_special ? modified_externally("{} is not a plain file", file)
-                          : open_existing(*files_, data_, file, O_RDONLY);
-    // A file that was put back may belong to another user. What a node cannot read must not stop it, so that is removed.
-    if (is_special || (::faccessat(data_, file.c_str(), R_OK, AT_EACCESS) != 0 && errno == EACCES)) return Descriptor{};
-    auto found = open_existing(*files_, data_, file, O_RDWR);
-    return found ? std::move(found) : open_existing(*files_, data_, file, O_RDONLY);
-}
-
 Result<Output::OpenFile*> Output::opened(std::uint64_t number) const {
     const auto known = open_.find(number);
     if (known != open_.end()) return &known->second;
     // An output may have more files than a process can have open.
     std::erase_if(open_, [&](const auto& one) { return one.first != newest().number && !one.second.vouches; });
-    auto fd = ANEL_TRY(open_finished(number));
-    if (!fd.valid()) return nullptr;
-    const auto identity = ANEL_TRY(identity_of(fd.get(), finished_name(number)));
-    return &open_.emplace(number, OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}}).first->second;
+    auto file = ANEL_TRY(open_text(number));
+    if (!file.fd.valid()) return nullptr;
+    return &open_.emplace(number, std::move(file)).first->second;
 }
 
 Result<Output::OpenFile*> Output::kept_open(std::uint64_t number) const {
     auto* file = ANEL_TRY(opened(number));
-    if (file != nullptr) file->vouches = true;
+    if (file == nullptr || file->archive) return nullptr;
+    file->vouches = true;
     return file;
 }
 
@@ -69,24 +57,11 @@ Result<std::uint64_t> Output::size() const {
     return newest().base + status.bytes;
 }
 
-Result<std::optional<std::uint64_t>> Output::size_of(const OutputFile& file) const {
-    const auto* found = ANEL_TRY(opened(file.number));
-    if (found == nullptr) return std::optional<std::uint64_t>{};
-    const auto status = ANEL_TRY(status_of(found->fd.get(), finished_name(file.number)));
-    return std::optional{status.bytes};
-}
-
 Result<OutputFile> Output::oldest() const {
     for (const auto& one : series_) {
         if (!ANEL_TRY(is_removed(one))) return one;
     }
     return newest();
-}
-
-Result<bool> Output::is_removed(const OutputFile& file) const {
-    if (file.number >= newest().number || status_at(data_, finished_name(file.number).c_str())) return false;
-    if (errno == ENOENT) return true;  // also if it is a link to nothing
-    return io_failure("look for " + finished_name(file.number), errno);
 }
 
 Result<bool> Output::is_removed(const ByteRange& range) const {
@@ -99,7 +74,7 @@ Result<bool> Output::is_removed(const ByteRange& range) const {
 Result<void> Output::reserve(std::uint64_t from, std::uint64_t end) {
     const auto& one = series_[index_at(from)];
     auto* file = ANEL_TRY(opened(one.number));
-    if (file == nullptr) return {};
+    if (file == nullptr || file->archive) return {};
     return file->reservation.ensure(*files_, file->fd.get(), from - one.base, end - one.base, "output.reserve", name);
 }
 
@@ -178,10 +153,7 @@ Result<std::size_t> Output::read(std::span<std::byte> into, std::uint64_t offset
         const std::uint64_t at = offset + done;
         const auto& one = series_[index_at(at)];
         const auto wanted = std::min<std::uint64_t>(into.size() - done, end_of(one.number) - at);
-        auto found = ANEL_TRY(opened(one.number));
-        if (found == nullptr) break;
-        const auto got = ANEL_TRY(read_at(found->fd.get(), into.subspan(done, wanted), at - one.base,
-                                          one.number < newest().number ? finished_name(one.number) : name));
+        const auto got = ANEL_TRY(read_file(one.number, into.subspan(done, wanted), at - one.base));
         done += got;
         if (got < wanted) break;
     }

@@ -9,6 +9,7 @@
 
 #include "ring/ledger/disk/byte_range.hpp"
 #include "ring/ledger/disk/folder.hpp"
+#include "ring/ledger/output/archive.hpp"
 #include "ring/ledger/output/output_file.hpp"
 #include "ring/ledger/output/series_file.hpp"
 
@@ -19,6 +20,7 @@ namespace anel {
 ///
 /// A finished file may be removed or put back at any moment, also between two calls. So no caller may ask first whether
 /// a file is there, and then rely on it. It reads first, and asks is_removed() if text is missing.
+/// It may also become an archive at any moment. Then it is read as before, and is never written again.
 class Output {
 public:
     static constexpr const char* name = "output.txt";
@@ -52,14 +54,20 @@ public:
     [[nodiscard]] Result<bool> is_removed(const OutputFile& file) const;
     /// Whether any of these bytes belong to a file that is not there now.
     [[nodiscard]] Result<bool> is_removed(const ByteRange& range) const;
-    /// Size of a finished file in bytes; none: it was removed.
+    /// Size of a finished file's text in bytes; none: it was removed.
     [[nodiscard]] Result<std::optional<std::uint64_t>> size_of(const OutputFile& file) const;
+    /// The descriptor of the archive that this file is read from, valid until the next call; none: there is no such.
+    [[nodiscard]] std::optional<int> archive_of(const OutputFile& file) const;
+    /// How that archive ends.
+    [[nodiscard]] Result<std::optional<ArchiveEnd>> archive_end(const OutputFile& file) const;
+    /// The name of the file that its text is read from.
+    [[nodiscard]] std::string name_of(const OutputFile& file) const;
     /// Where a file ends; the newest one is endless.
     [[nodiscard]] std::uint64_t end_of(std::uint64_t file) const;
 
     /// `disk_full` before anything was decided, `io_failed`.
     [[nodiscard]] Result<void> reserve(std::uint64_t from, std::uint64_t end);
-    /// Text of a finished file that was removed is dropped.
+    /// Text of a finished file that was removed or is an archive is dropped.
     [[nodiscard]] Result<void> write(std::string_view text, std::uint64_t offset);
     /// Writes only if other bytes are there: backup tools and log shippers treat a finished file as new if it is
     /// written to.
@@ -68,7 +76,7 @@ public:
     [[nodiscard]] Result<void> write_filler(std::uint64_t begin, std::uint64_t end);
     /// Removes what output.txt has after byte `end`.
     [[nodiscard]] Result<void> cut_off(std::uint64_t end);
-    /// Reads fewer bytes than were asked for if the output ends there, or a file is missing or was cut.
+    /// Reads fewer bytes than were asked for if the output ends there, or a file is missing, cut or a damaged archive.
     [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const;
     /// Whether the last line is complete. True for an empty output.
     [[nodiscard]] Result<bool> ends_with_line_feed() const;
@@ -120,6 +128,13 @@ public:
     [[nodiscard]] bool has_finished() const { return open_.size() > 1; }
 
 private:
+    /// Tells one archive from another, and from itself while it was still being copied.
+    struct WhichArchive {
+        std::uint64_t number = 0;
+        FileIdentity identity;
+        std::uint64_t bytes = 0;
+        friend bool operator==(const WhichArchive&, const WhichArchive&) = default;
+    };
     struct OpenFile {
         Descriptor fd;
         FileIdentity identity;
@@ -127,14 +142,24 @@ private:
         Round opened_after{std::numeric_limits<std::uint64_t>::max()};  ///< see opened_after()
         /// It has to stay open, because its next sync reports whether some text reached the disk.
         bool vouches = false;
+        std::optional<WhichArchive> archive{};  ///< none: it is a plain file
     };
     /// Reads the series and opens the file that is output.txt now. False: it is missing.
     [[nodiscard]] Result<bool> open_newest();
     [[nodiscard]] std::size_t index_at(std::uint64_t offset) const;
-    [[nodiscard]] Result<Descriptor> open_finished(std::uint64_t number) const;
+    [[nodiscard]] std::uint64_t bytes_of_file(std::uint64_t number) const {
+        return end_of(number) - series_[number - 1].base;
+    }
+    /// @param access  what a writable output asks for
+    [[nodiscard]] Result<Descriptor> open_finished(const std::string& file, int access) const;
+    /// Opens the plain file or its archive, whichever counts. The descriptor is invalid if there is neither.
+    [[nodiscard]] Result<OpenFile> open_text(std::uint64_t number) const;
+    [[nodiscard]] Result<ArchiveReader*> unpacker_of(const OpenFile& file) const;
+    [[nodiscard]] Result<std::size_t> read_file(std::uint64_t number, std::span<std::byte> into,
+                                                std::uint64_t at) const;
     /// The file with this number, opened if need be; nullptr: it was removed.
     [[nodiscard]] Result<OpenFile*> opened(std::uint64_t number) const;
-    /// The same for a caller that writes, or relies on hearing of failed writes.
+    /// The same for a caller that writes, or relies on hearing of failed writes. An archive counts as removed.
     [[nodiscard]] Result<OpenFile*> kept_open(std::uint64_t number) const;
     /// The size of output.txt, after a check that it is still this file and has its part of the first `bytes`.
     [[nodiscard]] Result<std::uint64_t> checked_size(std::uint64_t bytes) const;
@@ -150,6 +175,9 @@ private:
     std::vector<OutputFile> series_;
     std::uint64_t shown_ = 1;                         ///< show_move() was done for the files up to this one
     mutable std::map<std::uint64_t, OpenFile> open_;  ///< by number; the newest is always there
+    /// Of the archive that was read last. It outlasts the descriptor, which readers close after each portion.
+    mutable std::optional<ArchiveReader> unpacker_;
+    mutable WhichArchive unpacked_;
 };
 
 /// Calls `piece` with the filler's bytes for [begin, end), a part at a time.

@@ -30,14 +30,20 @@ struct OutputFile {
 
 /// The name of a finished file, in the data folder.
 [[nodiscard]] inline std::string finished_name(std::uint64_t file) { return fmt::format("output.{:06d}.txt", file); }
-/// The number in such a name, with or without leading zeros; none: it is another kind of name.
+/// The name that it has when it is compressed.
+[[nodiscard]] inline std::string archive_name(std::uint64_t file) { return finished_name(file) + ".zst"; }
+/// The number in either of these names, with or without leading zeros; none: it is another kind of name.
 [[nodiscard]] std::optional<std::uint64_t> finished_number(std::string_view name);
 /// The hidden name of a file that is not output.txt yet, in the data folder. It is used only once.
 [[nodiscard]] inline std::string waiting_name(const OutputFile& file) {
     return fmt::format(".output.{:06d}.{:016x}", file.number, file.tag);
 }
+/// The hidden name that an archive has for a moment. It may be removed at any time: then the plain file stays.
+[[nodiscard]] inline std::string waiting_archive_name(std::uint64_t file) { return waiting_name({.number = file}); }
+/// The number and the tag in a hidden name; none: it is another kind of name.
+[[nodiscard]] std::optional<OutputFile> waiting_file(const std::string& name);
 
-/// Removes hidden files up to this number that no segment names: other nodes made them, and were not first.
+/// Removes hidden files up to this number that no segment names: other nodes made them, and were not first, or died.
 [[nodiscard]] Result<void> trim_waiting_outputs(FileSystem& files, const Folders& folders, const OutputFile& file);
 
 }  // namespace anel

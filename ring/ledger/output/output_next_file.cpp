@@ -78,6 +78,7 @@ void Output::take(Output other) {
 
 void Output::forget_below(std::uint64_t offset) {
     std::erase_if(open_, [&](const auto& one) { return end_of(one.first) <= offset; });
+    if (unpacker_ && unpacker_->has_met_damage()) unpacker_.reset();  // a good copy may be written over it
 }
 
 void Output::forget_removed() {
@@ -96,6 +97,10 @@ Result<void> Output::check_next() const {
         return modified_externally(
             "{} is in the way: output.txt gets that name when a new file is started; move it away",
             (path_ / finished).string());
+    }
+    if (const auto archive = archive_name(newest().number); status_at(data_, archive.c_str())) {
+        return modified_externally("{} is in the way: output.txt will be the file with that number; move it away",
+                                   (path_ / archive).string());
     }
     return {};
 }
@@ -164,8 +169,8 @@ Result<void> Output::rename_next(const OutputFile& next) {
 // nothing.
 Result<void> Output::show_move() {
     if (shown_ == newest().number) return {};
-    const auto finished =
-        ANEL_TRY(size()) == newest().base ? ANEL_TRY(open_finished(newest().number - 1)) : Descriptor{};
+    const bool is_empty = ANEL_TRY(size()) == newest().base;
+    const auto finished = is_empty ? ANEL_TRY(open_finished(finished_name(newest().number - 1), O_RDWR)) : Descriptor{};
     if (finished.valid()) {
         // The name has the number of the next file. If a crash leaves it behind, only a checkpoint in that file removes
         // it, not an earlier one.
@@ -187,21 +192,26 @@ Result<void> Output::show_move() {
 
 std::optional<std::uint64_t> finished_number(std::string_view name) {
     constexpr std::string_view before = "output.";
-    constexpr std::string_view after = ".txt";
+    const std::string_view after = name.ends_with(".zst") ? ".txt.zst" : ".txt";
     if (!name.starts_with(before) || !name.ends_with(after) || name.size() <= before.size() + after.size()) {
         return std::nullopt;
     }
     return parse_number(name.substr(before.size(), name.size() - before.size() - after.size()));
 }
 
+std::optional<OutputFile> waiting_file(const std::string& name) {
+    unsigned long long number = 0;
+    unsigned long long tag = 0;
+    if (std::sscanf(name.c_str(), ".output.%llu.%llx", &number, &tag) != 2) return std::nullopt;
+    const OutputFile file{.number = number, .tag = tag};
+    return name == waiting_name(file) ? std::optional{file} : std::nullopt;
+}
+
 Result<void> trim_waiting_outputs(FileSystem& files, const Folders& folders, const OutputFile& file) {
     auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
     for (const auto& one : names) {
-        unsigned long long number = 0;
-        unsigned long long tag = 0;
-        const bool hidden = std::sscanf(one.c_str(), ".output.%llu.%llx", &number, &tag) == 2;
-        if (hidden && number <= file.number && one != waiting_name(file) &&
-            one == waiting_name({.number = number, .tag = tag})) {
+        const auto hidden = waiting_file(one);
+        if (hidden && hidden->number <= file.number && one != waiting_name(file)) {
             files.unlink(folders.data.get(), one.c_str());
         }
     }

@@ -1,0 +1,168 @@
+#include "ring/ledger/output/archive.hpp"
+
+#include <zstd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <iterator>
+
+#include "common/assert.hpp"
+#include "ring/ledger/disk/bytes.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::uint32_t seek_frame_magic = 0x184D2A5E;
+constexpr std::uint32_t seek_footer_magic = 0x8F92EAB1;
+constexpr std::uint64_t seek_header_bytes = 8;
+constexpr std::uint64_t seek_footer_bytes = 9;
+constexpr std::uint8_t seek_has_checksums = 0x80;  ///< then an entry has a third number; other programs write that
+
+std::span<std::byte> writable_bytes_of(std::string& text) { return std::as_writable_bytes(std::span{text}); }
+
+}  // namespace
+
+void FreeZstd::operator()(ZSTD_CCtx* context) const { ZSTD_freeCCtx(context); }
+void FreeZstd::operator()(ZSTD_DCtx* context) const { ZSTD_freeDCtx(context); }
+
+ArchiveEncoder::ArchiveEncoder() : context_{ZSTD_createCCtx()}, frame_(ZSTD_compressBound(archive_frame_bytes), '\0') {
+    ANEL_ASSERT(context_ != nullptr);
+    ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_checksumFlag, 1);
+}
+
+Result<BytesView> ArchiveEncoder::frame(BytesView text) {
+    ANEL_ASSERT(text.size() <= archive_frame_bytes);
+    const auto bytes = ZSTD_compress2(context_.get(), frame_.data(), frame_.size(), text.data(), text.size());
+    if (ZSTD_isError(bytes) != 0) {
+        return failure(ErrorCode::io_failed, std::string{"cannot compress: "} + ZSTD_getErrorName(bytes));
+    }
+    sizes_.push_back(static_cast<std::uint32_t>(bytes));
+    sizes_.push_back(static_cast<std::uint32_t>(text.size()));
+    return as_bytes(frame_).first(bytes);
+}
+
+Bytes ArchiveEncoder::table() const {
+    Bytes bytes;
+    ByteWriter out{bytes};
+    out.number(seek_frame_magic);
+    out.number(static_cast<std::uint32_t>(sizes_.size() * sizeof(std::uint32_t) + seek_footer_bytes));
+    for (const auto size : sizes_) out.number(size);
+    out.number(static_cast<std::uint32_t>(sizes_.size() / 2));
+    out.number(std::uint8_t{0});
+    out.number(seek_footer_magic);
+    return bytes;
+}
+
+Result<ArchiveReader> ArchiveReader::open(int fd, std::string name, std::uint64_t text_bytes) {
+    ArchiveReader reader;
+    reader.file_bytes_ = ANEL_TRY(status_of(fd, name)).bytes;
+    reader.text_bytes_ = text_bytes;
+    reader.name_ = std::move(name);
+    reader.context_.reset(ZSTD_createDCtx());
+    ANEL_ASSERT(reader.context_ != nullptr);
+    ANEL_TRY(reader.read_table(fd));
+    return reader;
+}
+
+Result<void> ArchiveReader::read_table(int fd) {
+    std::array<std::byte, seek_footer_bytes> last{};
+    if (file_bytes_ < last.size()) return {};
+    ANEL_TRY(read_at(fd, last, file_bytes_ - last.size(), name_));
+    ByteReader footer{last};
+    const std::uint64_t frames = footer.number<std::uint32_t>();
+    const bool has_checksums = (footer.number<std::uint8_t>() & seek_has_checksums) != 0;
+    const std::uint64_t table_bytes = seek_header_bytes + frames * (has_checksums ? 12 : 8) + seek_footer_bytes;
+    if (footer.number<std::uint32_t>() != seek_footer_magic || table_bytes > file_bytes_) return {};
+    if (frames > text_bytes_ / 1024 + 1) return {};  // a damaged count must not take all memory
+
+    std::string bytes(table_bytes, '\0');
+    ANEL_TRY(read_at(fd, writable_bytes_of(bytes), file_bytes_ - table_bytes, name_));
+    ByteReader table{as_bytes(bytes)};
+    if (table.number<std::uint32_t>() != seek_frame_magic) return {};
+    if (table.number<std::uint32_t>() != table_bytes - seek_header_bytes) return {};
+    std::vector<Start> starts{Start{}};
+    Start next;
+    for (std::uint64_t frame = 0; frame < frames; ++frame) {
+        // A frame that is said to be empty is never jumped over, so `anel verify` sees all that `zstdcat` prints.
+        if (next.in_text > starts.back().in_text && next.in_text < text_bytes_) starts.push_back(next);
+        next.in_file += table.number<std::uint32_t>();
+        next.in_text += table.number<std::uint32_t>();
+        if (has_checksums) table.number<std::uint32_t>();
+    }
+    has_table_ = next.in_file == file_bytes_ - table_bytes && next.in_text == text_bytes_;
+    if (has_table_) starts_ = std::move(starts);
+    return {};
+}
+
+void ArchiveReader::restart(const Start& start) {
+    ZSTD_DCtx_reset(context_.get(), ZSTD_reset_session_only);
+    stream_ = Stream::open;
+    in_file_ = start.in_file;
+    text_begin_ = start.in_text;
+    text_.clear();
+}
+
+Result<void> ArchiveReader::unpack_piece(int fd) {
+    const std::size_t before = text_.size();
+    text_.resize(before + archive_frame_bytes + 1);  // with room to spare, zstd goes on to the frame's checksum
+    ZSTD_outBuffer out{text_.data(), text_.size(), before};
+    input_.resize(64 * 1024);
+    for (bool is_done = false; !is_done;) {
+        const auto got = read_at(fd, writable_bytes_of(input_), in_file_, name_);
+        if (!got) {
+            restart({});
+            return tl::unexpected{got.error()};
+        }
+        ZSTD_inBuffer in{input_.data(), *got, 0};
+        const std::size_t left = ZSTD_decompressStream(context_.get(), &out, &in);
+        in_file_ += in.pos;
+        const bool is_wrong = ZSTD_isError(left) != 0;
+        if (is_wrong) out.pos = before;
+        is_done = left == 0 || out.pos == out.size;
+        if (left == 0 && in_file_ >= file_bytes_) stream_ = Stream::ended;
+        if (is_wrong || (!is_done && *got == 0)) {
+            stream_ = Stream::damaged;
+            has_met_damage_ = is_done = true;
+        }
+    }
+    text_.resize(out.pos);
+    return {};
+}
+
+Result<bool> ArchiveReader::reach(int fd, std::uint64_t offset, std::uint64_t keep) {
+    const Start& start = *std::prev(std::ranges::upper_bound(starts_, offset, {}, &Start::in_text));
+    if (offset < text_begin_ || start.in_text > position()) restart(start);
+    while (offset >= position() && stream_ == Stream::open) {
+        const std::uint64_t begin = std::clamp(keep, text_begin_, position());
+        text_.erase(0, begin - text_begin_);
+        text_begin_ = begin;
+        ANEL_TRY(unpack_piece(fd));
+    }
+    return offset < position();
+}
+
+Result<std::size_t> ArchiveReader::read(int fd, std::span<std::byte> into, std::uint64_t offset) {
+    std::size_t done = 0;
+    while (done < into.size()) {
+        const std::uint64_t at = offset + done;
+        if (!ANEL_TRY(reach(fd, at, offset))) break;
+        done += text_.copy(reinterpret_cast<char*>(into.data()) + done, into.size() - done, at - text_begin_);
+    }
+    return done;
+}
+
+Result<ArchiveEnd> ArchiveReader::end(int fd) {
+    if (!end_) {
+        ANEL_TRY(reach(fd, text_bytes_, text_bytes_));
+        end_ = ArchiveEnd{.text_bytes = position(), .is_clean = stream_ == Stream::ended, .has_table = has_table_};
+    }
+    return *end_;
+}
+
+Result<bool> ArchiveReader::is_complete(int fd) {
+    const auto found = ANEL_TRY(end(fd));
+    return found.is_clean && found.text_bytes == text_bytes_;
+}
+
+}  // namespace anel
