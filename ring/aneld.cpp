@@ -170,7 +170,7 @@ Result<Ending> run(Settings settings) {
     SharedOutlook outlook;
     std::atomic<bool> is_paused = false;
     const auto troubles = [&] { return shared.troubles->all(); };
-    const Keeper keeper{settings.data, settings.keep};
+    const Keeper keeper{settings.data, settings.keep, settings.compress};
     const ProcessInfo process{
         settings, Incarnation{random_number()}, moment_now(), sync_us, feed_figures, troubles, outlook, keeper};
 

@@ -242,6 +242,8 @@ const std::vector<Setting>& setting_table() {
                      "most output that is kept, with its index; above it the oldest finished files are removed")),
         number({"keep_days", "ANEL_KEEP_DAYS"}, {0, 36'500}, at(&S::keep, &KeepLimits::days),
                "days with messages whose files are kept; older ones are removed; 0: all"),
+        word<Compress>({"compress", "ANEL_COMPRESS"}, {{"off", Compress::off}, {"zstd", Compress::zstd}},
+                       at(&S::compress), "whether finished files become archives, such as output.000001.txt.zst"),
     };
     return table;
 }

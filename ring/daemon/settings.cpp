@@ -63,6 +63,13 @@ Result<void> rotate_for_retention(Settings& settings) {
                              rotation.seconds, seconds_of_day));
 }
 
+/// Only finished files are compressed, so without new files the setting would do nothing.
+void rotate_for_archives(Settings& settings) {
+    constexpr std::uint64_t file_bytes = std::uint64_t{256} << 20U;
+    auto& rotation = settings.node.rotation;
+    if (settings.compress != Compress::off && rotation.bytes == 0 && rotation.seconds == 0) rotation.bytes = file_bytes;
+}
+
 Result<void> check_ports(const Settings& settings) {
     std::map<std::uint16_t, const char*> taken;
     for (const auto& [name, port] :
@@ -129,6 +136,7 @@ Result<Settings> resolve_settings(const std::vector<Source>& sources) {
     }
     compute(settings);
     ANEL_TRY(rotate_for_retention(settings));
+    rotate_for_archives(settings);
     ANEL_TRY(share_memory(settings));
     ANEL_TRY(check_ports(settings));
     return settings;

@@ -32,6 +32,7 @@ struct Settings {
     std::string bind;    ///< empty: localhost, or every address if `advertise` leads elsewhere
     PortRange link_ports;
     KeepLimits keep;
+    Compress compress = Compress::off;
     std::string log_level = "info";
     std::uint64_t memory_bytes = std::uint64_t{2} << 30U;  ///< of this whole process, at most
 

@@ -14,4 +14,7 @@ struct KeepLimits {
     [[nodiscard]] bool any() const { return bytes != 0 || days != 0; }
 };
 
+/// Whether finished files become archives.
+enum class Compress { off, zstd };
+
 }  // namespace anel

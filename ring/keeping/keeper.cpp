@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace anel {
@@ -20,8 +21,8 @@ constexpr int keeper_niceness = 10;
 
 }  // namespace
 
-Keeper::Keeper(std::filesystem::path folder, KeepLimits limits)
-    : folder_{std::move(folder)}, limits_{limits}, thread_{[this](const std::stop_token& stop) { run(stop); }} {}
+Keeper::Keeper(std::filesystem::path folder, KeepLimits limits, Compress compress)
+    : folder_{std::move(folder)}, limits_{limits}, compress_{compress}, thread_{std::bind_front(&Keeper::run, this)} {}
 
 Keeper::Seen Keeper::seen() const {
     const std::lock_guard lock{mutex_};
@@ -33,6 +34,7 @@ void Keeper::run(const std::stop_token& stop) {
     ::setpriority(PRIO_PROCESS, self, std::max(keeper_niceness, ::getpriority(PRIO_PROCESS, self)));
     do {
         tend(stop);
+        if (compress_ != Compress::off) make_archives(stop);
     } while (rest(limits_.bytes != 0 ? keeper_rest_min : keeper_rest_max, stop));
 }
 
@@ -79,6 +81,24 @@ Result<PruneReport> Keeper::look(Seen& seen, const std::stop_token& stop) {
     if (report.slowest) seen.held = report.held_text();
     if (report.obstacle == PruneReport::Obstacle::reader) seen.trouble = "retention is held back: " + seen.held;
     return report;
+}
+
+void Keeper::make_archives(const std::stop_token& stop) {
+    if (Clock::now() < compress_at_) return;
+    compress_at_ = Clock::now() + keeper_rest_max / 2;
+    const auto report = compress_finished(files_, folder_, put_off_, [&] {
+        tend(stop);
+        return !stop.stop_requested();
+    });
+    const auto warn_once = [&](std::uint64_t file, const std::string& text) {
+        if (std::exchange(not_compressed_[file], text) != text) spdlog::warn("{}", text);
+    };
+    if (!report) return warn_once(0, "no file is compressed: " + report.error().text);
+    for (const auto& [file, error] : report->failed) warn_once(file, error.text);
+    for (const auto file : report->archived) {
+        spdlog::info("{} has become {}", finished_name(file), archive_name(file));
+        not_compressed_.erase(file);
+    }
 }
 
 }  // namespace anel

@@ -1,4 +1,5 @@
-// The thread of a node that applies retention to its folder, and watches the named readers. No ack waits for it.
+// The thread of a node that applies retention to its folder, makes archives, and watches the named readers. No ack waits
+// for it.
 //
 // Every node of a folder has one, so a frozen node stops nothing.
 #pragma once
@@ -6,6 +7,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <filesystem>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <stop_token>
@@ -13,6 +15,7 @@
 #include <thread>
 #include <vector>
 
+#include "ring/keeping/compress.hpp"
 #include "ring/keeping/prune.hpp"
 
 namespace anel {
@@ -26,7 +29,7 @@ public:
         std::string trouble;  ///< why the folder is beyond its limits, with the cure; empty: it is not
     };
 
-    Keeper(std::filesystem::path folder, KeepLimits limits);
+    Keeper(std::filesystem::path folder, KeepLimits limits, Compress compress);
 
     /// Any thread may call it.
     [[nodiscard]] Seen seen() const;
@@ -37,11 +40,17 @@ private:
     /// Looks if it is time to, or if output.txt has grown much.
     void tend(const std::stop_token& stop);
     [[nodiscard]] Result<PruneReport> look(Seen& seen, const std::stop_token& stop);
+    /// Compresses the files that are due, if it is time to look for some. Retention goes on meanwhile.
+    void make_archives(const std::stop_token& stop);
     /// @return false: the thread has to end
     bool rest(std::chrono::milliseconds time, const std::stop_token& stop);
 
     std::filesystem::path folder_;
     KeepLimits limits_;
+    Compress compress_;
+    PutOff put_off_;
+    Clock::time_point compress_at_{};
+    std::map<std::uint64_t, std::string> not_compressed_;  ///< what the log says of each such file
     FileSystem files_;
     FileStatus output_;  ///< output.txt at the last look
     Clock::time_point look_at_{};

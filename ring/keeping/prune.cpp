@@ -9,6 +9,7 @@
 #include <map>
 #include <set>
 
+#include "ring/keeping/free_in_steps.hpp"
 #include "ring/ledger/journal/round_index.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 #include "ring/reading/opened_ledger.hpp"
@@ -107,35 +108,27 @@ private:
             else if (errno != ENOENT) return io_failure("remove " + name, errno);
         }
         if (files_.fsync(data) != 0) return io_failure("sync the data folder", errno);
-        for (auto& file : removed) free_in_steps(std::move(file));
+        for (auto& file : removed) give_back(std::move(file));
         auto index = open_to_free(index_name(number));
         auto dropped = drop_index(files_, folders_, series_[number - 1], series_[number]);
         // On a full disk the next file may give the room that this needs. The next call finds the index again.
         if (!dropped && dropped.error().code != ErrorCode::disk_full) return forward_error(dropped);
-        if (dropped) free_in_steps(std::move(index));
+        if (dropped) give_back(std::move(index));
         drop_block_sums(files_, folders_, {series_[number - 1].base, series_[number].base});
         return !removed.empty();
     }
 
     /// Invalid: the file has to be freed at once.
     Descriptor open_to_free(const std::string& name) {
-        if (!options_.pause || bytes_of_file(name).value_or(0) <= step_bytes) return {};
+        if (!options_.pause || bytes_of_file(name).value_or(0) <= free_step_bytes) return {};
         auto fd = open_existing(files_, folders_.data.get(), name, O_RDWR | O_NOFOLLOW);
         return fd ? std::move(*fd) : Descriptor{};
     }
 
-    /// A file that has another name, or that somebody else has open, is left as it is.
-    void free_in_steps(Descriptor file) {
-        if (!file.valid() || !files_.has_alone(file.get())) return;
-        const auto status = status_at(file.get(), "");
-        for (auto bytes = status && status->names == 0 ? status->bytes : 0; bytes > step_bytes && !must_stop_;) {
-            bytes -= step_bytes;
-            if (files_.shorten(file.get(), static_cast<off_t>(bytes)) != 0) return;
-            must_stop_ = !options_.pause();
-        }
+    void give_back(Descriptor file) {
+        must_stop_ = must_stop_ || !free_in_steps(files_, std::move(file), options_.pause);
     }
 
-    static constexpr std::uint64_t step_bytes = 4 << 20;
     FileSystem& files_;
     const Folders& folders_;
     const std::vector<OutputFile>& series_;

@@ -12,6 +12,7 @@ import os
 import sys
 import time
 
+import archives
 import keeping
 import longrun
 import machine
@@ -110,7 +111,7 @@ def chosen(options, bench):
         reading.rows(read_gigabytes) + sending.rows(read_gigabytes)
     if options.before:
         every.append(waiting.fixed_rate(bench.with_binaries(options.before)))
-    every += [] if options.long else keeping.rows()
+    every += [] if options.long else keeping.rows() + archives.rows(read_gigabytes)
     every += [] if options.long else signing.rows(options.quick)
     if not options.only:
         return every

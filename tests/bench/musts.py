@@ -91,5 +91,7 @@ def all_musts(results):
         figure(results, "signing 100 B messages, classic, on one core", 1_000_000, "msgs/s", "sign-classic", rate),
         figure(results, "signing 100 B messages, jsonl, on one core", 1_000_000, "msgs/s", "sign-jsonl", rate),
         ratio(results, "33 nodes against 3", 50, "anel-nodes-33", "anel-nodes-3"),
+        figure(results, "finding a message in an archive, against a plain file", 5, "times", "read-archive",
+               "times_plain", at_least=False),
     ]
     return musts + [disk_share(results, size) for size in rows.SIZES if size >= WHOLE_ROUNDS_FROM]

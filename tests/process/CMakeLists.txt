@@ -15,6 +15,7 @@ foreach(name disk fencing full_disk namespaces no_ipv6 real_input removal rotati
   anel_test(${name} TIER full SANITIZED)
 endforeach()
 anel_test(retention TIER full SANITIZED)
+anel_test(archives TIER full SANITIZED)
 anel_test(put_back TIER full SANITIZED)
 anel_test(sign SANITIZED)
 anel_test(editor TIER full SANITIZED)

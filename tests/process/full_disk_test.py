@@ -94,6 +94,24 @@ class FullDisk(unittest.TestCase):
             ring.wait_healthy()
             check(self, ring, load)
 
+    def test_an_archive_leaves_the_last_room_to_the_ring_and_is_made_when_there_is_more(self):
+        with SmallDisk(16) as disk, Ring(BINARIES, nodes=1, folder=disk.folder) as ring:
+            ring.wait_healthy()
+            noise = "".join(os.urandom(2000).hex() + "\n" for _ in range(250))  # its archive has half a MiB
+            self.assertEqual(ring.anel("send", "-", input=noise).returncode, 0)
+            self.assertEqual(ring.anel("rotate").returncode, 0)
+            wait_until(lambda: len(numbers_in(ring, "journal")) == 1, "the journal is trimmed")
+            ring.stop()
+            disk.fill()
+            os.truncate(disk.ballast, os.path.getsize(disk.ballast) - 800_000)
+            ring.nodes[0].environment["ANEL_COMPRESS"] = "zstd"
+            ring.start()
+            wait_until(lambda: "more than half of the free space" in ring.log_tail(0), "the node gives up")
+            self.assertEqual(ring.anel("send", "there is room for this").returncode, 0)
+            disk.clear()
+            wait_until(lambda: not os.path.exists(os.path.join(ring.data, "output.000001.txt")), "it is compressed")
+            self.assertEqual(ring.anel("read", ring.data, "--raw").stdout, noise + "there is room for this\n")
+
     def test_the_ring_goes_on_after_a_full_disk_on_each_kind_of_file_system(self):
         for kind in ("ext4", "xfs", "btrfs"):
             with self.subTest(kind), SmallDisk(48, kind) as disk:

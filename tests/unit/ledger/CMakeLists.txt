@@ -1,6 +1,7 @@
 # Unit tests of the ledger on real files, each in a folder of its own below the temporary one.
 add_executable(unit_ledger
   main.cpp
+  archive_test.cpp
   audit_test.cpp
   bid_files_test.cpp
   checkpoint_test.cpp

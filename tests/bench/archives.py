@@ -1,0 +1,62 @@
+"""How long `anel read` takes for one message in an archive, against the same message in the plain file.
+
+A ring compresses its finished file, and a backup from before keeps the plain one. Both are read in turn, from the page
+cache. A time includes the start of the process.
+"""
+
+import json
+import os
+import time
+
+import measure
+import reading
+from common import Ring
+from rows import Row
+
+NAME = "read-archive"
+
+
+def compress(ring):
+    """Starts the ring again with ANEL_COMPRESS. @return the archive, and the seconds until the plain file is gone"""
+    plain = os.path.join(ring.data, "output.000001.txt")
+    ring.stop()
+    ring.nodes[0].environment["ANEL_COMPRESS"] = "zstd"
+    begun = time.monotonic()
+    ring.start()
+    while os.path.exists(plain):
+        if time.monotonic() - begun > reading.PATIENCE:
+            raise measure.Failed(f"{plain} is not compressed")
+        time.sleep(0.01)
+    return plain + ".zst", time.monotonic() - begun
+
+
+def measured(place, gigabytes):
+    with place.folder() as folder, Ring(place.binaries, nodes=1, folder=folder) as ring:
+        ring.wait_healthy()
+        output = reading.Output(place, ring)
+        output.grow_to(gigabytes * 1e9)
+        size, copy = output.bytes, os.path.join(folder, "plain")
+        sequence = output.messages - output.messages // 100
+        row = json.loads(measure.run(output.read("--sequence", sequence, "--json"), reading.PATIENCE))
+        measure.run([output.anel, "rotate", "--nodes", ring.addresses()], reading.PATIENCE)
+        ring.stop()
+        measure.run([output.anel, "backup", ring.data, copy], reading.PATIENCE)
+        archive, took = compress(ring)
+        ring.stop()
+        os.sync()
+
+        def find(data, *options):
+            command = [output.anel, "read", data, *map(str, options), "--raw"]
+            return lambda: reading.seconds_of(command, len(row["message"]) + 1)
+        ways = {"by_sequence": ("--sequence", sequence), "by_time": ("--since", row["time"], "--count", 1)}
+        seconds = reading.in_turn(reading.LOOK_UPS, {
+            f"{kind}_{way}": find(data, *options) for way, options in ways.items()
+            for kind, data in (("plain", copy), ("archive", ring.data))})
+        return {"gigabytes": size / 1e9, "shrinks": size / os.path.getsize(archive), "compress_mb_s": size / took / 1e6,
+                "times_plain": max(seconds[f"archive_{way}"] / seconds[f"plain_{way}"] for way in ways),
+                **{f"{name}_ms": 1000 * value for name, value in seconds.items()}}
+
+
+def rows(gigabytes):
+    return [Row(NAME, "anel", f"finding a message in an archive of {gigabytes:g} GB of text",
+                lambda bench, *_: [measured(bench.place, gigabytes)])]

@@ -1,0 +1,127 @@
+"""ANEL_COMPRESS=zstd: archives give the exact bytes to zstdcat, and every command works through them, also through those
+that somebody made or unpacked by hand."""
+
+import os
+import pathlib
+import subprocess
+
+from common import ANELD, PATIENCE, main, wait_until
+from parts.reading import KnownRing, ReadingTest, change, exported, json_rows, lines, numbered, payload_of, run
+
+
+def archive(ring, number):
+    return ring.file(number).with_suffix(".txt.zst")
+
+
+def zstd(*words):
+    return subprocess.run(["zstd", "-q", *words], check=True, stdout=subprocess.PIPE, timeout=PATIENCE).stdout
+
+
+def wait_for_archives(ring, *numbers):
+    wait_until(lambda: all(archive(ring, one).exists() and not ring.file(one).exists() for one in numbers),
+               f"files {numbers} are archives")
+
+
+def restart_compressing(ring):
+    ring.nodes[0].kill()
+    ring.nodes[0].environment["ANEL_COMPRESS"] = "zstd"
+    ring.start()
+
+
+def log_of(ring):
+    return pathlib.Path(ring.nodes[0].log).read_text(encoding="utf-8")
+
+
+class Archives(ReadingTest):
+    def test_every_reader_gives_the_same_as_before_and_zstdcat_the_exact_bytes(self):
+        ring = self.filled(3, "jsonl")
+        texts = b"".join(ring.file(number).read_bytes() for number in (1, 2, 3))
+        row = json_rows(self.must("read", ring.data, "--sequence", 9, "--json", "--show-cursor"))[0]
+        asked = [[], ["--sequence", "5..8"], ["--since", row["time"]], ["--cursor", row["cursor"]], ["-n", 15],
+                 ["--client", "writer", "-n", 9]]
+        before = [self.must("read", ring.data, "--json", *options) for options in asked]
+        restart_compressing(ring)
+        wait_for_archives(ring, 1, 2, 3)
+        self.assertEqual(zstd("-dc", *(archive(ring, number) for number in (1, 2, 3))), texts)
+        for options, given in zip(asked, before):
+            self.assertEqual(self.everywhere(ring, "--json", *options), (0, given, ""), options)
+        self.assert_reads(ring, ["--sequence", "2..", "--count", 9], numbered(2, 10), command="watch")
+        self.must("export", ring.data, ring.rows)
+        self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(1, 18))
+        self.assertIn(b"archives: 3 of these files\n", self.must("verify", ring.data))
+
+        ring.stop()
+        self.assertRegex(run("doctor", ring.data, env={"ANEL_FORMAT": "jsonl"})[1], rb"ledger .* untouched")
+        self.assertIn(b"nothing to do", self.must("repair", ring.data))
+        copy = os.path.join(ring.folder, "copy")
+        self.must("migrate", ring.data, copy)
+        self.assertEqual(self.must("read", copy, "--raw"), lines(numbered(1, 20)))
+        self.assertTrue(os.path.exists(os.path.join(copy, archive(ring, 1).name)))
+
+    def test_a_file_that_is_finished_while_the_ring_runs_becomes_an_archive(self):
+        ring = self.enterContext(KnownRing(ANEL_COMPRESS="zstd"))
+        ring.write(numbered(1, 3))
+        ring.rotate()
+        wait_for_archives(ring, 1)
+        self.assert_reads(ring, [], numbered(1, 3))
+
+    def test_the_setting_switches_new_files_on_unless_something_else_ends_them(self):
+        for flags, size in ([], 256 << 20), (["--output-seconds", "60"], 0), (["--output-bytes", "5000"], 5000):
+            printed = subprocess.check_output([ANELD, "--compress", "zstd", *flags, "--print-config"], text=True)
+            self.assertIn(f"\noutput_bytes = {size} ", printed)
+
+    def test_what_is_compressed_or_unpacked_by_hand_is_read_at_every_stage_and_nothing_of_it_is_destroyed(self):
+        ring = self.filled(5)
+        texts = {number: ring.file(number).read_bytes() for number in range(1, 6)}
+        zstd("--rm", ring.file(1), ring.file(2), ring.file(3))
+        archive(ring, 4).write_bytes(zstd("-c", ring.file(4))[:20])  # zstd is still writing
+        zstd("-k", ring.file(5))
+        self.assertIn(b"archives: 3 of these files, 3 without a seek table", self.must("verify", ring.data))
+        by_hand = archive(ring, 1).read_bytes()
+        ring.file(2).write_bytes(texts[2][:20])  # unzstd is still writing
+        zstd("-d", archive(ring, 3))
+        self.assert_reads(ring, [], numbered(1, 32))
+
+        restart_compressing(ring)
+        wait_for_archives(ring, 5)
+        wait_until(lambda: "output.000004.txt.zst is in the way" in log_of(ring), "the half archive is named")
+        archive(ring, 4).unlink()
+        wait_for_archives(ring, 4)
+        self.assertEqual((archive(ring, 1).read_bytes(), ring.file(3).read_bytes()), (by_hand, texts[3]))
+        self.assert_reads(ring, [], numbered(1, 32))
+        self.assertIn(b"archives: 4 of these files, 2 without", self.must("verify", ring.data))
+
+    def test_one_large_frame_that_zstd_has_made_is_read_from_anywhere_and_up_to_where_it_is_cut(self):
+        ring = self.enterContext(KnownRing())
+        messages = [os.urandom(20_000).hex().encode() for _ in range(40)]
+        for first in range(0, 40, 4):
+            ring.write(messages[first:first + 4])
+        ring.rotate()
+        zstd("--rm", ring.file(1))
+        for first, last in (38, 40), (2, 3), (1, 40):
+            self.assert_reads(ring, ["--sequence", f"{first}..{last}"], messages[first - 1:last])
+        self.must("verify", ring.data)
+        os.truncate(archive(ring, 1), archive(ring, 1).stat().st_size * 59 // 100)
+        self.assert_fails(self.everywhere(ring, "--raw"), 1, "sequences 21 to 40 cannot be read", messages[:20])
+
+    def test_a_damaged_file_stays_plain_and_is_named_in_the_log(self):
+        ring = self.filled(2)
+        change(ring.file(2), b"message 8", b"massage 8")
+        restart_compressing(ring)
+        wait_until(lambda: "output.000002.txt is not compressed" in log_of(ring), "the damage is named")
+        wait_for_archives(ring, 1)
+        self.assertFalse(archive(ring, 2).exists())
+
+    def test_the_cure_for_an_archive_with_something_after_its_text_works(self):
+        ring = self.filled(1)
+        archive(ring, 1).write_bytes(zstd("-c", ring.file(1)) + b"more")
+        ring.file(1).unlink()
+        code, _, said = run("verify", ring.data)
+        self.assertEqual(code, 1, said)
+        subprocess.run(said[said.index("(zstd") + 1:said.rindex(")")], shell=True, check=True, cwd=ring.data,
+                       stderr=subprocess.DEVNULL)
+        self.must("verify", ring.data)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,350 @@
+// Finished files become archives while processes die and freeze, the power fails, and others read, copy and remove them.
+#include <fmt/format.h>
+
+#include <boost/test/unit_test.hpp>
+#include <fstream>
+#include <set>
+
+#include "ring/inspect/audit.hpp"
+#include "ring/inspect/backup.hpp"
+#include "ring/keeping/compress.hpp"
+#include "ring/keeping/prune.hpp"
+#include "tests/unit/ledger/world/messages.hpp"
+#include "tests/unit/ledger/world/mortal.hpp"
+#include "tests/unit/ledger/world/power_cut.hpp"
+#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/why.hpp"
+
+using namespace anel;
+using namespace anel::test;
+namespace fs = std::filesystem;
+
+BOOST_AUTO_TEST_SUITE(an_archive)
+
+namespace {
+
+using Numbers = std::vector<std::uint64_t>;
+using Names = std::set<std::string>;
+constexpr std::size_t large = 200'000;  ///< then a file has three frames, and the second one crosses a MiB
+
+/// A ledger whose finished files have three rounds each, of one message. One more round is in output.txt.
+struct Ledger {
+    explicit Ledger(std::uint64_t finished, std::size_t filler = 100) {
+        auto options = options_for(folder);
+        options.files = &disk;
+        node = must_open(options);
+        segment = must_grant(*node, 0).segment;
+        add(filler);
+        for (std::uint64_t file = 0; file < finished; ++file) finish_file(filler);
+        must_checkpoint(*node, rounds);
+    }
+    void add(std::size_t filler) {
+        must_append(*node, segment, make_round(++rounds, "a", filler));
+        must_sync(*node, segment, rounds);
+        text += text_of(rounds, "a", filler);
+    }
+    void finish_file(std::size_t filler) {
+        add(filler);
+        add(filler);
+        segment = node->rotate(segment, {rounds}, 1).value();
+        add(filler);
+    }
+    [[nodiscard]] fs::path plain(std::uint64_t file) const { return folder.path() / finished_name(file); }
+    [[nodiscard]] fs::path archive(std::uint64_t file) const { return folder.path() / archive_name(file); }
+
+    CompressReport compress(FileSystem& files) const {
+        PutOff put_off;
+        const auto report = compress_finished(files, folder.path(), put_off);
+        BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+        return *report;
+    }
+    CompressReport compress() { return compress(disk); }
+    /// All names in the folder but those of ledgers and of output.txt.
+    [[nodiscard]] Names names() const {
+        Names found;
+        for (const auto& entry : fs::directory_iterator{folder.path()}) found.insert(entry.path().filename());
+        for (const char* name : {".anel", ".anel.old-1", "output.txt"}) found.erase(name);
+        return found;
+    }
+    [[nodiscard]] std::string difference() const { return audit(folder.path()).value().difference.value_or(""); }
+    void check_whole() const {
+        BOOST_TEST((must_read(folder.path()) == text));
+        BOOST_TEST(difference() == "");
+    }
+
+    Folder folder;
+    QuickDisk disk;
+    std::unique_ptr<FileLedger> node;
+    SegmentNumber segment;
+    std::uint64_t rounds = 0;
+    std::string text;
+};
+
+/// Freezes before one call that changes the folder. Something else happens meanwhile.
+class Frozen : public HookedFiles {
+public:
+    Frozen(int calls, std::function<void()> meanwhile) : left_{calls}, meanwhile_{std::move(meanwhile)} {}
+    [[nodiscard]] bool has_frozen() const { return left_ < 0; }
+
+private:
+    void before_change() override {
+        if (left_-- == 0) meanwhile_();
+    }
+    int left_;
+    std::function<void()> meanwhile_;
+};
+
+/// Compresses one file again and again, each time frozen at a later call.
+void at_each_step(const std::function<void(Ledger&)>& meanwhile, const std::function<void(Ledger&)>& afterwards) {
+    for (int calls = 0;; ++calls) {
+        BOOST_TEST_INFO_SCOPE("frozen at call " << calls);
+        Ledger ledger{1};
+        Frozen files{calls, [&] { meanwhile(ledger); }};
+        BOOST_TEST(ledger.compress(files).failed.empty());
+        if (!files.has_frozen()) {
+            BOOST_TEST(calls > 8);
+            return;
+        }
+        afterwards(ledger);
+    }
+}
+
+void flip(const fs::path& file, std::uintmax_t at) {
+    const auto other = static_cast<char>(content_of(file).at(at) ^ 1);
+    std::fstream{file, std::ios::in | std::ios::out | std::ios::binary}
+        .seekp(static_cast<std::streamoff>(at))
+        .put(other);
+}
+
+RepairReport must_adopt(const fs::path& folder) {
+    const auto report = repair({.folder = folder, .mode = RepairMode::adopt, .files = nullptr, .boot = {}});
+    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    return *report;
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(an_archive_gives_any_part_of_its_text_with_or_without_its_seek_table) {
+    Ledger ledger{2, large};
+    BOOST_TEST(ledger.compress().archived == (Numbers{2, 1}));
+    BOOST_TEST(ledger.names() == (Names{archive_name(1), archive_name(2)}));
+    fs::resize_file(ledger.archive(2), fs::file_size(ledger.archive(2)) - 8 - 3 * 8 - 9);
+    FileSystem files;
+    const auto opened = open_to_look(files, ledger.folder.path()).value();
+    const std::size_t second = opened.output.series()[1].base;
+    for (const std::size_t at : {second + 500'000, archive_frame_bytes, second + 1, std::size_t{0}, second - 1,
+                                 archive_frame_bytes - 1, ledger.text.size() - 250'000}) {
+        for (const std::size_t bytes : {std::size_t{1}, archive_frame_bytes, std::size_t{700'000}}) {
+            Bytes got(bytes);
+            got.resize(opened.output.read(got, at).value());
+            BOOST_TEST((as_text(got) == ledger.text.substr(at, bytes)), bytes << " bytes at " << at);
+        }
+    }
+    ledger.check_whole();
+    const auto report = audit(ledger.folder.path()).value();
+    BOOST_TEST(report.archives == 2U);
+    BOOST_TEST(report.slow_archives == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_file_waits_until_a_checkpoint_has_passed_it) {
+    Ledger ledger{1};
+    ledger.finish_file(100);
+    BOOST_TEST(ledger.compress().archived == Numbers{1});
+    BOOST_TEST(ledger.compress().failed.empty());
+    must_checkpoint(*ledger.node, ledger.rounds);
+    BOOST_TEST(ledger.compress().archived == Numbers{2});
+}
+
+BOOST_AUTO_TEST_CASE(a_process_that_dies_at_any_step_loses_nothing_and_the_next_one_leaves_only_the_archive) {
+    for (int calls = 0, code = died; code == died; ++calls) {
+        BOOST_TEST_INFO_SCOPE("died at call " << calls);
+        Ledger ledger{1};
+        ledger.node.reset();
+        code = in_process([&] {
+            Mortal files{calls, Cut::within_write};
+            return ledger.compress(files).archived == Numbers{1} ? 0 : 1;
+        });
+        BOOST_TEST((code == died || (code == 0 && calls > 8)));
+        ledger.check_whole();
+        ledger.compress();
+        BOOST_TEST(ledger.names() == Names{archive_name(1)});
+        ledger.check_whole();
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_power_cut_leaves_the_plain_file_or_the_archive_and_never_half_of_one) {
+    Ledger ledger{1, 1000};
+    ledger.node.reset();
+    const auto text = content_of(ledger.plain(1));
+    VolumeRecord record{ledger.folder.path()};
+    BOOST_REQUIRE(ledger.compress(record).archived == Numbers{1});
+    const auto packed = content_of(ledger.archive(1));
+    testing::Dice dice{1};
+    for (std::size_t events = 0; events <= record.now(); ++events) {
+        const PowerCut cut{record, events};
+        cut.for_each_outcome(dice, 20, [&](const PowerCut::Outcome& outcome) {
+            auto image = cut.image(outcome);
+            const auto& plain = image[finished_name(1)].bytes;
+            const auto& archive = image[archive_name(1)].bytes;
+            const bool is_safe = archive ? as_text(*archive) == packed : plain && as_text(*plain) == text;
+            BOOST_TEST(is_safe, "after " << events << " events: " << describe(outcome));
+        });
+    }
+}
+
+BOOST_AUTO_TEST_CASE(readers_backups_and_other_nodes_go_on_while_a_node_is_frozen_at_any_step) {
+    const auto meanwhile = [](Ledger& ledger) {
+        ledger.finish_file(100);
+        must_checkpoint(*ledger.node, ledger.rounds);
+        BOOST_TEST(ledger.compress().archived == Numbers{2});
+        ledger.check_whole();
+        const Folder copy;
+        BOOST_TEST(backup(ledger.folder.path(), copy.path()).value().sound());
+        BOOST_TEST((must_read(copy.path()) == ledger.text));
+    };
+    at_each_step(meanwhile, [](Ledger& ledger) {
+        ledger.compress();  // the checkpoint may have removed the hidden name
+        BOOST_TEST(ledger.names() == (Names{archive_name(1), archive_name(2)}));
+        ledger.check_whole();
+    });
+}
+
+BOOST_AUTO_TEST_CASE(a_file_that_retention_removes_at_any_step_does_not_come_back) {
+    const auto meanwhile = [](Ledger& ledger) {
+        BOOST_TEST(prune(ledger.disk, ledger.folder.path(), {.limits = {.bytes = 1}}).value().removed.size() == 1U);
+    };
+    at_each_step(meanwhile, [](Ledger& ledger) { BOOST_TEST(ledger.names().empty()); });
+}
+
+BOOST_AUTO_TEST_CASE(a_file_that_is_removed_by_hand_at_any_step_does_not_come_back_if_another_node_runs) {
+    const auto meanwhile = [](Ledger& ledger) {
+        fs::remove(ledger.plain(1));
+        fs::remove(ledger.archive(1));
+        ledger.compress();
+    };
+    at_each_step(meanwhile, [](Ledger& ledger) { BOOST_TEST(ledger.names().empty()); });
+}
+
+BOOST_AUTO_TEST_CASE(a_reader_goes_on_in_a_file_that_becomes_an_archive_under_it) {
+    Ledger ledger{2, large};
+    FolderSource source{ledger.folder.path()};
+    std::string text;
+    for (Tailer tailer{source, {}}; !tailer.is_done(); ledger.compress()) {
+        const auto rounds = tailer.next({}).value();
+        for (const auto& round : rounds) text += round.text;
+    }
+    BOOST_TEST((text == ledger.text));
+    BOOST_TEST(!fs::exists(ledger.plain(1)));
+}
+
+BOOST_AUTO_TEST_CASE(changed_or_cut_text_is_not_compressed_and_is_not_tried_again_at_once) {
+    Ledger ledger{4, large};
+    flip(ledger.plain(1), 30);
+    flip(ledger.plain(2), 30);  // in a MiB that ends in this file
+    fs::resize_file(ledger.plain(4), 30);
+    PutOff put_off;
+    const auto report = compress_finished(ledger.disk, ledger.folder.path(), put_off).value();
+    BOOST_TEST(report.archived == Numbers{3});
+    BOOST_TEST(report.failed.size() == 3U);
+    BOOST_TEST(report.failed.at(2).text.starts_with("output.000002.txt is not compressed: its text is not what"));
+    BOOST_TEST(ledger.names() == (Names{finished_name(1), finished_name(2), archive_name(3), finished_name(4)}));
+    put_off.at(1) = put_off.at(4) = Env::Time::max();
+    put_off.at(2) = {};
+    flip(ledger.plain(2), 30);
+    const auto again = compress_finished(ledger.disk, ledger.folder.path(), put_off).value();
+    BOOST_TEST(again.archived == Numbers{2});
+    BOOST_TEST(again.failed.empty());
+}
+
+BOOST_AUTO_TEST_CASE(a_full_disk_or_a_node_that_ends_leaves_the_plain_file_as_it_is) {
+    Ledger ledger{1, large};
+    {
+        const Armed full{"archive.write=error:ENOSPC@2"};
+        BOOST_TEST((ledger.compress().failed.at(1).code == ErrorCode::disk_full));
+    }
+    PutOff put_off;
+    int calls = 0;
+    BOOST_TEST(compress_finished(ledger.disk, ledger.folder.path(), put_off, [&] { return ++calls < 3; }).has_value());
+    BOOST_TEST(ledger.names() == Names{finished_name(1)});
+    ledger.check_whole();
+}
+
+BOOST_AUTO_TEST_CASE(a_damaged_frame_costs_only_its_messages_and_an_adoption_accepts_that) {
+    Ledger ledger{2, large};
+    ledger.compress();
+    ledger.node.reset();
+    flip(ledger.archive(1), 20);
+    const auto given = read_from(ledger.folder.path());
+    BOOST_REQUIRE(given.error);
+    BOOST_TEST(given.error->text.starts_with("sequences 1 to 2 cannot be read: output.000001.txt.zst"),
+               given.error->text);
+    const auto rest = ledger.text.substr(2 * text_of(1, "a", large).size());
+    BOOST_TEST((must_read(ledger.folder.path(), {.start = Sequence{3}}) == rest));
+    BOOST_TEST(ledger.difference() != "");
+
+    BOOST_TEST(must_adopt(ledger.folder.path()).archives_put_aside.size() == 1U);
+    BOOST_TEST(ledger.difference() == "");
+    BOOST_TEST(ledger.compress().archived == Numbers{1});
+    BOOST_TEST(ledger.names() == (Names{archive_name(1), archive_name(1) + ".damaged", archive_name(2)}));
+    BOOST_TEST((must_read(ledger.folder.path(), {.start = Sequence{3}}) == rest));
+}
+
+BOOST_AUTO_TEST_CASE(an_archive_that_is_cut_anywhere_or_has_more_is_found_by_verify) {
+    Ledger ledger{1};
+    ledger.compress();
+    const auto packed = content_of(ledger.archive(1));
+    const std::size_t frame = packed.size() - 8 - 8 - 9;
+    for (const auto& bytes : {std::string{}, packed.substr(0, 20), packed.substr(0, frame - 1),
+                              packed.substr(0, packed.size() - 1), packed + "more", packed + packed}) {
+        std::ofstream{ledger.archive(1), std::ios::binary} << bytes;
+        BOOST_TEST(ledger.difference() != "", bytes.size() << " bytes");
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_backup_has_the_archives_as_they_are_and_a_ring_goes_on_in_it) {
+    Ledger ledger{2};
+    ledger.compress();
+    const Folder copy;
+    BOOST_TEST(backup(ledger.folder.path(), copy.path()).value().sound());
+    BOOST_TEST(must_adopt(copy.path()).archives_put_aside.empty());
+    BOOST_TEST(content_of(copy.path() / archive_name(1)) == content_of(ledger.archive(1)));
+    BOOST_TEST(!fs::exists(copy.path() / finished_name(1)));
+    const auto node = must_open(options_for(copy));
+    const auto segment = must_grant(*node, 1).segment;
+    must_append(*node, segment, make_round(8));
+    must_sync(*node, segment, 8);
+    BOOST_TEST(must_read(copy.path()) == ledger.text + text_of(8));
+    BOOST_TEST(!audit(copy.path()).value().difference);
+}
+
+// A backup has such a file if it was compressed while the backup ran.
+BOOST_AUTO_TEST_CASE(text_that_the_journal_still_has_is_not_written_into_an_archive_but_restores_a_damaged_one) {
+    Ledger ledger{0};
+    ledger.finish_file(100);
+    ArchiveEncoder encoder;
+    std::string packed{as_text(encoder.frame(as_bytes(content_of(ledger.plain(1)))).value())};
+    packed += as_text(encoder.table());
+    std::ofstream{ledger.archive(1), std::ios::binary} << packed;
+    fs::remove(ledger.plain(1));
+    ledger.node.reset();
+    auto options = options_for(ledger.folder);
+    options.boot = boot('B');
+    BOOST_TEST(must_grant(*must_open(options), 1).epoch.value == 2U);
+    BOOST_TEST(content_of(ledger.archive(1)) == packed);
+    ledger.check_whole();
+
+    flip(ledger.archive(1), 20);
+    const auto report = repair({.folder = ledger.folder.path(), .files = nullptr, .boot = boot('B')});
+    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_TEST(ledger.names() == (Names{finished_name(1), archive_name(1) + ".damaged"}));
+    ledger.check_whole();
+}
+
+BOOST_AUTO_TEST_CASE(an_archive_with_the_number_of_the_newest_file_is_in_the_way_of_the_next_one) {
+    Ledger ledger{1};
+    std::ofstream{ledger.archive(2)} << "of another history";
+    BOOST_TEST(why(ledger.node->rotate(ledger.segment, {ledger.rounds}, 1)).find(".zst is in the way") !=
+               std::string::npos);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
