@@ -4,6 +4,7 @@ With the heads it finds each change, also if the editor can remove or replace fi
 import pathlib
 import shutil
 import struct
+import subprocess
 
 from common import main, output_bytes
 from parts.reading import FORMATS, change, numbered, run
@@ -67,6 +68,13 @@ class Editor(SigningTest):
             printed = run("verify", ring.data, "--heads", self.heads, "--public-key", self.public)[1]
             self.assertNotIn(b"clean", printed)
             self.assertIn(b"as signed: sequences 7 to 14\nNOT AS SIGNED: sequences 1 to 6", printed)
+
+    def test_a_change_inside_an_archive_is_found(self):
+        ring = self.signed_ring()
+        change(ring.file(1), b"message 3", b"pay 90000")
+        mend_checksums(ring)
+        subprocess.run(["zstd", "-q", "--rm", ring.file(1)], check=True)
+        self.assert_only_heads_find(ring, "sequences 1 to 6: a message was changed")
 
     def test_a_ledger_that_the_ring_itself_has_written_anew_with_other_messages_is_found(self):
         ring = self.filled(1)

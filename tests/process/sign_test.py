@@ -2,6 +2,7 @@
 
 import json
 import os
+import random
 import shutil
 
 from common import PATIENCE, free_ports, main, wait_until
@@ -29,6 +30,21 @@ class Heads(SigningTest):
             prove = [ring.data, "--heads", self.heads, "--wait", 0]
             self.assert_fails(run("prove", 6, *prove), 1, "to 6 cannot be read")
             self.assert_fails(run("prove", 18, *prove), 1, "no head .* covers sequence 18")
+
+    def test_retention_waits_for_the_signer_and_heads_hold_for_the_archives_that_it_leaves(self):
+        ring = self.filled(0, ANEL_COMPRESS="zstd")
+        self.sign(ring.feed(0))
+        for first in 3, 5, 7:
+            ring.rotate()
+            ring.write([b"message %d" % first, random.Random(first).randbytes(70_000).hex().encode()])
+        wait_until(lambda: not any(ring.file(number).exists() for number in (1, 2, 3)), "all files are archives")
+        run("prune", ring.data, "--keep-bytes", "64KiB")
+        self.assertEqual(self.must("read", ring.data, "--position").split()[0], b"3")
+        self.sign(ring.feed(0))
+        self.assert_passes(ring.data, vouched=[(3, 8)], unvouched=[(1, 2)])
+        self.assertIn(b"message 3\n", self.proved(3, ring.data))
+        run("prune", ring.data, "--keep-bytes", "64KiB")
+        self.assert_passes(ring.data, vouched=[(7, 8)], unvouched=[(1, 6)])
 
     def test_a_tree_that_was_begun_late_says_so(self):
         ring = self.filled(2)
