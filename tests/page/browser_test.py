@@ -58,6 +58,15 @@ class Page(unittest.TestCase):
         if PICTURES:
             self.browser.picture(os.path.join(PICTURES, name + ".png"))
 
+    def test_a_named_reader_has_one_row_that_says_how_far_it_is_behind(self):
+        self.assertEqual(self.ring.anel("read", self.ring.data, "--reader", "billing").returncode, 0)
+        push_text(self.ring, 0, "not read yet")
+        cells = "[...document.querySelectorAll('#readers tbody tr > *')].map((cell) => cell.textContent).join(' ')"
+        self.until(f"/^billing the folder [0-9,]+ 1$/.test({cells}) && !document.getElementById('named').hidden",
+                   "the reader is shown")
+        self.ring.anel("reader", "remove", "billing", "--data", self.ring.data)
+        self.until("document.getElementById('named').hidden", "the table is gone")
+
     def test_a_pushed_message_appears_and_is_text_whatever_it_is(self):
         push_text(self.ring, 3, "<img src=x onerror=alert(1)> & more")
         self.until("document.getElementById('output').innerText.includes('<img src=x onerror=alert(1)> & more')",
