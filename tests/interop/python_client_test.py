@@ -307,7 +307,7 @@ class OnOneRing(unittest.TestCase):
 
     def test_the_examples_of_its_readme_run(self):
         blocks = re.findall(r"^```python\n(.*?)^```", (PACKAGE / "README.md").read_text(encoding="utf-8"), re.M | re.S)
-        self.assertEqual(len(blocks), 5)
+        self.assertEqual(len(blocks), 6)
         for block in blocks[:2]:  # python_logging_test.py and reader_test.py run the others
             code = re.sub(r'"127\.0\.0\.1:5000\.\.5004"|\["127.*?\]', repr(self.ring.addresses()), block)
             self.assertNotIn(":5000", code)

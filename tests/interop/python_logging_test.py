@@ -32,6 +32,11 @@ def numbered(name, count):
     return [f"{name} {number}" for number in range(count)]
 
 
+def example_with(word):
+    blocks = re.findall(r"^```python\n(.*?)^```", (PACKAGE / "README.md").read_text(encoding="utf-8"), re.M | re.S)
+    return next(block for block in blocks if word in block)
+
+
 class Programs(unittest.TestCase):
     def new_ring(self, nodes=1):
         """It is not started yet."""
@@ -73,9 +78,7 @@ class WithARing(Programs):
         self.ring.wait_healthy()
 
     def test_the_example_of_the_readme_runs(self):
-        blocks = re.findall(r"^```python\n(.*?)^```", (PACKAGE / "README.md").read_text(encoding="utf-8"), re.M | re.S)
-        example = next(block for block in blocks if "dictConfig" in block)
-        self.run_quietly(example.replace("127.0.0.1:5000..5004", self.ring.addresses()))
+        self.run_quietly(example_with("dictConfig").replace("127.0.0.1:5000..5004", self.ring.addresses()))
         self.assertRegex("".join(self.written()), r"^[-\d]+ [:,\d]+ \d+ INFO the kettle is on$")
 
     def test_a_record_that_was_waited_for_survives_a_sudden_end(self):
@@ -96,6 +99,35 @@ for number in range(5000):
     logging.info("record %d", number)
 """)
         self.assertEqual(self.written(), numbered("record", 5001))
+
+    def test_with_the_line_of_the_readme_sigterm_loses_nothing(self):
+        program = self.start(example_with("SIGTERM") + """
+configure(wait=False)
+for number in range(2000):
+    logging.info("record %d", number)
+signal.raise_signal(signal.SIGTERM)
+""")
+        self.assertEqual((program.wait(PATIENCE), self.errors.read_text()), (143, ""))
+        self.assertEqual(self.written(), numbered("record", 2000))
+
+    def test_a_destructor_that_logs_or_sends_while_python_ends_does_not_hang_the_program(self):
+        out, errors = self.finish(self.start("""
+import anel
+class Late:
+    def __del__(self):
+        logging.info("late")
+        try:
+            self.client.send("late")
+        except anel.Closed:
+            self.client.close()
+            os.write(1, b"closed")
+configure()
+late = Late()
+late.client = anel.Client(os.environ["NODES"])
+late.client.send("in time")
+"""))
+        self.assertEqual((out, self.written()), ("closed", ["in time"]))
+        self.assertEqual(errors, ["could not deliver 1 record, which was logged while Python was ending: late"])
 
     def test_a_handler_that_a_later_configuration_has_closed_goes_on(self):
         self.run_quietly("""
@@ -234,17 +266,22 @@ sys.stdin.read()
 
     def test_block_waits_until_it_is_back(self):
         program = self.start("""
-import threading
 configure(when_away="block", timeout=0.01)
-thread = threading.Thread(target=logging.info, args=["record"])
-thread.start()
-thread.join(0.3)
-print(thread.is_alive(), flush=True)
-thread.join()
+logging.info("record")
+os._exit(0)
 """)
-        self.assertEqual(program.stdout.readline(), "True\n")
+        wait_until(lambda: "the ring is away" in self.errors.read_text(), "it says why it waits")
         self.ring.start()
-        self.assertEqual((self.finish(program), self.written()), (("", []), ["record"]))
+        self.assertEqual((self.finish(program)[1][1:], self.written()),
+                         (["the ring is back; 0 records lost so far"], ["record"]))
+
+    def test_it_says_so_although_no_call_waits(self):
+        self.start("""
+configure(wait=False, timeout=0.01)
+logging.info("record")
+sys.stdin.read()
+""")
+        wait_until(lambda: "the ring is away" in self.errors.read_text(), "it says so")
 
     def test_raise_tells_the_caller(self):
         out, errors = self.finish(self.start("""

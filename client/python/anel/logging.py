@@ -6,7 +6,10 @@ import logging
 import multiprocessing
 import multiprocessing.util
 import os
+import sys
 from contextlib import suppress
+from math import inf
+from time import monotonic
 from typing import Any, Iterable, Literal, Mapping, get_args
 
 from .client import Client
@@ -34,8 +37,10 @@ def _records(count: int) -> str:
 class _Courier(Client):
     """The client of a handler in one process. It counts the records that it could not deliver, and says so."""
 
-    def __init__(self, nodes: list[str], key: Any, options: Options) -> None:
-        self.is_away = False  # a wait has timed out, and no ack has come since
+    def __init__(self, nodes: list[str], key: Any, options: Options, away_after: float) -> None:
+        self.is_away = False  # a record has waited for `away_after` seconds, and no ack has come since
+        self._away_after = away_after
+        self._waits_since = inf  # records have been without any ack since then
         self.is_dismissed = False
         self._dropped = 0  # records that were not accepted
         self._why = ""  # the last record was lost
@@ -80,6 +85,14 @@ class _Courier(Client):
         if lost:
             _say(f"could not deliver {_records(lost)}; the last reason was {self._why}")
 
+    def _pump(self) -> None:
+        """Notices that the ring is away also if no call has a time-out: nobody waits, or all wait without a limit."""
+        super()._pump()
+        now = monotonic()
+        self._waits_since = min(self._waits_since, now) if self.unsettled else inf
+        if now - self._waits_since >= self._away_after:
+            self._note_away()
+
     def _note_away(self) -> None:
         if not self.is_away:
             self.is_away = True
@@ -92,6 +105,7 @@ class _Courier(Client):
             _say(f"records are being lost: {error}")
 
     def _settle(self, tokens: list[Token], outcomes: list[Outcome]) -> None:
+        self._waits_since = inf
         if not isinstance(outcomes[0], Durable):
             self._note_loss(outcomes[0])
         elif self.is_away:
@@ -158,7 +172,11 @@ class Handler(logging.Handler):
 
     def emit(self, record: logging.LogRecord) -> None:
         try:
-            message = packed(self.format(record).encode(errors="backslashreplace"), None)
+            text = self.format(record)
+            if sys.is_finalizing():
+                _say(f"could not deliver 1 record, which was logged while Python was ending: {text}")
+                return
+            message = packed(text.encode(errors="backslashreplace"), None)
             courier = self._present_courier()
         except RecursionError:
             raise
@@ -193,7 +211,7 @@ class Handler(logging.Handler):
         self.acquire()
         try:
             if self._courier is None or not self._courier.can_serve:
-                self._courier = _Courier(self._nodes, self._key, self._options)
+                self._courier = _Courier(self._nodes, self._key, self._options, self._timeout)
                 self._dismiss_at_exit(self._courier)
                 # A child of a fork server forgets its hooks after it has imported the program, which may have logged.
                 _at_exit.register_after_fork(self._courier, self._dismiss_at_exit)

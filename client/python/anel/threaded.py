@@ -5,6 +5,7 @@ from __future__ import annotations
 import queue
 import selectors
 import socket
+import sys
 import threading
 import time
 from concurrent.futures import Future
@@ -16,10 +17,12 @@ from .events import Leave
 from .key import Key, KeyFile
 from .options import Options, check_process
 from .outbox import Settled
-from .outcome import Durable, Error, Outcome, Refused
+from .outcome import Closed, Durable, Error, Outcome, Refused
 from .shell import Shell
 
 Token = Union["Future[Durable]", "queue.SimpleQueue[Outcome]", None]  # of a `push`, a `send` and a `post`
+# After the hooks of `atexit` only the main thread runs, so a destructor that waited for ours would hang the program.
+TOO_LATE = "Python is ending, and the thread of a client cannot run any more"
 
 
 class Threaded(Shell):
@@ -28,6 +31,8 @@ class Threaded(Shell):
     def __init__(
         self, nodes: str | Iterable[str], client_id: str | None, key: KeyFile | Key | None, options: Options
     ) -> None:
+        if sys.is_finalizing():
+            raise RuntimeError(TOO_LATE)
         super().__init__(nodes, client_id, key, options)
         self._waiters: set[queue.SimpleQueue[None]] = set()
         self._idle = False  # the thread waits and no message is under way, so a new one would go out at once
@@ -51,6 +56,8 @@ class Threaded(Shell):
 
     # --- for the threads of the user ------------------------------------------------------------------
     def _accept(self, message: bytes, token: Token, timeout: float | None) -> None:
+        if sys.is_finalizing():
+            raise Closed("closed", TOO_LATE)
         session, size = self._session, len(message)
         if not self._has_room(size):
             if self._is_own_thread() or not self._wait_for(lambda: self._has_room(size) or self._ended, timeout):
@@ -69,7 +76,8 @@ class Threaded(Shell):
         check_process(self._process)
         begin = monotonic()
         told: queue.SimpleQueue[Outcome] = queue.SimpleQueue()
-        lent = None if self._fresh else self._loan  # in this order, so that no earlier message is overtaken
+        # In this order, so that no earlier message is overtaken.
+        lent = None if self._fresh or sys.is_finalizing() else self._loan
         if lent is None or timeout is not None and timeout < loan.PATIENCE or not lent.send((message, told)):
             self._accept(message, told, timeout)
         try:
@@ -94,6 +102,8 @@ class Threaded(Shell):
 
     def _wait_for(self, condition: Callable[[], bool], timeout: float | None) -> bool:
         """@return whether the condition became true within `timeout` seconds."""
+        if sys.is_finalizing():
+            return condition()
         until = None if timeout is None else monotonic() + timeout
         news: queue.SimpleQueue[None] = queue.SimpleQueue()
         self._waiters.add(news)
