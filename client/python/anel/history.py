@@ -1,0 +1,80 @@
+"""Which ledger a client belongs to, and how far it knows that one (docs/DESIGN.md, S7).
+
+Pure: no socket, clock, thread or randomness.
+"""
+
+from __future__ import annotations
+
+from typing import Sequence
+
+from . import wire
+from .options import Address
+from .route import Route
+
+
+class History:
+    def __init__(self, route: Route) -> None:
+        """route: it learns the living nodes of this client's ring, and of no other."""
+        self.known = wire.Place()  # after the last message that was acked
+        self._route = route
+        self._ledger = 0  # the ledger of the last node of this ring; 0 until a node has reported it
+        self._living: Sequence[str] = ()  # the nodes that the last node of this ring has reported
+        self._former_ledgers: set[int] = set()  # it has left these for another one, and never goes back
+        self._doubt: tuple[float, int] | None = None  # the time and `failures_in_row` when a node first lacked `known`
+        self._lacking: set[Address] = set()  # the nodes that have said that they lack it, or are of another ring
+
+    def why_foreign(self, ring: wire.Nodes) -> str:
+        """Takes what the present node says of its ring. @return why the client's messages must not go there, if so.
+
+        For example, a node of ours has stopped, and a stranger has taken its port. Or the client reaches its node
+        through a tunnel, and that node calls itself 127.0.0.1:5000, which on the client's machine is a ring of its own.
+        """
+        if not self.known.ledger:
+            self.known = wire.Place(ring.ledger)
+        is_former = ring.ledger in self._former_ledgers
+        if self.known.is_related(ring.ledger) and not is_former:
+            self._ledger, self._living = ring.ledger, ring.nodes
+            # An adopted copy beside the true ring must not make the client forget the nodes of that ring.
+            if self._ledger == self.known.ledger:
+                self._route.learn(self._living)
+            return ""
+        what = "runs on a folder from before a restore" if is_former else "is a node of another ring"
+        return f"{self._route.node} {what}: it has ledger {ring.ledger:016x}, and this client {self.known.ledger:016x}"
+
+    def acked(self, ack: wire.Ack) -> None:
+        self.known = wire.Place(self._ledger, ack.sequence, ack.hash)
+
+    def follow_ledger(self) -> None:
+        """Makes the ledger of the present node the client's own, if `anel repair --adopt` has begun it."""
+        if self._ledger != self.known.ledger:
+            self._former_ledgers.add(self.known.ledger)
+            self.known = self.known._replace(ledger=self._ledger)
+            self._route.learn(self._living)
+
+    def note_lacking(self) -> None:
+        """The client cannot continue at the present node, however long it waits."""
+        self._lacking.add(self._route.node)
+
+    def forget_doubt(self) -> None:
+        """A node has the place, or may have it. So what the others have said before counts no longer."""
+        self._doubt = None
+        self._lacking.clear()
+
+    def is_lost(self, now: float, loss_timeout: float) -> bool:
+        """The present node lacks acked messages. It may be an old copy beside the true ring, so all are asked first.
+
+        Silence is no answer: the true ring may be restarting. But a machine may also be dead for good, so the client
+        waits for a named node only up to the loss time-out.
+        """
+        route = self._route
+        since, at = self._doubt = self._doubt or (now, route.failures_in_row)
+        self.note_lacking()
+        all_tried = route.failures_in_row + 1 >= at + len(route.nodes)
+        return all_tried and (self._lacking.issuperset(route.named) or now >= since + loss_timeout)
+
+    def accept_loss(self, first: int | None) -> None:
+        """first: the ledger sequence from which on all is gone, if the node knows it."""
+        self.follow_ledger()
+        # What is left of its messages is still shown, if only without a hash, because an older backup may come next.
+        self.known = wire.Place(self._ledger, first - 1 if first else 0)
+        self.forget_doubt()
