@@ -124,7 +124,8 @@ class OnOneRing(unittest.TestCase):
                 client.send("inner", timeout=20)
             real_send(link, frame)
         real_send = Link.send
-        with anel.Client(self.ring.addresses()) as client:
+        patient = anel.Options(answer_timeout=800)  # so that no time-out brings the link back
+        with anel.Client(self.ring.addresses(), options=patient) as client:
             wait_until(lambda: client.send("until it is lent", timeout=20) and client._loan, "the link is lent")
             with mock.patch.object(Link, "send", send_within):
                 client.send("outer", timeout=20)

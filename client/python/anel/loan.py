@@ -38,6 +38,7 @@ class Loan:
         self._wake = wake
         self._lock = threading.Lock()
         self.sent: Sent | None = None
+        self._caller = 0  # the thread of the last `sent`
         self._ack: wire.Ack | None = None  # the last one that a caller has read
         self._answer: Answer | None = None  # None: the link was not handed back
         self._handed_back: queue.SimpleQueue[None] = queue.SimpleQueue()
@@ -48,22 +49,30 @@ class Loan:
         """For callers. @return whether the message was accepted; then its outcome is in its queue, or will come."""
         if len(sent[0]) > self._terms.packed_bytes_max:
             return False
+        caller = threading.get_ident()
         try:
             with self._lock:
                 if self._is_recalled or self.sent is not None:
                     return False
-                self.sent = sent
+                self.sent, self._caller = sent, caller
             self._exchange(sent)
             return True
         except BaseException:
             self._hand_back(sent, _INTERRUPTED)
             raise
 
+    def note_call(self) -> None:
+        """Somebody needs the client's thread. If that is a signal handler which has interrupted the caller, the link
+        cannot come back before it has its answer, so a recall must not wait.
+        """
+        if self.sent is not None and self._caller == threading.get_ident():
+            self._handed_back.put(None)
+
     def recall(self, patience: float) -> tuple[Returned, Answer]:
         """For the client's thread. @return what the session must be told, in this order.
 
         A caller gets `patience` seconds to hand the link back. It may be unable to: a signal handler that has
-        interrupted it may be waiting for this very client.
+        interrupted it may run for long.
         """
         with self._lock:
             self._is_recalled = True
@@ -99,8 +108,9 @@ class Loan:
         with self._lock:
             if self.sent is not sent:
                 return
-            self._answer = answer
+            self._answer, is_awaited = answer, self._is_recalled
         if self.is_written_off:
             self._link.close()
         self._handed_back.put(None)
-        self._wake()
+        if not is_awaited:  # a needless wake would recall the next loan, whose caller would wake again
+            self._wake()

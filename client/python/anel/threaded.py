@@ -118,6 +118,8 @@ class Threaded(Shell):
             self._waiters.discard(news)
 
     def _wake(self) -> None:
+        if (lent := self._loan) is not None:
+            lent.note_call()
         try:
             self._waker.send(b"\0")
         except OSError:
@@ -137,8 +139,8 @@ class Threaded(Shell):
                 self._lend()
                 self._tell_sends()
                 self._wait()
-                self._idle = False
                 self._recall()
+                self._idle = False  # only now, so that a message which comes meanwhile leads to `note_call`
         finally:
             # Under gevent this is a greenlet, which survives a fork. There it must leave the parent's sockets alone,
             # and it cannot end, because the module `threading` has forgotten it.
