@@ -13,6 +13,10 @@ namespace {
 
 /// If the last sync took longer, the next one does not hold up the node's main loop.
 constexpr std::chrono::milliseconds quick{1};
+/// Some disks are quick until they stall, such as one that has used up its quota. The other nodes take a loop that waits
+/// so long for a frozen one. So after a stall the loop leaves all syncs to the thread for a while.
+constexpr std::chrono::milliseconds stall{100};
+constexpr std::chrono::minutes stall_counts_for{10};
 
 }  // namespace
 
@@ -51,7 +55,7 @@ std::vector<std::shared_ptr<void>> SyncThread::forget_below(SegmentNumber number
 void SyncThread::request(SegmentNumber segment, Round round, bool may_wait) {
     std::unique_lock lock{mutex_};
     if (error_) return;
-    const bool here = may_wait && !busy_ && requests_.empty() && last_took_ <= quick;
+    const bool here = may_wait && !busy_ && requests_.empty() && last_took_ <= quick && env().now() >= may_stall_until_;
     requests_.push_back({segment, round, true});
     if (here) {
         answer(lock);
@@ -162,6 +166,7 @@ Result<Round> SyncThread::sync(Watched& watched) {
         return sync_failure(name, errno);
     }
     last_took_ = env().now() - begun;
+    if (last_took_ >= stall) may_stall_until_ = begun + last_took_ + stall_counts_for;
     if (took_) took_(std::chrono::duration_cast<std::chrono::microseconds>(last_took_));
     fail_points::pass("segment.synced");
     segment.raise_durable(slots);

@@ -43,8 +43,8 @@ public:
     [[nodiscard]] std::vector<std::shared_ptr<void>> forget_below(SegmentNumber number);
 
     /// Reports through the callback when `round` is durable.
-    /// @param may_wait  this call may do the sync itself, if the last one was quick. For a small round that takes half
-    ///                  as long as waking this thread and being woken by it.
+    /// @param may_wait  this call may do the sync itself, if the last one was quick and none has stalled lately. For a
+    ///                  small round that takes half as long as waking this thread and being woken by it.
     void request(SegmentNumber segment, Round round, bool may_wait);
     /// Waits until `round` is durable. `sync_failed`, `ledger_damaged`, `io_failed`.
     [[nodiscard]] Result<void> wait_durable(SegmentNumber segment, Round round);
@@ -81,6 +81,7 @@ private:
     bool stop_ = false;
     bool busy_ = false;  ///< a thread is in answer()
     std::chrono::steady_clock::duration last_took_{};
+    std::chrono::steady_clock::time_point may_stall_until_{};
     std::deque<Request> requests_;
     std::map<SegmentNumber, std::shared_ptr<Watched>> watched_;
     std::map<SegmentNumber, Round> durable_;  ///< what was made durable here, for wait_durable()

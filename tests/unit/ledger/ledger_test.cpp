@@ -1,10 +1,13 @@
 // One ledger, used as a node uses it.
 #include <unistd.h>
 
+#include <atomic>
 #include <boost/test/unit_test.hpp>
+#include <chrono>
 #include <fstream>
 #include <thread>
 
+#include "ring/ledger/disk/env.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/wait_until.hpp"
 
@@ -220,11 +223,16 @@ BOOST_AUTO_TEST_CASE(a_sync_covers_every_record_however_much_the_segment_has_gro
 }
 
 BOOST_AUTO_TEST_CASE(a_caller_without_other_work_syncs_a_small_round_itself_if_the_disk_is_quick) {
-    struct Disk : FileSystem {
+    /// Time passes only in its syncs, so a busy machine cannot make one look slow.
+    struct Disk : FileSystem, Env {
         std::chrono::milliseconds takes{0};
+        std::atomic<Time> time{};
         std::atomic<std::thread::id> asked_by;
+        Disk() { set_env(this); }
+        ~Disk() override { set_env(nullptr); }
+        Time now() override { return time; }
         int sync_tail(int, const MappedTail&) override {
-            std::this_thread::sleep_for(takes);
+            time = now() + takes;
             asked_by = std::this_thread::get_id();
             return 0;
         }
@@ -245,7 +253,7 @@ BOOST_AUTO_TEST_CASE(a_caller_without_other_work_syncs_a_small_round_itself_if_t
         testing::wait_until([&] { return heard >= rounds; });
         return disk.asked_by.load() == std::this_thread::get_id();
     };
-    const auto does_so_soon = [&] {  // a busy machine may make a quick sync look slow, but not each time
+    const auto does_so_soon = [&] {  // the thread may still be busy with the last request, but not each time
         for (int tries = 0; tries < 1000; ++tries) {
             if (syncs_here(true)) return true;
         }
@@ -258,6 +266,15 @@ BOOST_AUTO_TEST_CASE(a_caller_without_other_work_syncs_a_small_round_itself_if_t
     BOOST_TEST(!syncs_here(false));
     BOOST_TEST(!syncs_here(true));
     disk.takes = std::chrono::milliseconds{0};
+    BOOST_TEST(does_so_soon());
+
+    // After a stall, quick syncs prove nothing for ten minutes.
+    disk.takes = std::chrono::milliseconds{100};
+    BOOST_TEST(!syncs_here(false));
+    disk.takes = std::chrono::milliseconds{0};
+    disk.time = disk.now() + std::chrono::minutes{9};
+    for (int sync = 0; sync < 20; ++sync) BOOST_TEST(!syncs_here(true));
+    disk.time = disk.now() + std::chrono::minutes{1};
     BOOST_TEST(does_so_soon());
 }
 
