@@ -76,18 +76,16 @@ void IndexWriter::add(const OutputFile& file, const IndexEntry& entry) {
 Result<void> IndexWriter::write(FileSystem& files, const Folders& folders) const {
     for (const auto& run : runs_) {
         const auto name = index_name(run.file);
-        // The checkpoint that wrote the first entries of a file has made its name durable.
-        auto fd =
-            run.offset > 0 ? ANEL_TRY(open_index(files, folders, std::to_string(run.file), O_RDWR)) : Descriptor{};
-        Descriptor folder;
-        if (!fd.valid()) {
-            folder = ANEL_TRY(make_folder(files, folders, folders.anel.get(), index_folder));
+        auto fd = ANEL_TRY(open_index(files, folders, std::to_string(run.file), O_RDWR));
+        // Its name is made durable before its first byte is written. If it is empty, its maker may have died before.
+        if (!fd.valid() || ANEL_TRY(status_of(fd.get(), name)).bytes == 0) {
+            const auto folder = ANEL_TRY(make_folder(files, folders, folders.anel.get(), index_folder));
             fd = ANEL_TRY(open_or_make(files, folder.get(), std::to_string(run.file)));
+            ANEL_TRY(fsync_folder(files, folder.get(), ".anel/index"));
         }
         if (!fd.valid()) continue;  // this node was paused, and retention has removed the file meanwhile
         ANEL_TRY(write_all(files, fd.get(), {run.bytes}, run.offset, "index.write", name));
         if (files.fdatasync(fd.get()) != 0) return sync_failure(name, errno);
-        if (folder.valid()) ANEL_TRY(fsync_folder(files, folder.get(), ".anel/index"));
     }
     return {};
 }

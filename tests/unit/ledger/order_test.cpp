@@ -157,9 +157,12 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_syncs_a_folder_only_for_a_name_that_may_not_be
     BOOST_TEST(folders_synced_for(2) == Calls{});
     std::filesystem::remove(folder.path() / ".anel/index/1");
     BOOST_TEST(folders_synced_for(3) == (Calls{"sync .anel", "sync index"}));
+    // The trap: another node has made the file again, and has died before its sync of the folder.
+    std::filesystem::resize_file(folder.path() / ".anel/index/1", 0);
+    BOOST_TEST(folders_synced_for(4) == (Calls{"sync .anel", "sync index"}));
     // The word is as if the node that made the segment were paused before its sync of the folder.
     std::fstream{folder.path() / ".anel/ledger"}.put(0);
-    BOOST_TEST(folders_synced_for(4) == Calls{"sync journal"});
+    BOOST_TEST(folders_synced_for(5) == Calls{"sync journal"});
 }
 
 BOOST_AUTO_TEST_CASE(output_goes_to_the_disk_block_by_block_before_a_checkpoint_asks_for_it) {
