@@ -147,6 +147,7 @@ Result<void> trim_below(FileSystem& files, const Folders& folders, const Checkpo
     };
     ANEL_TRY(remove(folders.checkpoint.get(), mark.round.value, ".anel/checkpoint"));
     ANEL_TRY(remove(folders.journal.get(), mark.segment.value, ".anel/journal"));
+    remove_aged_spares(files, folders, mark.round);
     limit_spares(files, folders, spares_max);
     return {};
 }

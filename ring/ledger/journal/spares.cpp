@@ -1,11 +1,14 @@
 #include "ring/ledger/journal/spares.hpp"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 
 #include <cerrno>
+#include <cstdlib>
 #include <string>
 #include <vector>
 
+#include "ring/ledger/disk/env.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/disk/file_header.hpp"
 #include "ring/ledger/journal/segment.hpp"
@@ -42,6 +45,14 @@ bool has_only_this_name(int fd, int folder, const std::string& name) {
 bool is_still_segment(int fd, std::uint64_t number) {
     const auto header = read_header<SegmentHeader>(fd, MappedPage::bytes, "a spare");
     return header && header->number == number;
+}
+
+/// When the file was made, in seconds since 1970. None: it is gone, or its file system does not tell.
+std::optional<std::int64_t> birth_of(int folder, std::uint64_t number) {
+    struct statx status {};
+    const int failed = env().status(folder, std::to_string(number).c_str(), AT_SYMLINK_NOFOLLOW, STATX_BTIME, status);
+    if (failed != 0 || (status.stx_mask & STATX_BTIME) == 0) return std::nullopt;
+    return status.stx_btime.tv_sec;
 }
 
 }  // namespace
@@ -88,6 +99,15 @@ bool remove_oldest_spare(FileSystem& files, const Folders& folders, std::size_t 
 
 void limit_spares(FileSystem& files, const Folders& folders, std::size_t keep) {
     while (remove_oldest_spare(files, folders, keep)) {
+    }
+}
+
+void remove_aged_spares(FileSystem& files, const Folders& folders, Round checkpoint) {
+    const auto now = birth_of(folders.checkpoint.get(), checkpoint.value);
+    const auto folder = open_spare_folder(files, folders);
+    for (const auto number : spares_in(folder)) {
+        const auto born = birth_of(folder.get(), number);
+        if (now && born && std::abs(*now - *born) > spare_age_max.count()) remove_spare(files, folders, {number});
     }
 }
 

@@ -5,6 +5,7 @@
 // Nothing depends on a spare, so nothing here is synced and no error is reported: without one, a new file is made.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <optional>
 
@@ -16,6 +17,9 @@ namespace anel {
 /// A busy ring needs two, because its writers keep the last trimmed segment open. The others cover a checkpoint that is
 /// late, and nodes that write rarely: each of them keeps open the segment that it has seen last.
 inline constexpr std::size_t spares_max = 6;
+/// A file never shrinks, and a short segment writes only over its start. Without an age limit, a file that was once
+/// large would keep its size and its old messages for ever.
+inline constexpr std::chrono::seconds spare_age_max = std::chrono::hours{24};
 
 /// A spare that belongs to the caller for as long as it stays open: no other process can take it, and none knows it as
 /// a segment.
@@ -38,5 +42,8 @@ bool remove_oldest_spare(FileSystem& files, const Folders& folders, std::size_t 
 
 /// Removes all but the newest `keep`.
 void limit_spares(FileSystem& files, const Folders& folders, std::size_t keep);
+
+/// Removes those whose files are older than spare_age_max. @param checkpoint  was just made, so its file tells the time
+void remove_aged_spares(FileSystem& files, const Folders& folders, Round checkpoint);
 
 }  // namespace anel

@@ -3,7 +3,9 @@
 #include <signal.h>
 #include <sys/mman.h>
 
+#include <algorithm>
 #include <array>
+#include <atomic>
 #include <boost/test/unit_test.hpp>
 #include <cerrno>
 #include <fstream>
@@ -12,6 +14,7 @@
 #include <thread>
 
 #include "ring/inspect/audit.hpp"
+#include "ring/ledger/disk/env.hpp"
 #include "ring/reading/opened_ledger.hpp"
 #include "tests/unit/ledger/world/hooked_files.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
@@ -142,6 +145,38 @@ BOOST_FIXTURE_TEST_CASE(only_the_newest_spares_are_kept, Yard) {
     for (int time = 0; time < 8; ++time) rotate(*node);
     work(*node, 1);
     BOOST_TEST(folder.numbers("spare") == (std::vector<std::uint64_t>{4, 5, 6, 7, 8, 9}));
+}
+
+// The trap: short segments never write over the end of a file that once held a long one.
+BOOST_FIXTURE_TEST_CASE(a_file_that_is_older_than_a_day_goes_and_takes_its_old_text_with_it, Yard) {
+    struct Aging : Env {
+        std::uint64_t old_inode = 0;
+        std::atomic<int> hours{0};
+        Aging() { set_env(this); }
+        ~Aging() override { set_env(nullptr); }
+        int status(int fd, const char* name, int flags, unsigned mask, struct statx& into) override {
+            const int result = Env::status(fd, name, flags, mask | STATX_INO, into);
+            if (const int age = hours; age > 0 && into.stx_ino == old_inode) into.stx_btime.tv_sec -= age * 3600;
+            return result;
+        }
+    } aging;
+    const auto node = granted();
+    const auto identity = identity_of(descriptor("journal", 1).get(), "").value();
+    if (identity.born_ns == 0) return;  // this file system does not tell the age of a file
+    aging.old_inode = identity.inode;
+    auto secret = make_round(++round);
+    secret.text = std::string(20'000, 'x') + "secret\n";
+    must_append(*node, segment, std::move(secret));
+    const auto is_kept_after = [&](int hours) {
+        aging.hours = hours;
+        work(*node, 6);
+        const std::filesystem::recursive_directory_iterator all{folder.path() / ".anel"};
+        return std::any_of(begin(all), end(all), [](const auto& entry) {
+            return entry.is_regular_file() && content_of(entry.path()).find("secret") != std::string::npos;
+        });
+    };
+    BOOST_TEST(is_kept_after(23));
+    BOOST_TEST(!is_kept_after(25));
 }
 
 // --- old bytes -----------------------------------------------------------------------------------
