@@ -37,4 +37,4 @@ anel_test(ledger SANITIZED COMMAND unit_ledger --run_test=!a_crash:!after_a_powe
 anel_test(ledger.crashes COMMAND unit_ledger --run_test=a_crash)
 anel_test(ledger.power_cuts COMMAND unit_ledger --run_test=after_a_power_cut:!@adopted)
 anel_test(ledger.disk_faults COMMAND unit_ledger --run_test=disk_faults)
-anel_test(ledger.power_cuts_after_adoption TIER full COMMAND unit_ledger --run_test=@adopted)
+anel_test(ledger.power_cuts_after_adoption TIER release COMMAND unit_ledger --run_test=@adopted)
