@@ -104,15 +104,18 @@ def arguments():
     return parser.parse_args()
 
 
+def all_rows(options, bench):
+    if options.long:
+        return longrun.rows(options)
+    gigabytes = options.read_gigabytes or (0.02 if options.quick else 1)
+    earlier = [waiting.fixed_rate(bench.with_binaries(options.before))] if options.before else []
+    return [*waiting.rows(), *earlier, *rows.anel_rows(), *rows.peer_rows(), *rows.sweep_rows(options.quick),
+            *reading.rows(gigabytes), *sending.rows(gigabytes), *keeping.rows(), *archives.rows(gigabytes),
+            *signing.rows(options.quick)]
+
+
 def chosen(options, bench):
-    read_gigabytes = options.read_gigabytes or (0.02 if options.quick else 1)
-    every = longrun.rows(options) if options.long else \
-        waiting.rows() + rows.anel_rows() + rows.peer_rows() + rows.sweep_rows(options.quick) + \
-        reading.rows(read_gigabytes) + sending.rows(read_gigabytes)
-    if options.before:
-        every.append(waiting.fixed_rate(bench.with_binaries(options.before)))
-    every += [] if options.long else keeping.rows() + archives.rows(read_gigabytes)
-    every += [] if options.long else signing.rows(options.quick)
+    every = all_rows(options, bench)
     if not options.only:
         return every
     patterns = options.only.split(",")
@@ -142,7 +145,8 @@ def main():
             bench.take_in_turn(several)
         print(f"{len(picked)} rows in {(time.monotonic() - begun) / 60:.1f} minutes")
     made = tables.all_tables(bench.results)
-    for name in ("waiting", "lone", "musts", "peers", "reading", "sending", "long" if options.long else "latency"):
+    for name in ("waiting", "lone", "musts", "peers", "reading", "sending", "keeping",
+                 "long" if options.long else "latency"):
         print(f"\n{made[name]}")
     if options.before:
         print(f"\n{tables.before_table(bench.results)}")

@@ -34,10 +34,7 @@ def runs(bench, count, seconds):
     both = [("plain", plain), ("kept", kept)]
     taken = [{name: run_of(bench.place, seconds, settings, rate=rate)["latency"]
               for name, settings in (both[::-1] if turn % 2 else both)} for turn in range(count)]
-    for turn in taken:
-        print(f"  {rate:,} a second, p99: {turn['plain']['p99_us']:,.0f} us, and {turn['kept']['p99_us']:,.0f} us with "
-              "retention and archives")
-    return taken
+    return [{**turn, "ratio": turn["kept"]["p99_us"] / turn["plain"]["p99_us"]} for turn in taken]
 
 
 def rows():

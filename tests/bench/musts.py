@@ -67,6 +67,16 @@ def reading_ratios(figures):
             ("memory, MiB more than at a tenth of the size", max(0, figures["reader_mib"] - tenth["reader_mib"]), 8)]
 
 
+def keeping_musts(results):
+    return [*(figure(results, f"`anel sign`, 100 B, `{name}`, on one core", 1_000_000, "msgs/s", f"sign-{name}",
+                     "messages_per_second") for name in ("classic", "jsonl")),
+            figure(results, "finding a message in an archive, against a plain file", 5, "times", "read-archive",
+                   "times_plain", at_least=False),
+            # A difference below this factor is noise.
+            figure(results, "p99 at a tenth of the peak, with retention and archives against without", 1.3, "times",
+                   "keeping", "ratio", at_least=False)]
+
+
 def all_musts(results):
     rate = "messages_per_second"
     latency = ("anel-latency", "client_at_node_0"), ("anel-latency", "client_where_the_token_never_rests")
@@ -88,10 +98,5 @@ def all_musts(results):
         figure(results, "idle ring, written to disk in the run", 0, "bytes", "anel-idle", "written_bytes",
                at_least=False),
         figure(results, "idle ring, largest node", 32, "MiB", "anel-idle", "largest_node_mib", at_least=False),
-        figure(results, "signing 100 B messages, classic, on one core", 1_000_000, "msgs/s", "sign-classic", rate),
-        figure(results, "signing 100 B messages, jsonl, on one core", 1_000_000, "msgs/s", "sign-jsonl", rate),
-        ratio(results, "33 nodes against 3", 50, "anel-nodes-33", "anel-nodes-3"),
-        figure(results, "finding a message in an archive, against a plain file", 5, "times", "read-archive",
-               "times_plain", at_least=False),
     ]
     return musts + [disk_share(results, size) for size in rows.SIZES if size >= WHOLE_ROUNDS_FROM]

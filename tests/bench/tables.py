@@ -84,9 +84,9 @@ def waiting_table(results):
     return markdown(("messages a second", "beside", "Anel", "peer", "ratio", "must"), body)
 
 
-def must_table(results):
+def must_table(judged):
     body = []
-    for must in musts.all_musts(results):
+    for must in judged:
         measured = number(must.is_)
         if must.low is not None and must.low != must.high:
             measured += f" ({number(must.low)}-{number(must.high)})"
@@ -209,7 +209,8 @@ def all_tables(results):
         "machine": machine_table(results.all.get("machine", {}).get("about", {})),
         "waiting": waiting_table(results),
         "lone": ack_table(results, "ack of a lone message, us", LONE),
-        "musts": must_table(results),
+        "musts": must_table(musts.all_musts(results)),
+        "keeping": must_table(musts.keeping_musts(results)),
         "peers": peer_table(results),
         "bare": bare_table(results),
         "latency": ack_table(results, "ack of a message, us",

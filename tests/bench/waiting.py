@@ -82,7 +82,8 @@ def fresh(once):
 
 
 def warm_up(clients):
-    return 0.3 + clients / 1000
+    """Seconds in which all connect, and those of the library go to the holder."""
+    return 0.5 + clients / 1000
 
 
 def anel(kind, clients, nodes):
