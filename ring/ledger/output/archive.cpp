@@ -86,7 +86,9 @@ Result<void> ArchiveReader::read_table(int fd) {
     for (std::uint64_t frame = 0; frame < frames; ++frame) {
         // A frame that is said to be empty is never jumped over, so `anel verify` sees all that `zstdcat` prints.
         if (next.in_text > starts.back().in_text && next.in_text < text_bytes_) starts.push_back(next);
-        next.in_file += table.number<std::uint32_t>();
+        const auto frame_bytes = table.number<std::uint32_t>();
+        if (frame_bytes == 0) return {};
+        next.in_file += frame_bytes;
         next.in_text += table.number<std::uint32_t>();
         if (has_checksums) table.number<std::uint32_t>();
     }
@@ -108,6 +110,14 @@ Result<void> ArchiveReader::unpack_piece(int fd) {
     text_.resize(before + archive_frame_bytes + 1);  // with room to spare, zstd goes on to the frame's checksum
     ZSTD_outBuffer out{text_.data(), text_.size(), before};
     input_.resize(64 * 1024);
+    const auto next = std::ranges::upper_bound(starts_, in_file_, {}, &Start::in_file);
+    // The frames have to meet the table at each start. Otherwise a reader that jumps would get other text than zstdcat.
+    const auto misses_next = [&](bool ends_frame) {
+        if (next == starts_.end()) return false;
+        const std::uint64_t in_text = text_begin_ + out.pos;
+        if (in_file_ < next->in_file) return in_text > next->in_text;
+        return in_file_ > next->in_file || in_text != next->in_text || !ends_frame;
+    };
     for (bool is_done = false; !is_done;) {
         const auto got = read_at(fd, writable_bytes_of(input_), in_file_, name_);
         if (!got) {
@@ -117,7 +127,7 @@ Result<void> ArchiveReader::unpack_piece(int fd) {
         ZSTD_inBuffer in{input_.data(), *got, 0};
         const std::size_t left = ZSTD_decompressStream(context_.get(), &out, &in);
         in_file_ += in.pos;
-        const bool is_wrong = ZSTD_isError(left) != 0;
+        const bool is_wrong = ZSTD_isError(left) != 0 || misses_next(left == 0);
         if (is_wrong) out.pos = before;
         is_done = left == 0 || out.pos == out.size;
         if (left == 0 && in_file_ >= file_bytes_) stream_ = Stream::ended;
