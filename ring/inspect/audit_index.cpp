@@ -31,8 +31,13 @@ Result<void> for_each_entry(FileSystem& files, const Folders& folders, const Out
 
 Result<std::vector<IndexDamage>> check_index(const LedgerView& view, const Output& output, Round from, Round to) {
     std::vector<IndexDamage> found;
+    Sequence last;
     const auto note = [&](const OutputFile& file, Round round, const std::optional<IndexEntry>& entry) {
-        if (entry) return Result<void>{};
+        // If two entries had the same sequence, a reader's text for it would depend on where that reader began.
+        if (entry && (entry->count == 0 || entry->first > last)) {
+            if (entry->count > 0) last = entry->last();
+            return Result<void>{};
+        }
         if (found.empty() || found.back().file != file.number) found.push_back({file.number, round, round});
         found.back().last = round;
         return Result<void>{};
