@@ -5,7 +5,9 @@
 #include <sys/file.h>
 
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
+#include <utility>
 
 #include "common/assert.hpp"
 #include "common/lines.hpp"
@@ -15,7 +17,11 @@
 namespace anel::signing {
 namespace {
 
-constexpr WallTime hour_us = 3'600'000'000;
+/// In either direction, because a clock may be set back.
+bool are_an_hour_apart(WallTime one_us, WallTime other_us) {
+    constexpr WallTime second_us = 1'000'000;
+    return std::abs(one_us / second_us - other_us / second_us) >= 3600;
+}
 
 tl::unexpected<Error> refuse_heads(const std::filesystem::path& folder, std::string_view why) {
     return failure(ErrorCode::bad_configuration, fmt::format("--heads {}: {}", folder.string(), why));
@@ -99,13 +105,13 @@ ReadResult<void> Signer::take(const Portion& portion) {
     for (const auto& round : portion.rounds) {
         ANEL_ASSERT(round.first == state_.cursor.sequence.next());
         const bool begins_stretch = std::exchange(begins_file, false) || state_.stretch_bytes >= stretch_bytes_max ||
-                                    round.wall_us / hour_us != state_.wall_us / hour_us;
+                                    are_an_hour_apart(round.wall_us, state_.wall_us);
         if (begins_stretch && !is_empty()) ANEL_TRY(end_stretch());
         grown = state_.tree;
         ANEL_TRY(for_each_leaf(round, [&](Sequence, std::string_view leaf) { grown.add(leaf_hash(leaf)); }));
         std::swap(state_.tree, grown);
         state_.cursor = {state_.cursor.ledger, round.last(), round.hash};
-        state_.wall_us = round.wall_us;
+        if (state_.stretch_bytes == 0) state_.wall_us = round.wall_us;
         state_.stretch_bytes += round.text.size();
     }
     return {};

@@ -5,7 +5,7 @@
 //
 // Each head replaces the one before. Only the last head of each stretch is kept for good, with its edge, so that an audit
 // or a proof can begin there. A stretch ends with a file of the output, because retention removes whole files. It also
-// ends with an hour of the ring's clock, and after 16 MiB, so that a difference can be placed and a proof is quick.
+// ends after an hour by the ring's clock, and after 16 MiB, so that a difference can be placed and a proof is quick.
 #pragma once
 
 #include <filesystem>
@@ -22,8 +22,8 @@ struct SignerState {
     Origin origin;
     Tree tree;
     Cursor cursor;                    ///< after the tree's last message
-    WallTime wall_us = 0;             ///< of that message
-    std::uint64_t stretch_bytes = 0;  ///< of text since the last head that was kept
+    WallTime wall_us = 0;             ///< of the first message since the last head that was kept
+    std::uint64_t stretch_bytes = 0;  ///< of text since that head
 };
 
 class Signer {

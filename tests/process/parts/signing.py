@@ -6,9 +6,7 @@ import json
 import pathlib
 import re
 import tempfile
-import time
 
-from common import wait_until
 from parts.reading import ReadingTest, run
 
 
@@ -32,7 +30,6 @@ def head_in(path):
 
 class SigningTest(ReadingTest):
     def setUp(self):
-        wait_until(lambda: time.time() % 3600 < 3540, "no hour is about to end, at which one more head would be kept")
         self.desk = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="anel-signer-")))
         self.heads, self.secret = self.desk / "heads", self.desk / "signing.key"
         self.public = self.must("sign", "--new-key", "example.com/orders", "--signing-key", self.secret).decode().strip()

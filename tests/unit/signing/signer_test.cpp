@@ -131,7 +131,7 @@ BOOST_FIXTURE_TEST_CASE(the_state_is_durable_before_its_head_is_shown, Desk) {
 }
 
 BOOST_FIXTURE_TEST_CASE(of_a_head_every_ten_minutes_one_is_kept_for_each_hour_also_across_restarts, Desk) {
-    for (WallTime minute = 0; minute < 200; minute += 10) {
+    for (WallTime minute = 25; minute < 225; minute += 10) {
         auto signer = open();
         BOOST_REQUIRE(give(signer, leaf_of("tick"), false, minute * minute_us) && signer.sign());
     }
