@@ -139,7 +139,10 @@ private:
         const auto checked = ANEL_TRY(chosen_.source->read(signer_.cursor(), 0, slice));
         if (!checked) return {};
         const Sequence end = checked->end;
-        while (!flags_.unnamed && !signalled() && !ANEL_TRY(named_.keep(signer_.signed_cursor(), slice))) continue;
+        ReadResult<bool> kept = flags_.unnamed;
+        while (kept && !*kept && !signalled()) kept = named_.keep(signer_.signed_cursor(), slice);
+        // The machine that keeps the name may be down. Messages must not stay unsigned for that; read_on() asks again.
+        if (!kept && is_final(kept.error().fault)) return forward_error(kept);
         end_ = end;
         has_found_ = false;
         return {};
