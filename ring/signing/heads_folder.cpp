@@ -29,7 +29,8 @@ Result<std::string> read_plain(const std::filesystem::path& path) {
 }  // namespace
 
 Result<std::string> read_whole(const std::filesystem::path& path, std::size_t bytes_max) {
-    const Descriptor fd{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+    // /dev/stdin cannot be opened if it is a socket, or a pipe that another user has made.
+    const Descriptor fd{path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
     if (!fd.valid()) return bad_file(path, std::strerror(errno));
     std::string text;
     std::array<char, 4096> part{};

@@ -18,7 +18,7 @@ inline constexpr const char* edge_extension = ".edge";
 /// Of a head, an edge, a key or the signer's state. It leaves room for the signatures of witnesses.
 inline constexpr std::size_t small_file_bytes_max = 128 * 1024;
 
-/// All bytes of a file. `bad_configuration`: it cannot be read, or is larger than this.
+/// All bytes of a file, or with "-" of standard input. `bad_configuration`: it cannot be read, or is larger than this.
 [[nodiscard]] Result<std::string> read_whole(const std::filesystem::path& path,
                                              std::size_t bytes_max = small_file_bytes_max);
 /// Gives this name to a durable file with this text. After a crash the name has the old text or the new one. Only one
