@@ -1,6 +1,8 @@
 // `anel verify`: audits the whole ledger against the output, and both against signed heads; or checks a proof.
 #include <fmt/format.h>
 
+#include <filesystem>
+
 #include "client/command/commands.hpp"
 #include "client/command/moved_folder.hpp"
 #include "client/command/progress_line.hpp"
@@ -55,8 +57,15 @@ nlohmann::json report_as_json(const AuditReport& report) {
 /// @param key  none: only the ledger's own checksums are asked
 int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicKey>& key) {
     const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
-    auto report =
-        audit(folder, flags.journal ? AuditScope::journal : AuditScope::all, ProgressLine{"verify"}.callback());
+    const auto scope = flags.journal ? AuditScope::journal : key ? AuditScope::all_of_any_copy : AuditScope::all;
+    auto report = audit(folder, scope, ProgressLine{"verify"}.callback());
+    // The heads say that there was a ledger, so a folder without one has lost all that they cover.
+    if (std::error_code ignored; key && !report && report.error().code == ErrorCode::folder_unusable &&
+                                 std::filesystem::is_directory(folder, ignored)) {
+        AuditReport lost;
+        lost.difference = report.error().text;
+        report = std::move(lost);
+    }
     if (!report) return fail("verify", report.error().text, exit_usage);
     std::optional<signing::HeadsReport> of_heads;
     if (key) {

@@ -25,7 +25,7 @@ public:
     Result<void> run() {
         const auto& identity = view_.file.identity();
         report_.adopted_bytes = identity.adopted_bytes;
-        ANEL_TRY(check_files(view_.folders, view_.file, output_.file()));
+        if (scope_ != AuditScope::all_of_any_copy) ANEL_TRY(check_files(view_.folders, view_.file, output_.file()));
         const auto kept = ANEL_TRY(find_kept_journal(view_));
         checkpoint_ = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
         if (checkpoint_ ? checkpoint_->mark != kept.mark : kept.mark.has_value()) {
@@ -41,9 +41,9 @@ public:
             report_.output_bytes = identity.base_offset;
             return {};
         }
-        if (scope_ == AuditScope::all) ANEL_TRY(check_series());
+        if (scope_ != AuditScope::journal) ANEL_TRY(check_series());
         ANEL_TRY(walk(kept));
-        if (scope_ != AuditScope::all || !kept.mark) return {};
+        if (scope_ == AuditScope::journal || !kept.mark) return {};
         const auto damage = ANEL_TRY(check_index(view_, output_.file(), {1}, kept.mark->round));
         if (damage.empty()) return {};
         return modified_externally("{}: put it back, or {}", describe(damage.front()),
@@ -98,7 +98,7 @@ private:
         at_ = ANEL_TRY(segment.position_at(0));
         at_.output_end = segment.header().gap_begin;
         report_.exact_from = std::max(segment.header().gap_begin, kept_from_);
-        const auto mark = checkpoint_ && scope_ == AuditScope::all ? checkpoint_->mark : CheckpointMark{};
+        const auto mark = checkpoint_ && scope_ != AuditScope::journal ? checkpoint_->mark : CheckpointMark{};
         report_.block_bytes_end = mark.output_end;
         auto blocks = ANEL_TRY(output_.check_blocks(view_.files, view_.folders, mark, {}, progress_));
         report_.faults = std::move(blocks.faults);
@@ -250,7 +250,7 @@ Result<AuditReport> audit(FileSystem& files, OpenedLedger& opened, AuditScope sc
         if (!result) {
             auditor.report().difference = result.error().text;
         }
-        if (scope == AuditScope::all) read_messages(opened.folders.path, auditor.report(), progress);
+        if (scope != AuditScope::journal) read_messages(opened.folders.path, auditor.report(), progress);
         return std::move(auditor.report());
     }
     return failure(ErrorCode::io_failed, "the journal changes faster than it can be read; try again");

@@ -41,7 +41,8 @@ struct AuditReport {
 
 enum class AuditScope {
     all,
-    journal,  ///< only the text that the journal still has; older text may be gone
+    all_of_any_copy,  ///< the same, but it is no fault that the folder is a copy, on which no node would start
+    journal,          ///< only the text that the journal still has; older text may be gone
 };
 /// Audits the ledger of a folder. An error means that there is nothing to audit: no folder, no ledger, or no right to
 /// read it. Whatever is wrong with a ledger is reported as a difference.

@@ -3,10 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <functional>
 
+#include "ring/ledger/disk/env.hpp"
 #include "ring/reading/folder_reader.hpp"
 #include "ring/signing/heads_folder.hpp"
+#include "ring/signing/stray_text.hpp"
 
 namespace anel::signing {
 namespace {
@@ -52,13 +55,15 @@ public:
         judged_ = {std::max(first, extent_.oldest).value - 1};
         name_the_ends();
         if (judged_ < first) tree_.emplace();
-        if (extent_.oldest >= first && extent_.unnumbered_bytes == 0) {
-            accounted_ = reader_.output().oldest().value_or(OutputFile{}).base;
-        }
+        text_begin_ = reader_.output().begin().value_or(0);
+        if (extent_.oldest >= first && extent_.unnumbered_bytes == 0) accounted_ = text_begin_;
         for (const auto& file : heads) {
             if (file.head.last() > extent_.end) return note_cut();
             if (file.head.last() >= judged_) judge(file);
         }
+        if (!accounted_ || judged_ != extent_.end) return;
+        const std::uint64_t text_end = reader_.output().size().value_or(0);
+        if (!is_filler(*accounted_, text_end).value_or(false)) report_.bytes_after = text_end - *accounted_;
     }
 
 private:
@@ -71,7 +76,6 @@ private:
         name(1, extent_.oldest.value - 1, "removed from the folder");
         name(extent_.oldest.value, std::min(newest().origin.first.value - 1, extent_.end.value), "older than the tree");
         name(std::max(newest().last().next(), extent_.oldest).value, extent_.end.value, "newer than the newest head");
-        report_.unnumbered_bytes = extent_.unnumbered_bytes;
     }
 
     void note_cut() {
@@ -146,14 +150,9 @@ private:
     /// Checks that the files have `text_` at this offset, and only blanks between the last text and that. The reader
     /// goes by the index and the journal, so an editor could show it the signed messages, and others to `cat`.
     ReadResult<void> account_for(std::uint64_t offset, Sequence first) {
-        constexpr std::uint64_t gap_bytes_at_once = 64 * 1024;
-        std::uint64_t at = accounted_.value_or(offset);
-        while (at < offset) {
-            const auto gap = ANEL_TRY(bytes_at(at, std::min(gap_bytes_at_once, offset - at)));
-            if (gap.empty() || gap.find_first_not_of(" \n") != gap.npos) break;
-            at += gap.size();
-        }
-        if (at != offset) {
+        if (!accounted_ && first == extent_.oldest) report_.bytes_before = offset - std::min(offset, text_begin_);
+        const std::uint64_t at = accounted_.value_or(offset);
+        if (at > offset || !ANEL_TRY(is_filler(at, offset))) {
             return differs(
                 fmt::format("before sequence {} the output has text that is no signed message, at or after "
                             "its byte {}",
@@ -166,6 +165,18 @@ private:
         }
         accounted_ = offset + text_.size();
         return {};
+    }
+
+    /// Whether the output has only whole lines of blanks between these offsets, as a power cut leaves them.
+    Result<bool> is_filler(std::uint64_t begin, std::uint64_t end) {
+        constexpr std::uint64_t gap_bytes_at_once = 64 * 1024;
+        while (begin < end) {
+            const auto gap = ANEL_TRY(bytes_at(begin, std::min(gap_bytes_at_once, end - begin)));
+            if (gap.empty() || gap.find_first_not_of(" \n") != gap.npos) return false;
+            begin += gap.size();
+            if (begin == end) return gap.back() == '\n';
+        }
+        return true;
     }
 
     /// Valid until the next call.
@@ -186,9 +197,35 @@ private:
     Sequence judged_;                         ///< the report has all messages up to this one
     std::optional<Tree> tree_;                ///< of those messages, as they were signed; none: it is not known
     std::optional<std::uint64_t> accounted_;  ///< the offset at which their text ends; none: it is not known
+    std::uint64_t text_begin_ = 0;            ///< the offset of the oldest file
     std::string text_;
     Bytes bytes_;
 };
+
+/// Gives one machine's copy two seconds to reach `last`, because the signer may have read that from another machine.
+ReadResult<Extent> extent_up_to(FolderReader& reader, Sequence last) {
+    auto extent = reader.find({});
+    for (int look = 0; look < 20 && extent && extent->is_copy && extent->end < last; ++look) {
+        env().sleep(std::chrono::milliseconds{100});
+        extent = reader.find({});
+    }
+    return extent;
+}
+
+/// @param of_heads  what read_heads() has reported
+ReadResult<HeadsReport> audit_messages(FolderReader& reader, const std::vector<HeadFile>& heads,
+                                       const HeadsReport& of_heads, const Progress& progress) {
+    auto extent = ANEL_TRY(extent_up_to(reader, heads.back().head.last()));
+    for (int attempt = 1;; ++attempt) {
+        auto report = of_heads;
+        HeadsAuditor{reader, extent, report, progress}.run(heads);
+        if (report.differing.empty() || attempt == attempts_max) return report;
+        // Retention may have removed a file before its turn. Then the audit begins again, at the next one.
+        const auto now = reader.find({});
+        if (!now || now->oldest <= std::max(extent.oldest, report.differing.front().first)) return report;
+        extent = *now;
+    }
+}
 
 }  // namespace
 
@@ -197,6 +234,7 @@ std::string Stretch::text() const { return sequences_text(first, last) + (why.em
 std::optional<std::string> HeadsReport::difference() const {
     if (!refused.empty()) return refused.front();
     if (!differing.empty()) return differing.front().text();
+    if (!strays.empty()) return strays.front();
     if (vouched.empty()) return "the folder has none of the messages that these heads cover";
     return std::nullopt;
 }
@@ -208,20 +246,19 @@ Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::
     const auto files = ANEL_TRY(read_heads(heads, key, of_heads));
     if (files.empty()) return of_heads;
     FolderReader reader{folder};
-    auto extent = reader.find({});
-    for (int attempt = 1;; ++attempt) {
-        auto report = of_heads;
-        if (!extent) {
-            report.differing.push_back({report.newest->origin.first, report.newest->last(), extent.error().text});
-            return report;
-        }
-        HeadsAuditor{reader, *extent, report, progress}.run(files);
-        if (report.differing.empty() || attempt == attempts_max) return report;
-        // Retention may have removed a file before its turn. Then the audit begins again, at the next one.
-        const Sequence oldest = extent->oldest;
-        extent = reader.find({});
-        if (!extent || extent->oldest <= std::max(oldest, report.differing.front().first)) return report;
+    auto report = audit_messages(reader, files, of_heads, progress);
+    if (!report) {
+        const bool has_no_ledger = report.error().fault == ReadFault::no_ledger;
+        of_heads.differing.push_back(
+            {of_heads.newest->origin.first, of_heads.newest->last(),
+             fmt::format(
+                 "cannot be checked: {}{}", report.error().text,
+                 has_no_ledger ? "; an audit needs the whole folder, with .anel, as anel backup copies it" : "")});
+        return of_heads;
     }
+    const auto strays = find_stray_text(folder, reader);
+    report->strays = strays ? *strays : std::vector<std::string>{strays.error().text};
+    return std::move(*report);
 }
 
 std::vector<std::string> describe(const HeadsReport& report) {
@@ -239,11 +276,15 @@ std::vector<std::string> describe(const HeadsReport& report) {
     }
     list("as signed", report.vouched, &Stretch::text);
     list("not vouched for", report.unvouched, &Stretch::text);
-    if (report.unnumbered_bytes > 0) {
-        lines.push_back(fmt::format("not vouched for: {} bytes without sequences, which anel repair --adopt accepted",
-                                    report.unnumbered_bytes));
+    if (report.bytes_before > 0) {
+        lines.push_back(fmt::format("not vouched for: {} bytes of text before the first message", report.bytes_before));
+    }
+    if (report.bytes_after > 0) {
+        lines.push_back(fmt::format("not vouched for: {} bytes of text after sequence {}", report.bytes_after,
+                                    report.newest->last().value));
     }
     list("NOT AS SIGNED", report.differing, &Stretch::text);
+    list("NOT AS SIGNED", report.strays, std::identity{});
     list("BAD HEAD", report.refused, std::identity{});
     return lines;
 }

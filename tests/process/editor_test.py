@@ -13,6 +13,7 @@ from parts.signing import SigningTest
 ENTRY = struct.Struct("<QqQQQIIII")  # of the index; docs/DISK.md has all layouts
 OFFSET, COUNT, TEXT_BYTES, TEXT_CRC, CRC = 2, 5, 6, 7, 8
 SEPARATOR = 56 * b"#" + b"\n"
+FORGED = b"Container 0 \nMensagem: pay 900\n"
 
 
 def crc32c(data):
@@ -38,6 +39,10 @@ def mend_checksums(ring, edit_entry=lambda entry: None):
         struct.pack_into("<I", checkpoint, 108, crc32c(output[:struct.unpack_from("<Q", checkpoint, 56)[0]]))
         struct.pack_into("<I", checkpoint, 12, crc32c(checkpoint[16:112]))
         path.write_bytes(checkpoint)
+
+
+def packed(text):
+    return subprocess.check_output(["zstd", "-qc"], input=text)
 
 
 class Editor(SigningTest):
@@ -76,6 +81,81 @@ class Editor(SigningTest):
         subprocess.run(["zstd", "-q", "--rm", ring.file(1)], check=True)
         self.assert_only_heads_find(ring, "sequences 1 to 6: a message was changed")
 
+    def test_text_that_the_seek_table_of_an_archive_hides_from_readers_is_found(self):
+        ring = self.filled(0)
+        ring.write([2000 * b"x"])
+        ring.rotate()
+        self.sign(ring.data, "--unnamed")
+        text, archive = ring.file(1).read_bytes(), pathlib.Path(f"{ring.file(1)}.zst")
+        ring.file(1).unlink()
+
+        def pack(hidden):
+            front, back = packed(text[:-1]) + hidden, packed(b"\n")
+            table = struct.pack("<7IBI", 0x184D2A5E, 25, len(front), len(text) - 1, len(back), 1, 2, 0, 0x8F92EAB1)
+            archive.write_bytes(front + back + table)
+        pack(b"")
+        self.assert_passes(ring.data, vouched=[(1, 3)])
+        pack(packed(b"\n" + FORGED))
+        self.assertEqual(subprocess.check_output(["zstdcat", archive]), text + FORGED + b"\n")
+        self.assert_caught(ring.data, "output.000001.txt.zst")
+        pack(packed(b"\n") + packed(FORGED))
+        self.assert_caught(ring.data, "output.000001.txt.zst")
+
+    def test_a_file_that_cat_prints_and_readers_pass_over_is_found(self):
+        ring = self.signed_ring()
+        true, archive = ring.file(1).read_bytes(), pathlib.Path(f"{ring.file(1)}.zst")
+        for path in ring.file(0), ring.file(3), ring.file(4), pathlib.Path(ring.data, "output.0000011.txt"):
+            path.write_bytes(FORGED)
+            self.assert_caught(ring.data, path.name)
+            path.unlink()
+        for text in true + FORGED, true.replace(b"message 3", b"pay 90000"):
+            archive.write_bytes(packed(text))
+            self.assert_only_heads_find(ring, "output.000001.txt.zst has other text")
+        archive.write_bytes(packed(true))
+        ring.file(3).hardlink_to(pathlib.Path(ring.data, "output.txt"))  # as in the middle of a rotation
+        self.assert_passes(ring.data, vouched=[(1, 14)])
+        ring.file(1).write_bytes(true.replace(b"message 3", b"pay 900"))  # readers prefer the archive to a short file
+        self.assert_only_heads_find(ring, "output.000001.txt has other text")
+
+    def test_a_series_that_leads_readers_around_a_file_is_found(self):
+        ring = self.signed_ring()
+        path = pathlib.Path(ring.data, ".anel", "series")
+        series = bytearray(path.read_bytes())
+        struct.pack_into("<Q", series, 16, 2**40)  # where file 2 begins, so that file 1 seems to have its text too
+        struct.pack_into("<I", series, 72, crc32c(series[:72]))
+        path.write_bytes(series)
+        ring.file(1).write_bytes(ring.file(1).read_bytes() + ring.file(2).read_bytes())
+        ring.file(2).write_bytes(FORGED)
+        printed = run("verify", ring.data, "--heads", self.heads, "--public-key", self.public)
+        self.assertEqual(printed[0], 1)
+        self.assertIn(b"NOT AS SIGNED: .anel/series is out of order", printed[1])
+
+    def test_an_index_that_has_a_sequence_twice_is_found(self):
+        ring = self.signed_ring()
+        entries = [list(entry) for entry in ENTRY.iter_unpack(ring.index(1).read_bytes())]
+        first, second, _ = [entry for entry in entries if entry[COUNT]]
+        entries[entries.index(second) + 1] = [4, *first[1:]]  # a round without messages now has 1 and 2 as 4 and 5
+        ring.index(1).write_bytes(b"".join(ENTRY.pack(*entry) for entry in entries))
+        mend_checksums(ring)
+        self.assert_fails(run("verify", ring.data, "--quiet"), 1, "index/1 is damaged")
+
+    def test_text_at_either_end_that_has_no_sequence_is_named(self):
+        ring = self.signed_ring()
+        output = pathlib.Path(ring.data, "output.txt")
+        output.write_bytes(output.read_bytes() + FORGED)
+        audit = ["verify", ring.data, "--heads", self.heads, "--public-key", self.public]
+        self.assertIn(b"not vouched for: %d bytes of text after sequence 14\n" % len(FORGED), self.must(*audit))
+
+        shutil.rmtree(self.heads)
+        shutil.rmtree(ring.data)
+        output.parent.mkdir()
+        output.write_bytes(FORGED)
+        self.must("repair", "--adopt", ring.data)
+        ring.start()
+        ring.write([b"true"])
+        self.sign(ring.data, "--unnamed")
+        self.assertIn(b"not vouched for: %d bytes of text before the first message\n" % len(FORGED), self.must(*audit))
+
     def test_a_ledger_that_the_ring_itself_has_written_anew_with_other_messages_is_found(self):
         ring = self.filled(1)
         self.must("backup", ring.data, self.desk / "backup")
@@ -98,7 +178,7 @@ class Editor(SigningTest):
     def test_a_message_that_the_index_hides_from_readers_is_found(self):
         ring = self.signed_ring()
         true, index = ring.file(1).read_bytes(), ring.index(1).read_bytes()
-        inserted = b"Container 0 \nMensagem: pay 900".ljust(len(SEPARATOR) - 1) + b"\n"
+        inserted = FORGED.rstrip().ljust(len(SEPARATOR) - 1) + b"\n"
         for sequence, why in (2, "1 to 6: before sequence 3"), (6, "7 to 12: before sequence 7"):
             def pass_over_it(entry, sequence=sequence):
                 if entry[COUNT] and entry[0] == sequence - 1:

@@ -4,6 +4,7 @@ import json
 import os
 import random
 import shutil
+import socket
 
 from common import PATIENCE, free_ports, main, wait_until
 from parts.reading import FORMATS, change, numbered, run
@@ -45,6 +46,16 @@ class Heads(SigningTest):
         self.assertIn(b"message 3\n", self.proved(3, ring.data))
         run("prune", ring.data, "--keep-bytes", "64KiB")
         self.assert_passes(ring.data, vouched=[(7, 8)], unvouched=[(1, 6)])
+
+    def test_an_auditor_can_check_a_backup_and_is_told_that_the_text_files_alone_are_not_enough(self):
+        ring = self.filled(1)
+        self.sign(ring.data)
+        copy = self.desk / "copy"
+        self.must("backup", ring.data, copy)
+        self.assert_passes(copy, vouched=[(1, 8)])
+        shutil.rmtree(copy / ".anel")
+        self.assertEqual(self.assert_caught(copy, "needs the whole folder, with .anel"), {"differing": [(1, 8)]})
+        self.assert_fails(run("verify", self.desk / "typo", "--heads", self.heads, "--public-key", self.public), 2, "typo")
 
     def test_a_tree_that_was_begun_late_says_so(self):
         ring = self.filled(2)
@@ -134,7 +145,11 @@ class Heads(SigningTest):
             self.assert_fails(result, 2, why)
             self.assertNotIn("PRIVATE", result[2])
         self.assertEqual(self.secret.read_text(), secret)
-        self.assert_fails(run("verify", "--proof", "-", "--public-key", self.public, input=b"x"), 1, "it is no proof")
+        ours, theirs = socket.socketpair()  # as sshd and Node.js give standard input
+        with ours:
+            ours.sendall(b"x")
+        with theirs:
+            self.assert_fails(run("verify", "--proof", "-", "--public-key", self.public, stdin=theirs), 1, "it is no proof")
         self.assert_fails(run(*self.signing(f"127.0.0.1:{free_ports(1)[0]}"), "--until-end"), 4, "no node answers")
 
 

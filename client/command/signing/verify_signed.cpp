@@ -41,12 +41,14 @@ nlohmann::json heads_as_json(const signing::HeadsReport& report) {
             {"unvouched", stretches_as_json(report.unvouched)},
             {"differing", stretches_as_json(report.differing)},
             {"refused", report.refused},
-            {"unnumbered_bytes", report.unnumbered_bytes}};
+            {"strays", report.strays},
+            {"bytes_before", report.bytes_before},
+            {"bytes_after", report.bytes_after}};
 }
 
 int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOutput output) {
     constexpr std::size_t proof_bytes_max = 1024 * 1024 * 1024;  // escapes and base64 make a message much longer
-    const auto text = signing::read_whole(file == "-" ? "/dev/stdin" : file, proof_bytes_max);
+    const auto text = signing::read_whole(file, proof_bytes_max);
     if (!text) return fail("verify", "--proof " + text.error().text, exit_usage);
     const auto proof = signing::open_proof(*text, key);
     if (!proof) {
