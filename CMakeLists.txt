@@ -43,7 +43,8 @@ target_compile_options(anel_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -W
 # g++ takes it for possible that a std::variant or std::optional is moved while another member than the one in it is read,
 # and which lines it says so of changes with its version and with what it inlines.
 target_compile_options(anel_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
-if(ANEL_WERROR)
+# Code that a sanitizer has instrumented makes g++ warn falsely, and its manual advises against errors there.
+if(ANEL_WERROR AND NOT ANEL_SANITIZE)
   target_compile_options(anel_flags INTERFACE -Werror)
 endif()
 # If a buffer is overrun all the same, the program ends and does nothing else. tests/install/hardening_test.sh looks whether
