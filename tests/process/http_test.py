@@ -124,6 +124,8 @@ class Http(unittest.TestCase):
                 client.push(1, [[0, b"one"], [0, b"two"], [0, b"three"]])
                 client.receive_ack(3)
             push_text(ring, 0, "four")
+            ring.anel("read", ring.data, "--reader", "billing").check_returncode()
+            wait_until(lambda: "anel_reader_sequence" in ring.get("/metrics")[2], "the node has seen the reader")
             text = ring.get("/metrics")[2]
             metrics = ring.metrics()
         self.assertEqual(metrics["anel_messages_decided_total"], 4)
