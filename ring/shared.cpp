@@ -14,7 +14,9 @@ Result<Shared> share_folder(const Settings& settings, const LedgerOptions& optio
     auto ledger = ANEL_TRY(FileLedger::open(options));
     auto nodes = ANEL_TRY(RegisterFiles::open(options.folder));
     const auto self = ANEL_TRY(nodes.take_id(settings.id));
-    const auto check_path = [files = ledger.get()] { return files->check_path(); };
+    const auto check_path = [files = ledger.get()] {
+        return files->check_path().map([files] { files->leave_removed_output(); });
+    };
     return Shared{.ledger = std::move(ledger),
                   .nodes = std::make_unique<RegisterFiles>(std::move(nodes)),
                   .check_path = check_path,

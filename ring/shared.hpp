@@ -18,7 +18,8 @@ namespace anel {
 struct Shared {
     std::unique_ptr<Ledger> ledger;
     std::unique_ptr<NodeRegister> nodes;
-    std::function<Result<void>()> check_path;  ///< FileLedger::check_path() of the data folder
+    /// FileLedger::check_path() of the data folder, for the main loop. It also closes an output file that was removed.
+    std::function<Result<void>()> check_path;
     std::shared_ptr<Troubles> troubles = std::make_shared<Troubles>();
     NodeId self{};  ///< the id that this node has taken
 

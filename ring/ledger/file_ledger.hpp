@@ -85,6 +85,9 @@ public:
     [[nodiscard]] const Folders& folders() const { return folders_; }
     /// Checks that the folder's path still leads to this ledger. `modified_externally`. Any thread may call this.
     [[nodiscard]] Result<void> check_path() const;
+    /// Closes what was output.txt when this node last used the ledger, if that file has been removed or compressed
+    /// since. A node that never gets the token would otherwise keep its space from the disk for good.
+    void leave_removed_output();
     /// The error of a sync or a checkpoint, if there was one. Any thread may call this.
     [[nodiscard]] Result<void> check() const { return sync_->check(); }
 

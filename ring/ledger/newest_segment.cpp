@@ -18,6 +18,14 @@ Result<void> FileLedger::go_to_newest() {
     return {};
 }
 
+void FileLedger::leave_removed_output() {
+    // Not before it is removed, because a node that enters a file writes its latest text once more.
+    const bool has_name =
+        output_.check(0) || status_at(folders_.data.get(), finished_name(output_.newest().number).c_str());
+    if (has_name || newest() == nullptr || !view().is_trimmed(newest()->number()).value_or(false)) return;
+    static_cast<void>(go_to_newest());  // the next call that needs the journal reports an error
+}
+
 Result<void> FileLedger::walk_segments() {
     while (newest() != nullptr) {
         if (!newest()->sealed() && !newest()->from_earlier_boot()) return {};

@@ -2,6 +2,7 @@
 
 import glob
 import os
+import re
 import subprocess
 
 from common import BINARIES, PATIENCE, Ring, enter_namespaces, main, wait_until
@@ -46,6 +47,21 @@ class Retention(ReadingTest):
             verify(self, ring)
             ring.stop()
             self.assertGreater(text_bytes(ring), LIMIT * 3 // 4)
+
+    def test_neither_a_node_without_clients_nor_a_feed_without_readers_keeps_a_removed_file_open(self):
+        def removed_and_open(node):
+            links = subprocess.run(["ls", "-l", f"/proc/{node.process.pid}/fd"], capture_output=True, text=True, check=False)
+            return re.findall(r"output.*\(deleted\)", links.stdout)
+
+        with RingWithFeeds(3, settings={"ANEL_KEEP_BYTES": "64KiB"}) as ring:
+            ring.wait_healthy()
+            self.must("read", ring.feed(1))
+            for _ in range(6):
+                self.must("send", "--nodes", ring.address(0), "-", input=b"x" * 40_000)
+            wait_until(lambda: not os.path.exists(os.path.join(ring.data, "output.000003.txt")), "files are removed")
+            wait_until(lambda: not any(map(removed_and_open, ring.nodes)), "the nodes have closed them")
+            self.must("send", "--nodes", ring.address(2), "-", input=b"from a node that was idle")
+            verify(self, ring)
 
     def test_the_refusal_of_a_disk_that_a_forgotten_reader_has_filled_names_it(self):
         with SmallDisk(12) as disk, Ring(BINARIES, nodes=2, folder=disk.folder, settings=SETTINGS) as ring:
