@@ -58,10 +58,17 @@ Result<std::uint64_t> Output::size() const {
 }
 
 Result<OutputFile> Output::oldest() const {
-    for (const auto& one : series_) {
-        if (!ANEL_TRY(is_removed(one))) return one;
+    if (!ANEL_TRY(is_removed(series_.front()))) return series_.front();
+    // Over the years retention removes far more files than it keeps, so the listing is shorter than the series.
+    std::uint64_t lowest = newest().number;
+    const auto names = ANEL_TRY(list_names(data_, "the data folder"));
+    for (const auto& one : names) {
+        const auto number = finished_number(one).value_or(0);
+        if (number > 0 && number < lowest && !ANEL_TRY(is_removed(series_[number - 1]))) lowest = number;
     }
-    return newest();
+    // A listing may miss both names of a file that becomes an archive meanwhile.
+    while (lowest > 1 && !ANEL_TRY(is_removed(series_[lowest - 2]))) --lowest;
+    return series_[lowest - 1];
 }
 
 Result<bool> Output::is_removed(const ByteRange& range) const {
