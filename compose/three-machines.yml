@@ -23,6 +23,13 @@ x-node: &node
   restart: on-failure
   stop_grace_period: 10s
 
+x-node-environment: &node_environment
+  ANEL_NODES_EXPECTED: 3
+  # Taken from your environment, if they are set there (docs/KEEPING.md).
+  ANEL_KEEP_BYTES:
+  ANEL_KEEP_DAYS:
+  ANEL_COMPRESS:
+
 services:
   nats_1:
     <<: *nats
@@ -40,15 +47,15 @@ services:
   # Each node names the server on its own machine first.
   node_1:
     <<: *node
-    environment: {ANEL_LEDGER: "nats://nats_1:4222,nats_2:4222,nats_3:4222/orders", ANEL_NODES_EXPECTED: 3}
+    environment: {<<: *node_environment, ANEL_LEDGER: "nats://nats_1:4222,nats_2:4222,nats_3:4222/orders"}
     volumes: ["machine_1:/shared_data"]
   node_2:
     <<: *node
-    environment: {ANEL_LEDGER: "nats://nats_2:4222,nats_3:4222,nats_1:4222/orders", ANEL_NODES_EXPECTED: 3}
+    environment: {<<: *node_environment, ANEL_LEDGER: "nats://nats_2:4222,nats_3:4222,nats_1:4222/orders"}
     volumes: ["machine_2:/shared_data"]
   node_3:
     <<: *node
-    environment: {ANEL_LEDGER: "nats://nats_3:4222,nats_1:4222,nats_2:4222/orders", ANEL_NODES_EXPECTED: 3}
+    environment: {<<: *node_environment, ANEL_LEDGER: "nats://nats_3:4222,nats_1:4222,nats_2:4222/orders"}
     volumes: ["machine_3:/shared_data"]
 
 volumes:

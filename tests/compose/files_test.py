@@ -1,6 +1,7 @@
 """What the files of compose/ must say, read without an engine. Needs python3-yaml."""
 
 import pathlib
+import re
 import unittest
 
 import yaml
@@ -40,6 +41,17 @@ class Compose(unittest.TestCase):
                              ("three-machines.yml", "node_")):
             nodes = [service for key, service in documents(name)[0]["services"].items() if key.startswith(prefix)]
             self.assertEqual({node["environment"].get("ANEL_NODES_EXPECTED") for node in nodes}, {len(nodes)}, name)
+
+    def test_the_settings_of_retention_reach_the_nodes(self):
+        for name, node in (("docker-compose.yml", "cluster_sync_5"), ("elastic.yml", "node"), ("three-machines.yml", "node_3")):
+            passed = documents(name)[0]["services"][node]["environment"]
+            self.assertLessEqual({"ANEL_KEEP_BYTES", "ANEL_KEEP_DAYS", "ANEL_COMPRESS"}, set(passed), name)
+
+    def test_each_default_that_podman_compose_would_pass_on_as_text_is_also_in_the_file_of_defaults(self):
+        defaults = re.findall(r"(\w+): \$\{\1:-(.*)\}", (FOLDER / "docker-compose.yml").read_text(encoding="utf-8"))
+        self.assertTrue(defaults)
+        lines = (FOLDER.parent / ".env").read_text(encoding="utf-8").splitlines()
+        self.assertEqual([name for name, value in defaults if f"{name}={value}" not in lines], [])
 
     def test_the_demo_for_podman_has_nothing_that_podman_compose_gets_wrong(self):
         services = documents("podman.yml")[0]["services"]
