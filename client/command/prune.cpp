@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <cstdlib>
 
 #include "client/command/commands.hpp"
 #include "client/command/print_json.hpp"
@@ -23,8 +24,13 @@ struct PruneFlags {
     bool json = false;
 };
 
-/// They are written as for a node.
-Result<KeepLimits> keep_limits_of(const PruneFlags& flags) {
+/// They are written as for a node. The environment counts only without flags: its other limit would remove more than the
+/// flag asks for.
+Result<KeepLimits> keep_limits_of(PruneFlags flags) {
+    if (flags.bytes.empty() && flags.days.empty()) {
+        if (const char* bytes = std::getenv("ANEL_KEEP_BYTES")) flags.bytes = bytes;
+        if (const char* days = std::getenv("ANEL_KEEP_DAYS")) flags.days = days;
+    }
     Values given;
     if (!flags.bytes.empty()) given["keep_bytes"] = flags.bytes;
     if (!flags.days.empty()) given["keep_days"] = flags.days;
@@ -96,15 +102,13 @@ Command prune_command() {
     auto flags = std::make_shared<PruneFlags>();
     Command command{"prune", "Remove the oldest finished files of the output", [flags] { return run_prune(*flags); }};
     command.add("folder", &flags->folder, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
-    command
-        .add("--keep-bytes", &flags->bytes, "Keep at most this much output and index, such as 500MiB or 20GiB", "BYTES")
-        .variable = "ANEL_KEEP_BYTES";
-    command.add("--keep-days", &flags->days, "Keep the files of the last N days that have messages", "N").variable =
-        "ANEL_KEEP_DAYS";
+    command.add("--keep-bytes", &flags->bytes, "Keep at most this much output and index, such as 20GiB", "BYTES");
+    command.add("--keep-days", &flags->days, "Keep the files of the last N days that have messages", "N");
     command.add("--dry-run", &flags->dry_run, "Only say what would be removed");
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
         "The ring may be running. Only whole finished files go, and none that a named reader has not read.\n"
+        "If neither limit is given, those of ANEL_KEEP_BYTES and ANEL_KEEP_DAYS count.\n"
         "Exit code: 0 the folder is within the limits, 1 it is not, because of a reader for example, or a file cannot\n"
         "be removed, 2 usage, or there is no ledger.\n\n"
         "Example:\n  anel prune shared_data --keep-days 30 --dry-run";

@@ -67,9 +67,12 @@ private:
         return options_.limits.bytes != 0 && report_.kept_bytes > options_.limits.bytes;
     }
 
+    /// In whole blocks. A quiet ring with short periods has files of a line or two, and those fill a disk, too.
     [[nodiscard]] std::optional<std::uint64_t> bytes_of_file(const std::string& name) const {
+        constexpr std::uint64_t disk_block_bytes = 4096;
         const auto status = status_at(folders_.data.get(), name.c_str());
-        return status ? std::optional{status->bytes} : std::nullopt;
+        if (!status) return std::nullopt;
+        return (status->bytes + disk_block_bytes - 1) / disk_block_bytes * disk_block_bytes;
     }
     /// While a file has both names, only one counts: a moment later the other one is gone.
     [[nodiscard]] std::optional<std::uint64_t> text_bytes(std::uint64_t number) const {

@@ -43,11 +43,16 @@ ReadResult<Kept> FolderReader::keep(const Keep& request, const NameUser& user) {
     const auto& name = request.name;
     if (const auto good = check_reader_name(name); !good) return read_failure(ReadFault::malformed, good.error().text);
     ANEL_TRY(look());
+    auto found = ANEL_TRY(find_reader(files_, rounds_->ledger().folders, name));
+    if (found && found->place > end()) ANEL_TRY(look());  // another process may have moved it just now
+    // Otherwise the reader would wait in silence, and leave out the new messages up to its place.
+    if (found && found->place > end() && !ANEL_TRY(follows_log(rounds_->ledger().folders))) {
+        return tl::unexpected{ends_before({.sequence = found->place}, end())};
+    }
     if (request.done) ANEL_TRY(read(*request.done, 0));  // checks that it is of this history
     // A reader of another machine's copy may be ahead of this one.
     const Sequence done = std::min(request.done.value_or(Cursor{}).sequence, end());
     const auto& folders = rounds_->ledger().folders;
-    auto found = ANEL_TRY(find_reader(files_, folders, name));
     if (!found && request.done && request.may_make) {
         const auto all = ANEL_TRY(list_readers(files_, folders));
         ANEL_TRY(check_room_for_name(name, all, user));

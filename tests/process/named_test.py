@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import urllib.request
@@ -119,6 +120,46 @@ class Named(ReadingTest):
         for command in commands:
             subprocess.run(command.replace("anel", ANEL, 1), shell=True, cwd=ring.folder, check=True, timeout=PATIENCE,
                            env={"ANEL_DATA": ring.data}, capture_output=True)
+
+    def test_prune_takes_limits_from_the_environment_only_if_it_is_given_none(self):
+        ring = self.enterContext(KnownRing())
+        ring.write(2 * BIG)
+        ring.rotate()
+        limit = {"ANEL_KEEP_BYTES": "64KiB"}
+        self.must("prune", ring.data, "--keep-days", 30, env=limit)
+        self.assertTrue(ring.file(1).exists())
+        self.must("prune", ring.data, env=limit)
+        self.assertFalse(ring.file(1).exists())
+
+    def test_files_of_a_few_lines_count_with_the_blocks_that_they_take(self):
+        ring = self.filled(8)
+        self.must("prune", ring.data, "--keep-bytes", "64KiB")
+        self.assertEqual([ring.file(number).exists() for number in (1, 3)], [False, True])
+
+    def test_retention_waits_for_an_export_with_a_name(self):
+        ring = self.enterContext(KnownRing())
+        export = ["export", ring.data, ring.rows, "--reader", "rows"]
+        self.must(*export)
+        for _ in range(2):
+            ring.write(2 * BIG)
+            ring.rotate()
+        ring.write(numbered(5, 5))
+        self.assertIn("the reader rows has not read output.000001.txt", run("prune", ring.data, "--keep-bytes", "64KiB")[2])
+        self.must(*export)
+        self.assertEqual(self.places(ring.data), {"rows": 4})
+        self.must("prune", ring.data, "--keep-bytes", "64KiB")
+        self.must(*export)
+        self.assert_fails(run(*export[:-1], "a/b"), 2, "allowed: 1 to 40 letters")
+
+    def test_a_name_that_is_ahead_of_its_ledger_is_told_so(self):
+        ring = self.filled(0)
+        self.must("read", ring.data, "--reader", "billing")
+        snapshot = os.path.join(ring.folder, "snapshot")
+        self.must("backup", ring.data, snapshot)
+        ring.write(numbered(3, 4))
+        self.must("read", ring.data, "--reader", "billing")
+        shutil.copy(os.path.join(ring.data, ".anel", "readers", "billing"), os.path.join(snapshot, ".anel", "readers"))
+        self.assert_fails(run("watch", snapshot, "--reader", "billing"), 1, "no longer has sequences 3 to 4")
 
     def test_a_limit_switches_new_files_on(self):
         def settings(*flags):

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 #include <sys/inotify.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <set>
+#include <utility>
 
 #include "client/command/commands.hpp"
 #include "client/command/export/export_folder.hpp"
@@ -12,6 +14,7 @@
 #include "client/command/print_json.hpp"
 #include "client/command/progress_line.hpp"
 #include "common/file_watch.hpp"
+#include "common/reading/named_reader.hpp"
 #include "ring/reading/folder_reader.hpp"
 
 namespace anel::command {
@@ -24,6 +27,7 @@ struct ExportFlags {
     std::string folder;
     std::string target;
     std::string format = "jsonl";
+    std::string reader;
     bool follow = false;
     bool json = false;
     [[nodiscard]] RowFormat row_format() const { return format == "csv" ? RowFormat::csv : RowFormat::json; }
@@ -43,6 +47,7 @@ public:
         if (exported != checked_) ANEL_TRY(check_target(exported));
         checked_ = exported;
         is_new_target_ = exported == 0;
+        ANEL_TRY(keep_place());
         for (std::uint64_t file = 1; file < series_.size() && !(signalled() && flags_.follow); ++file) {
             if (target_.has(file)) continue;
             // Files that were removed before the first export, or after their own, are not missed.
@@ -53,6 +58,7 @@ public:
             if (!added && !is_due && is_away(file)) continue;  // it went meanwhile
             if (!added) return with_way_on(added.error(), file);
             checked_ = std::max(checked_, file);
+            ANEL_TRY(keep_place());
             const auto name = target_.path_of(file).filename().string();
             const auto rows = series_[file].base_sequence.value - series_[file - 1].base_sequence.value;
             if (flags_.json) print_json_line({{"file", name}, {"rows", rows}});
@@ -79,6 +85,15 @@ public:
     }
 
 private:
+    /// With a name, lets retention go as far as the newest exported file, and no further.
+    ReadResult<void> keep_place() {
+        if (flags_.reader.empty()) return {};
+        const Sequence last = series_[std::min<std::uint64_t>(checked_, series_.size() - 1)].base_sequence;
+        const bool may_make = !std::exchange(has_name_, true);
+        ANEL_TRY(reader_.keep({flags_.reader, Cursor{extent_.ledger, last}, may_make}));
+        return {};
+    }
+
     /// Whether a file is removed. One that is being copied back counts as removed until it has all its bytes.
     [[nodiscard]] bool is_away(std::uint64_t file) {
         const std::filesystem::path folder{flags_.folder};
@@ -165,11 +180,15 @@ private:
     std::uint64_t checked_ = 0;       ///< the newest exported file, which is known to fit the output
     std::set<std::uint64_t> seen_removed_;
     bool is_new_target_ = false;
+    bool has_name_ = false;
     ProgressLine progress_{"export"};
 };
 
 int run(const ExportFlags& flags) {
     catch_signals();
+    if (const auto good = check_reader_name(flags.reader); !good && !flags.reader.empty()) {
+        return fail("export", "--reader: " + good.error().text, exit_usage);
+    }
     if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
     warn_if_moved("export", flags.folder);
     FileWatch arrivals;
@@ -204,12 +223,12 @@ Command export_command() {
     format.show_default = true;
     format.one_of = {"jsonl", "csv"};
     command.add("--follow", &flags->follow, "Keep exporting files as they are finished, until stopped");
+    command.add("--reader", &flags->reader, "Be a named reader, so that retention waits; it writes to FOLDER", "NAME");
     command.add("--json", &flags->json, "Print one JSON object for each exported file");
     command.footer =
-        "The finished files are output.NNNNNN.txt, or their archives. Each becomes one file in TARGET, with the rows "
-        "of\n"
-        "anel read --json, which gets its name only when it is complete and durable. Files that TARGET has are left "
-        "alone.\n"
+        "The finished files are output.NNNNNN.txt, or their archives. Each becomes one file in TARGET, with the rows\n"
+        "of anel read --json, which gets its name only when it is complete and durable. Files that TARGET has are\n"
+        "left alone.\n"
         "Exit code: 0 exported, 1 messages are removed or damaged, TARGET has rows of another history, or it was\n"
         "stopped early without --follow, 2 usage, or there is no ledger.\n\n"
         "Example:\n  anel export shared_data /srv/rows --format csv --follow";
