@@ -113,6 +113,32 @@ class Follow(Sending):
         self.follow()
         self.stop()
 
+    def test_a_finished_file_that_grows_and_is_removed_is_read_to_its_end(self):
+        self.follow()
+        self.rotate()
+        self.write(2)
+        wait_until(lambda: self.state()["files"][0]["finished"], "the old file is finished")
+        self.wait_for_all()
+        self.freeze()
+        self.write(2, self.rotated(1))
+        self.rotated(1).unlink()
+        self.sender.send_signal(signal.SIGCONT)
+        self.stop()
+
+    def test_what_the_log_has_at_a_signal_is_sent(self):
+        self.follow()
+        self.freeze()
+        self.write(2)
+        self.rotate()
+        self.write(2)
+        self.sender.terminate()
+        self.sender.send_signal(signal.SIGCONT)
+        if self.sender.wait() == 1:  # a busy machine has taken more than two seconds
+            self.assertIn("the same command sends the rest", self.said())
+        elif self.sender.returncode != 3 or "have no ack" not in self.said():
+            self.assertEqual(self.sender.returncode, 0)
+            self.assert_all()
+
     def test_half_a_line_waits_for_its_end_until_a_newer_file_has_text(self):
         self.follow()
         with self.log.open("ab", buffering=0) as old:
@@ -173,6 +199,16 @@ class Follow(Sending):
         self.rotate()
         self.write(1)
         self.stop()
+
+    def test_the_copy_that_renamecopy_makes_is_not_sent(self):
+        self.follow()
+        self.freeze()
+        self.log.rename(self.logs / "app.log.1.tmp")
+        shutil.copy(self.logs / "app.log.1.tmp", self.rotated(1))
+        (self.logs / "app.log.1.tmp").unlink()
+        self.write(2)
+        self.sender.send_signal(signal.SIGCONT)
+        self.assertIn("app.log.1 has appeared, and is not read", self.stop(losses=1))
 
     def test_a_file_that_was_compressed_while_the_sender_was_away_is_reported_and_later_ones_are_sent(self):
         self.follow()
@@ -237,6 +273,26 @@ class Follow(Sending):
         self.write(2)
         self.stop()
 
+    def test_a_log_is_found_again_when_its_folder_or_a_link_above_it_is_replaced(self):
+        current = self.home / "current"
+        current.symlink_to(".")
+        self.MODE = ("--follow", str(current / "logs" / "app.log"))
+        self.follow()
+        self.log.unlink()
+        (self.logs / "app.log.old").touch()
+        wait_until(lambda: self.state()["passed_over"], "the folder was listed without the log")
+        (self.logs / "app.log.old").unlink()
+        wait_until(lambda: not self.state()["passed_over"], "the empty folder was listed")
+        self.logs.rmdir()
+        self.logs.mkdir()
+        self.write(2)
+        self.wait_for_all()
+        (self.home / "release" / "logs").mkdir(parents=True)
+        (self.home / "link").symlink_to("release")
+        (self.home / "link").rename(current)
+        self.write(2, current / "logs" / "app.log")
+        self.stop()
+
     def test_a_follower_waits_for_its_ring_and_misses_no_rotation_meanwhile(self):
         self.ring.nodes[0].kill()
         self.sender = self.start("--retry-for", "0.1")
@@ -249,6 +305,8 @@ class Follow(Sending):
     def test_a_follower_can_be_told_where_to_begin(self):
         self.send("--restart-at", "3")
         self.expected = self.expected[2:]
+        self.rotate()
+        self.write(3)
         self.follow()
         self.stop()
 

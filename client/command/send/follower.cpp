@@ -60,6 +60,7 @@ public:
     }
 
     Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) override {
+        if (signalled() && !std::exchange(stops_, true)) may_have_lines_ = true;
         if (may_have_lines_) wait = {};
         if (!folder_.wait(wait) && !may_have_lines_ && !looks_again_) return ReadLines{};
         may_have_lines_ = looks_again_ = false;
@@ -74,10 +75,22 @@ public:
             auto& file = state_.files[index];
             auto lines = ANEL_TRY(read(file, index + 1 < with_text, piece_bytes));
             if (!lines.messages.empty()) may_have_lines_ = true;
-            if (may_have_lines_ || open_.at(file.key).holds_up()) return lines;
+            const auto& open = open_.at(file.key);
+            has_read_all_ = index + 1 == with_text && open.reader.at_end() && !open.reader.changed();
+            if (may_have_lines_ || open.holds_up()) return lines;
         }
+        has_read_all_ = true;
         ANEL_TRY(close_finished());
         return ReadLines{};
+    }
+
+    /// After a signal the log is read to its end once more, because it may go away together with its application.
+    [[nodiscard]] Result<bool> has_ended() const override {
+        if (!stops_ || !has_read_all_ || !trouble_.empty()) return false;
+        for (const auto& [key, open] : open_) {
+            if (open.reader.rest_bytes() > 0) tell_sender(open.reader.name() + ": the last line has no end yet");
+        }
+        return true;
     }
 
     [[nodiscard]] std::uint64_t possible_losses() const override { return possible_losses_; }
@@ -112,9 +125,11 @@ private:
     /// A new file may be unreadable for a moment, until its maker has set its owner and mode. That is no reason to end.
     Result<void> look_if_needed() {
         bool needed = folder_.names_changed();
-        for (auto& [key, open] : open_) {
-            ANEL_TRY(open.reader.size());
-            needed = needed || open.reader.changed();
+        for (auto& file : state_.files) {
+            auto& reader = open_.at(file.key).reader;
+            // A finished file that has grown must not be let go.
+            if (ANEL_TRY(reader.size()) > reader.position().bytes) file.finished = false;
+            needed = needed || reader.changed();
         }
         if (!needed) return {};
         auto listing = list();
@@ -283,6 +298,8 @@ private:
     std::map<std::uint64_t, Open> open_;  ///< by the keys of the state's files
     bool may_have_lines_ = true;
     bool looks_again_ = false;  ///< after the next wait, even if the kernel reports nothing
+    bool stops_ = false;        ///< a signal has come before the last next()
+    bool has_read_all_ = false;
     std::string trouble_;
     std::vector<std::string> doubts_;  ///< not reported yet
     std::uint64_t possible_losses_ = 0;

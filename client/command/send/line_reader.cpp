@@ -111,7 +111,7 @@ Result<bool> LineReader::fill_from_stream(std::chrono::milliseconds wait) {
 Result<bool> LineReader::need(std::size_t bytes) {
     using std::chrono::steady_clock;
     for (auto heard = steady_clock::now(); text_.size() < bytes;) {
-        if (signalled()) return failure(ErrorCode::io_failed, "stopped before anything was sent");
+        if (signalled()) return failure(ErrorCode::io_failed, "stopped before the end of the input");
         if (ANEL_TRY(fill(std::chrono::milliseconds{100}))) heard = steady_clock::now();
         const std::chrono::duration<double> silence = steady_clock::now() - heard;
         if (is_file_ || at_end_ || silence.count() > wanted_.silence_s) break;

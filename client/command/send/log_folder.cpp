@@ -102,6 +102,9 @@ const LogFile* LogListing::find(const FileIdentity& identity) const {
 void LogFolder::watch_folders(const std::filesystem::path& target) {
     constexpr std::uint32_t events = IN_CREATE | IN_DELETE | IN_MOVED_FROM | IN_MOVED_TO | IN_MOVE_SELF;
     live_name_ = target.filename().string();
+    // The path leads elsewhere when a folder on it is renamed, or a link such as `current` is replaced.
+    for (auto above = path_.parent_path(); above.has_relative_path(); above = above.parent_path())
+        watch_.add(above, IN_MOVE_SELF | IN_DELETE_SELF | IN_DONT_FOLLOW | IN_MASK_ADD);
     is_told_ = !lacks_watch_ && is_on_this_machine(folder_of_log(target)) &&
                watch_.add(folder_of_log(target), events) && watch_.add(folder_of_log(path_), events);
 }
@@ -134,7 +137,7 @@ bool LogFolder::read_events() {
 
 bool LogFolder::wait(std::chrono::milliseconds most) {
     pollfd events{watch_.descriptor(), POLLIN, 0};
-    return (::poll(&events, 1, static_cast<int>(most.count())) > 0 && read_events()) || !is_told_;
+    return (::poll(&events, 1, static_cast<int>(most.count())) > 0 && read_events()) || names_changed();
 }
 
 Result<std::vector<LogFile>> LogFolder::list_once(const std::function<bool(const LogFile&)>& wanted) {
@@ -181,6 +184,8 @@ Result<LogListing> LogFolder::list(const std::function<bool(const LogFile&)>& wa
         read_events();
         if (!names_changed_ && has_same_names(before, *files)) {
             std::ranges::sort(*files, is_older);
+            // The log may come back in a new folder: the kernel does not report the end of one that has an open file.
+            names_changed_ = files->empty() || files->back().kinship != Kinship::live;
             const auto told = is_told_ ? std::optional<std::uint64_t>{0} : std::nullopt;
             return LogListing{live_name_, std::move(*files), std::exchange(begun_, told)};
         }

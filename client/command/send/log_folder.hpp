@@ -61,7 +61,7 @@ public:
     [[nodiscard]] Result<LogListing> list(const std::function<bool(const LogFile&)>& wanted);
     /// From now on wait() reports writes to this file, whatever its name becomes.
     void watch(int file);
-    /// Waits for a change. Where the kernel reports none, it takes each wait for one.
+    /// Waits for a change. Where the kernel reports none, and while the log is not there, it takes each wait for one.
     /// @return whether a file may have changed.
     [[nodiscard]] bool wait(std::chrono::milliseconds most);
     /// Whether it is time for another list().

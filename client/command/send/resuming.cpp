@@ -25,7 +25,8 @@ constexpr std::chrono::milliseconds ring_wait{100};
 constexpr std::chrono::milliseconds wait_while_idle{250};
 constexpr std::chrono::milliseconds wait_before_acks{50};
 constexpr double tell_trouble_after_s = 5;
-constexpr double ack_wait_after_signal_s = 2;
+/// After a signal, a follower reads on for at most so long, and then every sender waits as long for its acks.
+constexpr double time_after_signal_s = 2;
 
 std::string escaped_for_state(std::string_view text) {
     std::string escaped;
@@ -49,6 +50,8 @@ Result<void> restart_at(const SendOptions& options, StateFile& file) {
             return failure(ErrorCode::bad_configuration,
                            "--restart-at: allowed: acked, or the number of a line, from 1");
         state.skip_lines = *line - 1;
+        // This notes which file is meant, because the log may be rotated before the next run.
+        if (!options.resume) ANEL_TRY(open_follower(options, state));
     } else if (file.saved() && file.saved()->source == state.source &&
                (file.saved()->instance != Instance{} || file.saved()->restarts)) {
         state = *file.saved();
@@ -111,7 +114,11 @@ private:
     }
 
     Result<void> push_all() {
-        while (!signalled() && note_acks()) {
+        while (note_acks()) {
+            if (must_stop_reading()) {
+                return failure(ErrorCode::io_failed,
+                               "stopped before the end of the input; the same command sends the rest");
+            }
             const bool has_room = state_.portions.size() < open_portions_max ? client_->wait_for_room(ring_wait)
                                                                              : client_->flush(ring_wait);
             if (gives_up(*client_)) return failure(ErrorCode::unreachable, "stopped before the end of the input");
@@ -131,8 +138,13 @@ private:
             }
             if (ANEL_TRY(source_.has_ended())) return {};
         }
-        if (signalled() && options_.resume) return failure(ErrorCode::io_failed, "stopped before the end of the input");
         return {};
+    }
+
+    bool must_stop_reading() {
+        if (!signalled()) return false;
+        if (!reads_on_since_) reads_on_since_ = Clock::now();
+        return options_.resume || seconds_since(*reads_on_since_) >= time_after_signal_s;
     }
 
     /// Waits for the last acks. An error says why some did not come.
@@ -140,7 +152,7 @@ private:
         std::optional<Clock::time_point> signal_seen;
         while (!client_->flush(ring_wait) && note_acks()) {
             if (signalled() && !signal_seen) signal_seen = Clock::now();
-            if (signal_seen ? seconds_since(*signal_seen) >= ack_wait_after_signal_s
+            if (signal_seen ? seconds_since(*signal_seen) >= time_after_signal_s
                             : seconds_since(last_progress_) >= options_.retry_for_s)
                 break;
         }
@@ -190,8 +202,7 @@ private:
         if (!trouble.starts_with("other_ledger")) return trouble.empty() ? "" : ": " + trouble;
         return ": " + trouble +
                ". If the source is meant to go to that ring now, run this command once with --restart-at acked, or "
-               "with "
-               "--restart-at 1 for all its lines";
+               "with --restart-at 1 for all its lines";
     }
 
     static double seconds_since(Clock::time_point then) {
@@ -224,6 +235,7 @@ private:
     ClientSequence first_;  ///< the count with which this run began
     Clock::time_point begun_ = Clock::now();
     Clock::time_point last_progress_ = begun_;
+    std::optional<Clock::time_point> reads_on_since_;  ///< when a signal was noticed
     bool told_trouble_ = false;
 };
 

@@ -47,18 +47,21 @@ FoundRotation find_rotation(const SendState& state, const KnownFiles& known, Log
         return is_plain ? was_away || is_blind : was_away && is_blind;
     };
 
+    // No more files have had the name than the kernel has told. The surplus are copies, as `renamecopy` makes them.
+    const auto most = listing.begun.value_or(files.size());
     FoundRotation rotation;
-    for (auto& file : files) {
-        if (file.kinship == Kinship::none || is_counted(state, file)) continue;
+    for (auto file = files.rbegin(); file != files.rend(); ++file) {
+        if (file->kinship == Kinship::none || is_counted(state, *file)) continue;
         // An old file that somebody has unpacked or put back was written before the newest one was made.
-        const bool may_follow = state.looked && is_rotated && !known.copied && file.written_ns >= known.newest.born_ns;
-        const bool is_new = !is_passed_over(state, file);
-        const bool is_live_too = live != nullptr && file.identity == live->identity;  // a hard link
-        if (&file == live || (is_new && may_follow && file.kinship == Kinship::rotated && !is_live_too)) {
-            rotation.to_read.push_back(&file);
+        const bool may_follow = state.looked && is_rotated && !known.copied &&
+                                file->written_ns >= known.newest.born_ns && rotation.to_read.size() < most;
+        const bool is_new = !is_passed_over(state, *file);
+        const bool is_live_too = live != nullptr && file->identity == live->identity;  // a hard link
+        if (&*file == live || (is_new && may_follow && file->kinship == Kinship::rotated && !is_live_too)) {
+            rotation.to_read.insert(rotation.to_read.begin(), &*file);
         } else if (!is_live_too) {
-            rotation.passed_over.push_back(file.mark());
-            if (is_new && is_doubtful(file)) rotation.doubts.push_back(file.name + " has appeared, and is not read");
+            rotation.passed_over.push_back(file->mark());
+            if (is_new && is_doubtful(*file)) rotation.doubts.push_back(file->name + " has appeared, and is not read");
         }
     }
 
