@@ -165,7 +165,8 @@ class Bounds(unittest.TestCase):
                         with contextlib.suppress(ConnectionError):
                             if msgpack.unpackb(client.read_frame())[1] == "ack":
                                 waiting.remove(name)
-            wait_until(lambda: try_together() or not waiting, "every client is acked")
+            while left := len(waiting):
+                wait_until(lambda: try_together() or len(waiting) < left, "one more client is acked")
             self.assertIn("too much memory", ring.log_tail(0, 1000))
             self.assertEqual(ring.status(0)["sequence"], connections * len(payloads))
 
