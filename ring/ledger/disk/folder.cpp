@@ -130,6 +130,8 @@ Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int pa
     if (!made && errno != EEXIST) {
         const int error = errno;
         auto failed = io_failure(fmt::format("make the folder {}", name), error);
+        // A running ring makes folders, too, and must be able to wait for room.
+        if (failed.value().code == ErrorCode::disk_full) return failed;
         return tl::unexpected<Error>{explain(folders, failed.value(), error)};
     }
     // Also if another node made it, because that node may not have reached its own fsync.

@@ -190,6 +190,30 @@ BOOST_AUTO_TEST_CASE(a_failed_output_sync_links_no_checkpoint) {
     BOOST_TEST((ledger->write_record(segment, make_round(3)).error().code == ErrorCode::sync_failed));
 }
 
+BOOST_AUTO_TEST_CASE(a_first_checkpoint_that_finds_no_room_for_the_folder_of_the_index_ends_no_node) {
+    struct FullDisk : FileSystem {
+        int make_folder(int parent, const char* name, mode_t mode) override {
+            if (!is_full) return FileSystem::make_folder(parent, name, mode);
+            errno = ENOSPC;
+            return -1;
+        }
+        std::atomic<bool> is_full = false;
+    } disk;
+    const Folder folder;
+    auto options = options_for(folder);
+    options.files = &disk;
+    auto ledger = must_open(options);
+    const auto segment = must_grant(*ledger, 0).segment;
+    must_append(*ledger, segment, make_round(1));
+    disk.is_full = true;
+    must_checkpoint(*ledger, 1);
+    BOOST_TEST(folder.numbers("checkpoint").empty());
+    disk.is_full = false;
+    must_append(*ledger, segment, make_round(2));
+    must_checkpoint(*ledger, 2);
+    BOOST_TEST(folder.numbers("checkpoint") == std::vector<std::uint64_t>{2});
+}
+
 /// One of several MiB has to be read for the checksums of the output; that it is in order is known only then.
 BOOST_AUTO_TEST_CASE(a_large_record_that_was_edited_is_covered_by_no_checkpoint) {
     const Folder folder;
