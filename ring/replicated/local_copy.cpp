@@ -4,6 +4,7 @@
 
 #include "common/try.hpp"
 #include "ring/inspect/repair.hpp"
+#include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/reading/opened_ledger.hpp"
 
@@ -33,9 +34,12 @@ Result<std::optional<LedgerId>> LocalCopy::id_of(const std::filesystem::path& fo
     FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));
     ANEL_TRY(check_not_closed(folders));
-    if (!ANEL_TRY(open_inner_folders(folders))) return std::nullopt;
-    auto file = ANEL_TRY(LedgerFile::open(files, folders, false));
-    return file ? std::optional{file->identity().id} : std::nullopt;
+    const bool inner = ANEL_TRY(open_inner_folders(folders));
+    const auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, false)) : std::nullopt;
+    if (file) return file->identity().id;
+    // The node of an empty folder may begin a log. One that was killed while it took over a copy must not.
+    ANEL_TRY(check_no_remains(files, folders));
+    return std::nullopt;
 }
 
 Result<std::unique_ptr<LocalCopy>> LocalCopy::open(Options options) {

@@ -46,6 +46,13 @@ BOOST_FIXTURE_TEST_CASE(the_source_is_closed_and_only_the_first_copy_may_begin_t
     BOOST_TEST(!may_begin_log(first));
 }
 
+// A node that takes over its copy gives the old ledger another name, and then the new one its own.
+BOOST_FIXTURE_TEST_CASE(a_copy_whose_node_was_killed_while_it_took_it_over_does_not_count_as_empty, StoppedRing) {
+    BOOST_REQUIRE(move().has_value());
+    std::filesystem::rename(second.path() / ".anel", second.path() / ".anel.new");
+    BOOST_TEST(why(LocalCopy::id_of(second.path())).find("was interrupted") != std::string::npos);
+}
+
 BOOST_FIXTURE_TEST_CASE(a_move_that_is_taken_back_continues_under_another_name, StoppedRing) {
     BOOST_REQUIRE(move().has_value());
     BOOST_REQUIRE(repair({.folder = old.path(), .mode = RepairMode::adopt, .boot = {}}).has_value());
