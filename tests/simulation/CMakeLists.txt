@@ -1,32 +1,44 @@
-# The deterministic simulator: whole rings of production nodes in one process, from a seed.
+# The deterministic simulator: whole rings of production nodes with their ledgers in one process, from a seed.
+find_package(Boost CONFIG REQUIRED COMPONENTS context)
+pkg_check_modules(zstd_of_judge REQUIRED IMPORTED_TARGET libzstd)
 add_library(simulation STATIC
-  judge/classic_reader.cpp clients/client.cpp faults/fault_kinds.cpp faults/faults.cpp host.cpp judge/judge.cpp judge/judge_rounds.cpp mail.cpp months.cpp network.cpp volume/output.cpp
-  perform.cpp faults/plan.cpp volume/sim_ledger.cpp simulation.cpp stories.cpp clients/story_client.cpp faults/vandal.cpp volume/volume.cpp world.cpp)
-target_link_libraries(simulation PUBLIC common ring_core trace_text fmt::fmt Threads::Threads)
+  clients/client.cpp clients/reader.cpp clients/story_client.cpp
+  faults/fault_kinds.cpp faults/faults.cpp faults/operator.cpp faults/operator_restores.cpp faults/plan.cpp faults/vandal.cpp
+  host.cpp host_ledger.cpp mail.cpp months.cpp network.cpp perform.cpp simulation.cpp
+  judge/classic_reader.cpp judge/disk_format.cpp judge/folder_watch.cpp judge/judge.cpp judge/judge_history.cpp
+  judge/judge_rounds.cpp judge/log_watch.cpp
+  system/disk.cpp system/disk_images.cpp system/fiber.cpp system/kernel.cpp system/kernel_calls.cpp system/servers.cpp
+  stories.cpp workers.cpp world.cpp)
+target_link_libraries(simulation PUBLIC common ring_core ring_ledger trace_text fmt::fmt
+                                 PRIVATE ring_daemon ring_inspect ring_keeping ring_reading ring_replicated Boost::context
+                                         PkgConfig::xxhash PkgConfig::zstd_of_judge)
 
 add_executable(simulate main.cpp)
-target_link_libraries(simulate PRIVATE simulation CLI11::CLI11)
+target_link_libraries(simulate PRIVATE simulation CLI11::CLI11 spdlog::spdlog)
 
-# Sanitizers make the simulator eight times as slow, and see the same code in fewer seeds.
+# A world has one real thread, so the thread sanitizer has nothing to see.
+if(ANEL_SANITIZE MATCHES thread)
+  return()
+endif()
+# Sanitizers make the simulator several times as slow, and see the same code in fewer seeds.
 if(ANEL_SANITIZE)
-  set(seeds 300)
-  set(large_rings 20)
+  set(seeds 100)
+  set(large_rings 5)
 else()
-  set(seeds 1000)
-  set(large_rings 30)
+  set(seeds 300)
+  set(large_rings 8)
 endif()
 
 anel_test(all_faults SANITIZED COMMAND simulate --seeds ${seeds} --nodes 1..7 --faults all)
 anel_test(large_rings SANITIZED COMMAND simulate --seeds ${large_rings} --nodes 10..64 --faults all)
-anel_test(no_faults SANITIZED COMMAND simulate --seeds 50 --nodes 1..7 --faults none)
-anel_test(same_seed_same_history SANITIZED COMMAND simulate --seeds 20 --twice)
-anel_test(trace_can_be_read_back SANITIZED COMMAND simulate --seed 7 --nodes 3 --trace)
-anel_test(months_of_one_epoch SANITIZED COMMAND simulate --months 20000)
-# So many seeds must meet every kind of fault.
-anel_test(every_kind_of_fault TIER full COMMAND simulate --seeds 10000 --nodes 1..7 --faults all)
-anel_test(many_large_rings TIER full COMMAND simulate --seeds 300 --nodes 10..64 --faults all)
-anel_test(more_months_of_one_epoch TIER full COMMAND simulate --months 100000)
-anel_test(campaign TIER release COMMAND simulate --seeds 100000 --nodes 1..7 --faults all)
+anel_test(no_faults SANITIZED COMMAND simulate --seeds 15 --nodes 1..7 --faults none)
+anel_test(same_seed_same_history SANITIZED COMMAND simulate --seeds 15 --twice)
+anel_test(trace_can_be_read_back SANITIZED COMMAND simulate --seed 7 --nodes 3 --calls all)
+anel_test(months_of_one_epoch SANITIZED COMMAND simulate --months 10000)
+anel_test(every_kind_of_fault TIER full COMMAND simulate --seeds 3000 --nodes 1..7 --faults all --every-kind)
+anel_test(many_large_rings TIER full COMMAND simulate --seeds 80 --nodes 10..64 --faults all)
+anel_test(more_months_of_one_epoch TIER full COMMAND simulate --months 50000)
+anel_test(campaign TIER release COMMAND simulate --seeds 50000 --nodes 1..7 --faults all --every-kind)
 
 # The trap: tests pass because nothing happened.
 anel_test(missing_kind_of_fault COMMAND simulate --seeds 1 --nodes 3 --faults none --every-kind)

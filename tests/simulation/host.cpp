@@ -29,59 +29,68 @@ SimTime Host::Clock::when(Instant instant) const {
 std::optional<std::uint64_t> Host::life() const { return alive() ? std::optional{life_} : std::nullopt; }
 
 void Host::start() {
-    if (alive() || removed_) return;
+    if (started() || removed_) return;
+    station_ = &site_.station_of(node_id_);
+    if (station_->is_closed) {
+        if (world_.is_healed && self_ == first_process_of(node_id_)) world_.events.after(50ms, [this] { start(); });
+        return;
+    }
     ++life_;
+    incarnation_ = {world_.random.number() | 1U};
+    set_clock();
+    world_.count("starts");
+    world_.tell(
+        [&] { return fmt::format("node {} starts, life {}, incarnation {}", self_.value, life_, incarnation_.value); });
+    program_ = &kernel_.spawn(
+        fmt::format("node {}", self_.value), *station_, Program::Role::node, [this] { live(); }, [this] { ended(); });
+}
+
+void Host::set_clock() {
     auto& random = world_.random;
-    incarnation_ = {random.number() | 1U};
     clock_.offset_us = static_cast<std::int64_t>(random.below(1'000'000'000));
     clock_.drift_ppm =
         static_cast<std::int64_t>(random.below(static_cast<std::uint64_t>(world_.plan.drift_ppm) * 2 + 1)) -
         world_.plan.drift_ppm;
-    clock_.wall_offset_us = 1'700'000'000'000'000;
+    clock_.wall_offset_us = first_wall_us;
     if (world_.faults && clock_.drift_ppm != 0) world_.strike(Fault::clock_drift);
     if (random.chance(world_.plan.wall_jump)) {
         world_.strike(Fault::wall_clock_wrong);
         clock_.wall_offset_us += static_cast<std::int64_t>(random.below(20'000'000'000)) - 10'000'000'000;
     }
-    auto config = world_.plan.config;
-    config.self = node_id_;
-    ledger_.emplace(volume_, self_);
-    const auto history = ledger_->read(Round{0});
-    world_.count("starts");
-    world_.tell(
-        [&] { return fmt::format("node {} starts, life {}, incarnation {}", self_.value, life_, incarnation_.value); });
-    node_.emplace(config, incarnation_, *history, std::mt19937_64{random.number()}, clock_.read(world_.now()));
-    volume_.living.insert(self_);
-    volume_.signed_on();
-    run();
 }
 
 void Host::remove() {
-    kill("it is removed");
     removed_ = true;
+    kill("it is removed");
 }
 
 void Host::kill(std::string_view why) {
-    if (!alive()) return;
-    world_.count("deaths");
-    world_.trace.mix(life_ << 8U | self_.value);
-    world_.tell([&] { return fmt::format("node {} dies: {}", self_.value, why); });
+    if (started()) kernel_.kill(*program_, why);
+}
+
+void Host::ended() {
+    close_ledger();
+    program_ = nullptr;
     node_.reset();
-    ledger_.reset();
     inbox_.clear();
     outcomes_.clear();
-    actions_.clear();
-    calls_.clear();
-    frozen_.clear();
-    unanswered_ = nullptr;
-    sync_ = Sync::none;
-    next_sync_.reset();
-    timer_.reset();
-    busy_ = false;
-    paused_ = false;
+    unsynced_.reset();
+    if (kernel_.is_shut_down()) return;
+    world_.count("deaths");
+    world_.trace.mix(life_ << 8U | self_.value);
     world_.candidates.erase(self_);
-    volume_.living.erase(self_);
+    site_.living.erase(self_);
     network_.process_died(self_);
+    // After the faults everything that is down comes back, so that the ring has to become whole.
+    if (world_.is_healed && self_ == first_process_of(node_id_)) world_.events.after(100ms, [this] { start(); });
+}
+
+void Host::end(const Error& error) {
+    kernel_.check_alive();
+    // A ring on a shared disk waits for room. A node that starts, or has a disk of its own, steps aside.
+    const bool lacks_room = program_->met_full_disk && (!alive() || site_.has_log());
+    if (!program_->met_error && !lacks_room) site_.complain(*station_, error);
+    kernel_.exit(error.text);
 }
 
 void Host::jump_wall() {
@@ -91,142 +100,74 @@ void Host::jump_wall() {
 }
 
 void Host::pause(Duration length) {
-    if (!alive() || paused_) return;
-    paused_ = true;
-    paused_in_ = ledger_->newest_epoch();
-    world_.count("pauses");
-    world_.tell([&] { return fmt::format("node {} freezes for {} us", self_.value, length.count()); });
-    const auto pause_number = ++pauses_;
-    world_.events.after(length, [this, pause_number] {
-        if (pause_number == pauses_) resume();
-    });
+    if (started()) kernel_.freeze(*program_, length);
 }
 
 void Host::resume() {
-    if (!alive() || !paused_) return;
-    paused_ = false;
-    if (ledger_->newest_epoch().value >= paused_in_.value + 3) world_.strike(Fault::slept_through_epochs);
-    world_.tell([&] { return fmt::format("node {} goes on", self_.value); });
-    auto frozen = std::move(frozen_);
-    frozen_.clear();
-    while (!frozen.empty()) {
-        // One of them may freeze or kill the process again.
-        if (!alive()) return;
-        if (paused_) {
-            frozen_.insert(frozen_.begin(), frozen.begin(), frozen.end());
-            return;
-        }
-        const auto what = std::move(frozen.front());
-        frozen.pop_front();
-        what();
-    }
-    if (alive()) run();
+    if (started()) kernel_.thaw(*program_);
 }
 
 void Host::arrive(Input input) {
-    if (!alive()) return;
+    if (alive()) take(std::move(input));
+}
+
+void Host::take(Result<Input> input) {
     inbox_.push_back(std::move(input));
-    run();
+    kernel_.wake(*program_, &inbox_);
 }
 
 void Host::register_changed() {
-    later(100us, [this] { arrive(living_nodes()); });
-}
-
-void Host::later(Duration delay, std::function<void()> what) {
-    world_.events.after(delay, [this, life = life_, what = std::move(what)] {
-        if (!alive() || life != life_) return;
-        if (paused_) frozen_.push_back(what);
-        else what();
+    if (!alive()) return;
+    world_.events.after(100us, [this, life = life_] {
+        if (life == life_) arrive(living_nodes());
     });
 }
 
-void Host::finish(Input outcome) {
-    busy_ = false;
-    (is_remote() ? inbox_ : outcomes_).push_back(std::move(outcome));
-    next_call();
-    run();
+void Host::live() {
+    const auto ready_at = world_.now() + world_.plan.start_takes;
+    const auto history = open_ledger();
+    if (!history) end(history.error());
+    kernel_.sleep(ready_at - world_.now());
+    rounds_read_ = history->rounds.size();
+    auto config = world_.plan.config;
+    config.self = node_id_;
+    node_.emplace(config, incarnation_, *history, std::mt19937_64{world_.random.number()}, clock_.read(world_.now()));
+    site_.living.insert(self_);
+    site_.signed_on();
+    kernel_.sleep(1us);
+    check_path_at_ = world_.now() + 1s;
+    while (true) run_cycle();
 }
 
-/// Faults strike between any two steps of one action as well.
-void Host::disk_step(Duration delay, std::function<void()> what) {
-    if (world_.fault(world_.plan.crash_in_disk, Fault::killed_in_disk_action)) return kill("in a disk action");
-    if (world_.fault(world_.plan.freeze_in_disk, Fault::frozen_in_disk_action)) {
-        pause(world_.random.between(100us, Duration{1500ms}));
+void Host::run_cycle() {
+    if (inbox_.empty()) {
+        const auto wakeup = node_->next_wakeup();
+        kernel_.wait_for(&inbox_, wakeup ? std::min(clock_.when(*wakeup), check_path_at_) : check_path_at_);
     }
-    if (is_remote()) {
-        delay += world_.random.between(0ms, 5ms);
-        if (world_.fault(0.005, Fault::ledger_away)) delay += world_.random.between(500ms, Duration{7s});
-        if (!world_.had_silent_ledger && world_.fault(0.002, Fault::ledger_silent)) {
-            world_.had_silent_ledger = true;
-            unanswered_ = std::move(what);
-            return;
-        }
+    if (check_path_at_ <= world_.now()) check_path();
+    for (auto& input : std::exchange(inbox_, {})) {
+        if (!input) end(input.error());
+        step(std::move(*input));
     }
-    later(delay, std::move(what));
-}
-
-void Host::answer_at_last() {
-    if (unanswered_) later(0us, std::exchange(unanswered_, nullptr));
-}
-
-void Host::grant_step(Fault death, Duration delay, std::function<void()> what) {
-    if (world_.fault(world_.plan.crash_in_grant, death)) return kill(name_of(death));
-    disk_step(delay, std::move(what));
-}
-
-/// Faults strike between any two actions.
-bool Host::struck() {
-    if (world_.fault(world_.plan.pause_at_action, Fault::frozen_between_actions)) {
-        pause(world_.random.between(Duration{100}, world_.plan.pause_max));
-    } else if (world_.fault(world_.plan.crash_at_action, Fault::killed_between_actions)) {
-        kill("between two actions");
-    }
-    return !alive() || paused_;
-}
-
-void Host::run() {
-    while (alive() && !paused_ && !blocked()) {
-        if (!actions_.empty()) {
-            if (struck()) return;
-            const auto action = std::move(actions_.front());
-            actions_.pop_front();
-            perform(action);
-        } else if (!outcomes_.empty()) {
-            const auto input = std::move(outcomes_.front());
-            outcomes_.pop_front();
-            step(input);
-        } else if (!inbox_.empty()) {
-            auto input = std::move(inbox_.front());
-            inbox_.pop_front();
-            if (auto* arrived = std::get_if<LinkArrived>(&input); arrived != nullptr) {
-                if (auto* token = std::get_if<Token>(&arrived->message)) fetch_bids(*token, node_id_, *this);
-            }
-            step(input);
-        } else {
-            arm_timer();
-            return;
-        }
-    }
-}
-
-void Host::arm_timer() {
     const auto wakeup = node_->next_wakeup();
-    if (!wakeup) return;
-    const auto due = std::max(clock_.when(*wakeup), world_.now());
-    if (timer_ && *timer_ <= due) return;
-    timer_ = due;
-    later(due - world_.now(), [this, due] {
-        if (timer_ == due) timer_.reset();
-        if (blocked() || !inbox_.empty() || !outcomes_.empty() || !actions_.empty()) return;
-        const auto next = node_->next_wakeup();
-        if (next && *next <= clock_.read(world_.now()).steady) inbox_.push_back(Ticked{});
-        run();
-    });
+    if (wakeup && *wakeup <= clock_.read(world_.now()).steady) step(Ticked{});
+    sync(true);
 }
 
-void Host::step(const Input& input) {
-    ++inputs_;
+/// Gives the core one input, and then the outcomes of the actions that follow from it.
+void Host::step(Input input) {
+    for (outcomes_.push_back(std::move(input)); !outcomes_.empty();) {
+        auto next = std::move(outcomes_.front());
+        outcomes_.pop_front();
+        if (auto* arrived = std::get_if<LinkArrived>(&next); arrived != nullptr && !site_.has_log()) {
+            if (auto* token = std::get_if<Token>(&arrived->message)) fetch_bids(*token, node_id_, *this);
+        }
+        if (is_ledger_answer(next)) note_answer(next);
+        step_core(next);
+    }
+}
+
+void Host::step_core(const Input& input) {
     world_.count("inputs");
     if (instant_ != world_.now()) {
         instant_ = world_.now();
@@ -245,10 +186,17 @@ void Host::step(const Input& input) {
         return fmt::format("node {} <- {}", self_.value, text);
     });
     auto actions = node_->step(input, clock_.read(world_.now()));
-    if (!is_remote()) check_outcome_is_last(actions);
+    if (!site_.has_log()) check_outcome_is_last(actions);
     for (auto& action : actions) {
         world_.trace.mix(action.index());
-        actions_.push_back(std::move(action));
+        // Faults strike between any two actions.
+        if (world_.fault(world_.plan.pause_at_action, Fault::frozen_between_actions)) {
+            pause(world_.random.between(Duration{100}, world_.plan.pause_max));
+            kernel_.sleep(1us);
+        } else if (world_.fault(world_.plan.crash_at_action, Fault::killed_between_actions)) {
+            kernel_.exit("between two actions");
+        }
+        perform(action);
     }
 }
 

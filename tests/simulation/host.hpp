@@ -1,4 +1,5 @@
-// The process around one node: performs its actions in order, freezes, dies, and starts again.
+// The process around one node. It does what aneld does, with the real core and the real ledger, but with the world's
+// network and register. It freezes, dies, and starts again.
 #pragma once
 
 #include <deque>
@@ -7,23 +8,18 @@
 
 #include "ring/core/node.hpp"
 #include "ring/core/token/placed_bids.hpp"
-#include "tests/simulation/judge/judge.hpp"
 #include "tests/simulation/mail.hpp"
 #include "tests/simulation/network.hpp"
-#include "tests/simulation/volume/sim_ledger.hpp"
+#include "tests/simulation/site.hpp"
 
 namespace anel::simulation {
 
 class Host : private BidStore {
 public:
-    Host(World& world, Process self, SimVolume& volume, Network& network, Mail& mail, Judge& judge)
-        : world_{world},
-          self_{self},
-          node_id_{node_of(self)},
-          volume_{volume},
-          network_{network},
-          mail_{mail},
-          judge_{judge} {}
+    Host(Site& site, Process self, Network& network, Mail& mail);
+    Host(const Host&) = delete;
+    Host& operator=(const Host&) = delete;
+    ~Host() override;
 
     void start();
     /// The process ends for good.
@@ -33,8 +29,6 @@ public:
     /// SIGSTOP for so long.
     void pause(Duration length);
     void resume();
-    /// A call that a remote ledger has left without an answer goes on. Until then the others must do without this node.
-    void answer_at_last();
     /// Somebody sets the wall clock.
     void jump_wall();
     void arrive(Input input);
@@ -42,13 +36,16 @@ public:
     void register_changed();
 
     [[nodiscard]] NodeId node_id() const { return node_id_; }
+    /// Whether there is a process. It may still be reading the ledger.
+    [[nodiscard]] bool started() const { return program_ != nullptr; }
     [[nodiscard]] bool alive() const { return node_.has_value(); }
     [[nodiscard]] bool removed() const { return removed_; }
-    [[nodiscard]] bool paused() const { return paused_; }
+    [[nodiscard]] bool paused() const { return started() && program_->is_frozen; }
     /// Counts the starts; names one life.
     [[nodiscard]] std::optional<std::uint64_t> life() const;
     [[nodiscard]] const std::optional<Node>& node() const { return node_; }
-    [[nodiscard]] std::uint64_t inputs() const { return inputs_; }
+    /// How many records it had to read when it started.
+    [[nodiscard]] std::size_t rounds_read() const { return rounds_read_; }
 
 private:
     struct Clock {
@@ -58,84 +55,67 @@ private:
         [[nodiscard]] Moment read(SimTime now) const;
         [[nodiscard]] SimTime when(Instant instant) const;
     };
+    struct OpenLedger;
 
-    void run();
-    void step(const Input& input);
-    [[nodiscard]] bool struck();
-    void arm_timer();
+    // host.cpp: the main thread
+    void set_clock();
+    void live();
+    void run_cycle();
+    void step(Input input);
+    void step_core(const Input& input);
     void check_outcome_is_last(const Actions& actions) const;
+    void take(Result<Input> input);
+    void ended();
+    /// The ledger has an error, and the process ends.
+    [[noreturn]] void end(const Error& error);
+    /// What a node says counts only as long as the operator has not taken back what it knows.
+    [[nodiscard]] bool is_judged() const { return !program_->knows_lost_rounds; }
 
-    /// Goes on after `delay`, or when the process is no longer frozen; never in another life.
-    void later(Duration delay, std::function<void()> what);
-    void disk_step(Duration delay, std::function<void()> what);
-    /// A step of a candidate, who may die in front of it.
-    void grant_step(Fault death, Duration delay, std::function<void()> what);
-    /// A call of the ledger. A ledger of files keeps the whole process busy; a remote one is called on another thread.
-    void call_ledger(const Action& action);
-    void next_call();
-    /// The call under way has ended.
-    void finish(Input outcome);
-    [[nodiscard]] bool is_remote() const { return world_.plan.config.remote_ledger; }
-    /// The process does nothing else until the ledger answers.
-    [[nodiscard]] bool blocked() const { return (busy_ && !is_remote()) || sync_ == Sync::in_the_loop; }
-
-    void perform(const Action& action);
+    // perform.cpp
+    void perform(Action& action);
     void perform_send(const SendControl& send);
-    void perform_link(SendLink send);
+    void perform_link(SendLink& send);
     [[nodiscard]] bool put(std::span<const Blob> chunks) override;
     [[nodiscard]] Blob get(NodeId node, std::size_t bytes) override;
-    void ask_grant(const AskGrant& ask);
-    void sync_sealed(Succession succession, std::function<void(Succession)> then);
-    void granted(const AskGrant& ask, const Succession& succession);
-    void decide(const DecideRound& decide);
-    void read_state(const ReadSegmentState& read);
     [[nodiscard]] LivingNodes living_nodes() const;
-    void write_output(Round round);
-    void rotate(const RotateSegment& rotate);
-    void enter_output(const SharedSegment& segment);
-    void make_durable(const MakeDurable& make);
-    void begin_sync();
-    void start_sync(const SyncJob& job, std::function<void()> then);
-    void checkpoint(Snapshot snapshot);
-    void sync_output_for(Snapshot snapshot);
-    void link_checkpoint(const Snapshot& snapshot, const Position& position);
-    void read_then(Round applied, std::function<void(History)> then);
-    [[nodiscard]] Duration disk(std::int64_t at_most_us);
-    [[nodiscard]] Duration sync_time() { return world_.random.between(Duration{100}, world_.plan.sync_max); }
-    void refuse_grant(bool disk_full = false);
-    /// The disk refused, and the process ends. After the faults its supervisor starts it again.
-    void end_by_disk(Fault kind);
 
+    // host_ledger.cpp
+    [[nodiscard]] Result<History> open_ledger();
+    [[nodiscard]] Result<void> open_folder();
+    [[nodiscard]] Result<void> open_log();
+    void close_ledger();
+    void check_path();
+    void ask_ledger(Action& action);
+    /// @param is_idle  as in Ledger::sync
+    void sync(bool is_idle);
+    /// Calls a log, on a thread of its own.
+    void answer_questions();
+    void note_answer(const Input& answer);
+
+    Site& site_;
     World& world_;
+    Kernel& kernel_;
+    Judge& judge_;
     Process self_;
     NodeId node_id_;
-    SimVolume& volume_;
     Network& network_;
     Mail& mail_;
-    Judge& judge_;
 
     // Of one life.
+    Program* program_ = nullptr;
+    Station* station_ = nullptr;
+    std::unique_ptr<OpenLedger> ledger_;
     std::optional<Node> node_;
-    std::optional<SimLedger> ledger_;
     Incarnation incarnation_;
     Clock clock_;
-    std::deque<Input> inbox_;
+    std::deque<Result<Input>> inbox_;
     std::deque<Input> outcomes_;
-    std::deque<Action> actions_;
-    std::deque<Action> calls_;                  ///< for the ledger, one after the other
-    std::deque<std::function<void()>> frozen_;  ///< what went on while the process was frozen
-    std::function<void()> unanswered_;          ///< the next step of a call that hangs
-    enum class Sync { none, on_its_thread, in_the_loop } sync_ = Sync::none;
-    std::optional<MakeDurable> next_sync_;
-    bool busy_ = false;  ///< a call of the ledger is under way
-    bool paused_ = false;
-    std::optional<SimTime> timer_;
+    std::optional<MakeDurable> unsynced_;
+    SimTime check_path_at_{0};
+    std::size_t rounds_read_ = 0;
 
     std::uint64_t life_ = 0;
     bool removed_ = false;
-    std::uint64_t pauses_ = 0;
-    Epoch paused_in_;  ///< the newest epoch when the pause began
-    std::uint64_t inputs_ = 0;
     SimTime instant_{0};
     std::uint64_t inputs_this_instant_ = 0;
 };

@@ -37,7 +37,7 @@ void Mail::send(LineNumber number, Blob frame) {
     const auto envelope = line.numbers ? envelope_of(++line.requests) : std::string{};
     world_.events.after(line.last_up - world_.now(), [this, number, node, envelope, frame = std::move(frame)] {
         const auto life = life_of_(node);
-        if (!life) return;
+        if (!life || number <= lost_up_to_) return;
         // A DEALER connects again by itself; the ROUTER of the next life gives it another routing id.
         arrive_(node, ClientArrived{
                           {fmt::format("{}.{}", number, *life), envelope}, frame, Sender::at(std::to_string(number))});
@@ -49,7 +49,7 @@ void Mail::sleep(NodeId node, Blob frame) {
     const auto length = world_.random.between(Duration{0}, world_.plan.hello_sleep_max);
     world_.events.after(length, [this, line, node, frame = std::move(frame)] {
         const auto life = life_of_(node);
-        if (!life) return;
+        if (!life || line <= lost_up_to_) return;
         world_.strike(Fault::hello_slept);
         arrive_(node,
                 ClientArrived{{fmt::format("{}.{}", line, *life), {}}, frame, Sender::at(fmt::format("{}", line))});

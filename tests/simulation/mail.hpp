@@ -28,6 +28,9 @@ public:
     /// A frame lies in the socket of a frozen node, which reads it when its sender has long gone elsewhere.
     void sleep(NodeId node, Blob frame);
 
+    /// No frame arrives any more over the lines that were opened until now.
+    void lose_all() { lost_up_to_ = made_; }
+
     // --- the node's side -------------------------------------------------------------------------
     void reply(const Connection& connection, const ClientReply& reply);
 
@@ -48,6 +51,7 @@ private:
     LifeOf life_of_;
     std::map<LineNumber, Line> lines_;
     LineNumber made_ = 0;
+    LineNumber lost_up_to_ = 0;
 };
 
 }  // namespace anel::simulation

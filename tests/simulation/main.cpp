@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <malloc.h>
+#include <spdlog/spdlog.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -9,12 +10,13 @@
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
-#include <mutex>
 #include <optional>
+#include <sstream>
 #include <thread>
 
 #include "tests/simulation/simulation.hpp"
 #include "tests/simulation/stories.hpp"
+#include "tests/simulation/workers.hpp"
 
 namespace {
 
@@ -22,6 +24,7 @@ using namespace anel::simulation;
 
 struct Options {
     std::uint64_t seeds = 10'000;
+    std::uint64_t seconds = 0;
     std::uint64_t from = 1;
     std::optional<std::uint64_t> seed;
     std::string nodes = "1..7";
@@ -29,6 +32,7 @@ struct Options {
     unsigned jobs = std::thread::hardware_concurrency();
     std::uint64_t months = 0;
     std::string story;
+    std::string calls;
     bool kinds = false;
     bool every_kind = false;
     bool verbose = false;
@@ -52,9 +56,9 @@ PlanRange Options::range() const {
     return range;
 }
 
-thread_local std::uint64_t current_seed = 0;
+std::uint64_t current_seed = 0;
 
-/// An assertion of the core ends the process; the seed must not be lost with it.
+/// An assertion of the product ends the process; the seed must not be lost with it.
 extern "C" void on_abort(int) {
     char text[64] = "simulate: aborted in seed ";
     auto* at = text + std::strlen(text);
@@ -68,26 +72,47 @@ extern "C" void on_abort(int) {
     std::_Exit(3);
 }
 
-/// The results of all seeds, gathered from all threads.
+/// The results of all seeds.
 class Report {
 public:
     explicit Report(const Options& options) : options_{options} {}
 
+    /// In a worker.
     void add(const Verdict& verdict) {
-        const std::lock_guard lock{mutex_};
+        ++counts_["worlds"];
         for (const auto& [name, count] : verdict.counts) counts_[name] += count;
         for (std::size_t kind = 0; kind < fault_kinds; ++kind) struck_[kind] += verdict.struck[kind];
         if (options_.verbose || !verdict.ok()) {
             fmt::print("seed {}: {} after {} ms, {}\n", verdict.seed, verdict.ok() ? "kept" : "BROKEN",
                        verdict.ended.count() / 1000, describe(plan_of(verdict.seed, options_.range())));
         }
-        if (verdict.ok()) return;
-        ++failed_;
-        fmt::print("  {}\n  replay: simulate --seed {} --nodes {} --faults {} --trace\n", verdict.broken, verdict.seed,
-                   options_.nodes, options_.faults);
+        if (!verdict.ok()) {
+            ++failed_;
+            fmt::print("  {}\n  replay: simulate --seed {} --nodes {} --faults {} --trace\n", verdict.broken,
+                       verdict.seed, options_.nodes, options_.faults);
+        }
         std::fflush(stdout);
     }
-    [[nodiscard]] int finish(std::uint64_t seeds) const {
+    [[nodiscard]] std::string for_parent() const {
+        auto text = fmt::format("{} {}\n", failed_, fmt::join(struck_, " "));
+        for (const auto& [name, count] : counts_) text += fmt::format("{} {}\n", count, name);
+        return text;
+    }
+
+    /// In the parent.
+    void add(const WorkerResult& worker) {
+        if (worker.exit_code != 0) {
+            ++failed_;
+            fmt::print("a worker ended with code {}\n", worker.exit_code);
+        }
+        std::istringstream text{worker.text};
+        std::uint64_t number = 0;
+        if (text >> number) failed_ += number;
+        for (auto& count : struck_) count += text >> number ? number : 0;
+        for (std::string name; text >> number >> std::ws && std::getline(text, name);) counts_[name] += number;
+    }
+    [[nodiscard]] int finish() {
+        const auto seeds = counts_["worlds"];
         fmt::print("{} seeds, {} broken;", seeds, failed_);
         for (const auto& [name, count] : counts_) fmt::print(" {}: {},", name, count);
         fmt::print("\nfaults:");
@@ -95,7 +120,7 @@ public:
             fmt::print(" {}: {},", name_of(Fault{kind}), struck_[kind]);
         }
         fmt::print("\n");
-        return failed_ == 0 && was_active(seeds) ? 0 : 1;
+        return failed_ == 0 && was_active(seeds) && !is_told_to_stop() ? 0 : 1;
     }
 
 private:
@@ -110,8 +135,7 @@ private:
         };
         bool active =
             at_least("acked messages", seeds * 5) && at_least("rounds", seeds * 3) && at_least("grants", seeds);
-        // The rarest kinds need some thousand worlds.
-        if (!options_.every_kind && (options_.faults != "all" || seeds < 5000)) return active;
+        if (!options_.every_kind) return active;
         for (std::size_t kind = 0; kind < fault_kinds; ++kind) {
             if (struck_[kind] > 0) continue;
             fmt::print("too little happened: no fault of the kind '{}'\n", name_of(Fault{kind}));
@@ -121,7 +145,6 @@ private:
     }
 
     const Options& options_;
-    std::mutex mutex_;
     Counts counts_;
     FaultCounts struck_{};
     std::uint64_t failed_ = 0;
@@ -138,19 +161,28 @@ Verdict run_one(std::uint64_t seed, const PlanRange& range, const Options& optio
 }
 
 int run_many(const Options& options) {
+    constexpr std::uint64_t broken_max = 20;  // more would say nothing new
+    struct Tally {
+        std::atomic<std::uint64_t> taken;
+        std::atomic<std::uint64_t> broken;
+    };
+    auto& tally = shared_by_workers<Tally>();
     const auto range = options.range();
+    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{options.seconds};
     Report report{options};
-    std::atomic<std::uint64_t> next{0};
-    std::vector<std::thread> threads;
-    for (unsigned job = 0; job < std::max(1U, options.jobs); ++job) {
-        threads.emplace_back([&] {
-            for (auto index = next++; index < options.seeds; index = next++) {
-                report.add(run_one(options.from + index, range, options));
-            }
-        });
-    }
-    for (auto& thread : threads) thread.join();
-    return report.finish(options.seeds);
+    const auto workers = run_workers(std::max(1U, options.jobs), [&](std::string& text) {
+        while (tally.broken < broken_max && !is_told_to_stop()) {
+            const auto index = tally.taken++;
+            if (options.seconds > 0 ? std::chrono::steady_clock::now() >= until : index >= options.seeds) break;
+            const auto verdict = run_one(options.from + index, range, options);
+            if (!verdict.ok()) ++tally.broken;
+            report.add(verdict);
+        }
+        text = report.for_parent();
+        return 0;
+    });
+    for (const auto& worker : workers) report.add(worker);
+    return report.finish();
 }
 
 void print_line(const std::string& line) {
@@ -164,8 +196,9 @@ int run_single(const Options& options) {
     current_seed = *options.seed;
     fmt::print("seed {}: {}\n", *options.seed, describe(plan_of(*options.seed, range)));
     std::function<void(const std::string&)> sink;
-    if (options.trace) sink = print_line;
-    const auto verdict = run_seed(*options.seed, range, sink);
+    if (options.trace || !options.calls.empty()) sink = print_line;
+    const bool is_number = options.calls.find_first_not_of("0123456789") == std::string::npos;
+    const auto verdict = run_seed(*options.seed, range, sink, (is_number ? "node " : "") + options.calls);
     fmt::print("{}, hash {:016x}\n", verdict.ok() ? "every promise was kept" : "BROKEN: " + verdict.broken,
                verdict.hash);
     for (const auto& [name, count] : verdict.counts) fmt::print("  {}: {}\n", name, count);
@@ -205,28 +238,36 @@ int main(int argc, char** argv) {
     CLI::App app{"Simulates whole rings with faults, each from one seed."};
     app.add_option("--seeds", options.seeds,
                    "how many seeds; ANEL_SIMULATION_SEEDS in the environment where this is not given");
+    app.add_option("--seconds", options.seconds, "one seed after the other for so long, instead of --seeds");
     app.add_option("--from", options.from, "the first seed");
     app.add_option("--seed", options.seed, "this seed alone");
     app.add_option("--nodes", options.nodes, "A..B nodes");
     app.add_option("--faults", options.faults, "none, links, crash or all");
-    app.add_option("--jobs", options.jobs, "threads");
+    app.add_option("--jobs", options.jobs, "processes");
     app.add_option("--months", options.months, "one epoch of so many rounds: is all that is kept bounded?");
     app.add_option("--story", options.story, "the trace of one thing that happens at an exact moment");
     app.add_flag("--kinds", options.kinds, "names every kind of fault");
-    app.add_flag("--every-kind", options.every_kind, "each kind must happen, however few seeds there are");
+    app.add_flag("--every-kind", options.every_kind, "each kind must happen; that takes a thousand seeds");
     app.add_flag("--verbose", options.verbose, "a line for each seed");
     app.add_flag("--trace", options.trace, "with --seed: every input and action");
+    app.add_option("--calls", options.calls,
+                   "as --trace, with the calls on files of this node: 2; or of 'reader 0', backup, all");
     app.add_flag("--twice", options.twice, "each seed twice, with the same history");
     CLI11_PARSE(app, argc, argv);
     if (const char* wanted = std::getenv("ANEL_SIMULATION_SEEDS"); wanted && !app.count("--seeds")) {
         options.seeds = std::strtoull(wanted, nullptr, 10);
     }
+    spdlog::set_level(spdlog::level::off);
     std::signal(SIGABRT, on_abort);
     try {
         if (options.kinds) return print_kinds();
-        if (!options.story.empty()) return tell_story(options);
-        if (options.months > 0) return run_long_epoch(options);
-        return options.seed ? run_single(options) : run_many(options);
+        static_cast<void>(options.range());
+        const auto alone = !options.story.empty() ? tell_story
+                           : options.months > 0   ? run_long_epoch
+                           : options.seed         ? run_single
+                                                  : nullptr;
+        if (alone == nullptr) return run_many(options);
+        return run_workers(1, [&](std::string&) { return alone(options); }).front().exit_code;
     } catch (const CLI::Error& error) {
         return app.exit(error);
     }

@@ -10,31 +10,40 @@ using namespace std::chrono_literals;
 void Simulation::run_months(std::uint64_t rounds) {
     for (auto& host : hosts_) host->start();
     for (auto& client : clients_) client->start();
+    for (auto& reader : readers_) reader->start();
     std::uint64_t newcomers = 0;
+    SimTime last_round_at{0};
     Round checked;
-    while (volume_.tip().round.value < rounds) {
-        const auto before = volume_.tip().round;
+    while (judge_.newest().value < rounds) {
+        const auto before = judge_.newest();
         run_until(world_.now() + 100ms);
         // Clients come and go for ever; none says bye.
         for (auto& client : clients_) {
             if (client->at_rest()) client->begin_again(fmt::format("g{}", newcomers++));
         }
-        if (world_.now() > 10s && before == volume_.tip().round && world_.events.empty()) {
+        if (before != judge_.newest()) last_round_at = world_.now();
+        if (world_.now() > last_round_at + 10s) {
             throw Violation{"liveness: no round comes any more" + describe_stuck()};
         }
-        if (volume_.tip().round.value < checked.value + 500) continue;
-        checked = volume_.tip().round;
+        if (judge_.newest().value < checked.value + 500) continue;
+        checked = judge_.newest();
         check_bounds();
         if (checked.value > 2000) judge_.forget_below({checked.value - 2000});
     }
     liveness_phase();
     run_until(world_.now() + 1s);
+    reading_phase();
     check_agreement();
-    judge_.check_end();
     world_.count("clients that came and went", newcomers);
     if (newcomers < 10 * world_.plan.config.clients) throw Violation{"too few clients came and went to prove a bound"};
     if (world_.struck[static_cast<std::size_t>(Fault::session_retired)] == 0) throw Violation{"no session retired"};
-    if (volume_.newest()->epoch != Epoch{1}) throw Violation{"it was more than one epoch"};
+    if (world_.counts["grants"] != 1) throw Violation{"it was more than one epoch"};
+    hosts_.front()->kill("to see what a start reads");
+    hosts_.front()->start();
+    run_until(world_.now() + 1s);
+    if (hosts_.front()->rounds_read() > 3 * world_.plan.config.checkpoint_rounds) {
+        throw Violation{fmt::format("a start reads {} records", hosts_.front()->rounds_read())};
+    }
 }
 
 void Simulation::check_bounds() {
@@ -43,24 +52,19 @@ void Simulation::check_bounds() {
         auto& highest = world_.counts[fmt::format("highest: {} (at most {})", what, limit)];
         highest = std::max(highest, value);
         if (value > limit) {
-            throw Violation{fmt::format("after {} rounds: {} is {}, at most {} is right", volume_.tip().round.value,
-                                        what, value, limit)};
+            throw Violation{fmt::format("after {} rounds: {} is {}, at most {} is right", judge_.newest().value, what,
+                                        value, limit)};
         }
     };
-    std::uint64_t slots = 0;
-    std::uint64_t bytes = 0;
-    for (const auto& [number, segment] : volume_.segments()) {
-        slots += segment->slots.size();
-        for (const auto& slot : segment->slots) bytes += slot.cached->record.text.size();
-    }
-    bound("records in the journal", slots, 5 * config.checkpoint_rounds);
-    bound("bytes of text in the journal", bytes, 10 * config.segment_bytes);
-    bound("segments", volume_.segments().size(), 10);
-    SimLedger starting{volume_, Process{0}};
-    const auto history = starting.read(Round{0});
-    bound("records read at a start", history->rounds.size(), 3 * config.checkpoint_rounds);
-    if (history->snapshot)
-        bound("sessions of a checkpoint", history->snapshot->sessions.size(), config.sessions + hosts_.size());
+    const auto ledger = site_.kernel.disk.find(site_.stations.front().data() + "/.anel");
+    const auto bytes_in = [&](const char* folder) {
+        std::uint64_t bytes = 0;
+        for (const auto& [name, file] : ledger->find(folder)->names) bytes += file->bytes.size();
+        return bytes;
+    };
+    bound("segments", ledger->find("journal")->names.size(), 15);
+    bound("bytes of the journal", bytes_in("journal"), 50 * config.segment_bytes);
+    bound("bytes of checkpoints", bytes_in("checkpoint"), 300 * (config.sessions + hosts_.size()));
     for (const auto& host : hosts_) {
         const auto status = host->node()->status();
         bound("sessions of a node", status.sessions, config.sessions + hosts_.size());

@@ -8,20 +8,33 @@ using namespace std::chrono_literals;
 
 Simulation::Simulation(std::uint64_t seed, const Plan& plan, std::function<void(const std::string&)> sink)
     : world_{plan, seed, std::move(sink)},
-      volume_{world_, LedgerId{world_.random.number() | 1U}},
-      judge_{world_, volume_},
       network_{world_, [this](Process to, Input input) { host_of(to).arrive(std::move(input)); },
                [this](NodeId node) { return process_at(node); }},
       mail_{world_, [this](NodeId to, Input input) { hosts_.at(to.value)->arrive(std::move(input)); },
             [this](NodeId node) { return hosts_.at(node.value)->life(); }},
-      vandal_{world_, mail_} {
+      vandal_{world_, mail_},
+      operator_{site_, [this] { end_history(); },
+                [this] {
+                    network_.power_cut();
+                    for (auto& reader : readers_) reader->restart();
+                }} {
+    add_station("shared");
+    const bool needs_machines = plan.config.remote_ledger || plan.migrate_mean > Duration{0};
+    for (std::uint64_t id = 0; needs_machines && id < plan.nodes; ++id) add_station(fmt::format("machine{}", id));
+    site_.servers.appended = [this] {
+        site_.log.read_on();
+        operator_.log_has_grown();
+    };
+    for (std::size_t index = 0; index < plan.readers; ++index) {
+        readers_.push_back(std::make_unique<Reader>(site_, index));
+    }
     for (std::uint64_t id = 0; id < plan.nodes; ++id) {
         for (auto* processes : {&hosts_, &seconds_}) {
             const Process process{processes == &hosts_ ? id : id + limits::nodes_max};
-            processes->push_back(std::make_unique<Host>(world_, process, volume_, network_, mail_, judge_));
+            processes->push_back(std::make_unique<Host>(site_, process, network_, mail_));
         }
     }
-    volume_.signed_on = [this] {
+    site_.signed_on = [this] {
         for (auto* processes : {&hosts_, &seconds_}) {
             for (const auto& host : *processes) host->register_changed();
         }
@@ -35,6 +48,25 @@ Simulation::Simulation(std::uint64_t seed, const Plan& plan, std::function<void(
         text_clients_.push_back(std::make_unique<TextClient>(world_, mail_, judge_, fmt::format("t{}", index)));
     }
     if (plan.rival) rival_ = std::make_unique<Client>(world_, mail_, judge_, "c0", "rival");
+}
+
+void Simulation::add_station(const std::string& path) {
+    auto& station = site_.stations.emplace_back();
+    station.path = path;
+    station.cut_power = [this, &station] {
+        if (world_.faults) cut_power(station);
+    };
+    site_.kernel.disk.make_empty(path);
+    site_.kernel.disk.make_empty(station.data());
+    station.folder.emplace(world_, site_.kernel.disk, judge_, station, site_.stations.size() > 1);
+}
+
+void Simulation::end_history() {
+    network_.power_cut();
+    mail_.lose_all();
+    for (auto& client : clients_) client->begin_anew();
+    for (auto& client : text_clients_) client->begin_anew();
+    if (rival_) rival_->begin_anew();
 }
 
 Host& Simulation::host_of(Process process) {
@@ -54,8 +86,8 @@ void Simulation::run() {
     heal();
     liveness_phase();
     idle_phase();
+    reading_phase();
     check_agreement();
-    judge_.check_end();
     judge_.check_last_period();
 }
 
@@ -74,6 +106,7 @@ void Simulation::fault_phase() {
         world_.strike(Fault::two_clients_with_one_id);
         rival_->start();
     }
+    for (auto& reader : readers_) reader->start();
     if (world_.plan.vandal) vandal_.start();
     begin_faults();
     run_until(world_.plan.fault_phase);
@@ -81,14 +114,17 @@ void Simulation::fault_phase() {
 
 void Simulation::heal() {
     world_.faults = false;
+    world_.is_healed = true;
     world_.tell([] { return "--- all faults stop"; });
     network_.heal();
     network_.heal_links();
     for (auto& second : seconds_) second->kill("one of an id is enough");
     if (rival_) rival_->vanish();
-    volume_.disk_full = false;
-    remove_some();
-    if (world_.nodes.size() == 1) host_of(first_process_of(world_.nodes.front())).answer_at_last();
+    for (auto& station : site_.stations) station.is_disk_full = false;
+    if (!operator_.is_busy()) remove_some();
+    // One node can do without a silent one, but a log may still have to be made, or a folder to be put back.
+    if (world_.nodes.size() == 1 || operator_.is_busy() || judge_.was_restored()) site_.servers.answer_at_last();
+    for (auto& reader : readers_) reader->restart();
     for (auto& host : hosts_) {
         world_.events.after(world_.random.between(0us, Duration{200ms}), [&host = *host] {
             host.resume();
@@ -130,7 +166,7 @@ std::string Simulation::describe_stuck() const {
     for (std::size_t id = 0; id < hosts_.size(); ++id) {
         const auto& host = *hosts_[id];
         if (!host.alive()) {
-            text += fmt::format("\n    node {}: dead", id);
+            text += fmt::format("\n    node {}: {}", id, host.started() ? "starts" : "dead");
             continue;
         }
         const auto status = host.node()->status();
@@ -157,12 +193,12 @@ void Simulation::liveness_phase() {
 /// A ring with nothing to do is whole, parks its token, and uses next to no processor.
 void Simulation::idle_phase() {
     world_.tell([] { return "--- everything is acked"; });
-    for (auto& host : hosts_) host->answer_at_last();
+    site_.servers.answer_at_last();
     run_until(world_.now() + 8s);
     for (const auto& host : hosts_) {
         if (host->removed()) continue;
         if (!host->alive() || host->node()->status().phase != Phase::operational ||
-            host->node()->status().view->members.size() != world_.plan.remain) {
+            host->node()->status().view->members.size() != world_.nodes.size()) {
             throw Violation{fmt::format("liveness: the ring is not whole again{}", describe_stuck())};
         }
     }
@@ -178,18 +214,27 @@ void Simulation::idle_phase() {
     }
 }
 
-/// All nodes know the same, and it is what the ledger says.
-void Simulation::check_agreement() const {
-    const auto tip = volume_.tip();
+void Simulation::reading_phase() {
+    for (const auto end = world_.now() + 10s; const auto& reader : readers_) {
+        while (!reader->done() && world_.now() < end) run_until(world_.events.next_time());
+        if (!reader->done()) throw Violation{"liveness: " + reader->describe()};
+    }
+}
+
+void Simulation::check_agreement() {
+    const Round newest = judge_.newest();
     for (std::size_t id = 0; id < hosts_.size(); ++id) {
         if (hosts_[id]->removed()) continue;
         const auto snapshot = hosts_[id]->node()->snapshot();
-        if (snapshot.round != tip.round) {
+        if (snapshot.round != newest) {
             throw Violation{
-                fmt::format("node {} knows {} rounds, the ledger has {}", id, snapshot.round.value, tip.round.value)};
+                fmt::format("node {} knows {} rounds, the ledger has {}", id, snapshot.round.value, newest.value)};
         }
         judge_.snapshot_taken(NodeId{id}, snapshot);
+        if (site_.has_log()) site_.station_of(NodeId{id}).folder->check_end();
     }
+    if (!site_.has_log()) site_.stations.front().folder->check_end();
+    judge_.check_acked_written();
 }
 
 namespace {
@@ -206,6 +251,7 @@ Verdict verdict_of(std::uint64_t seed, Simulation& simulation, const std::functi
     auto& world = simulation.world();
     verdict.hash = world.trace.hash();
     verdict.counts = world.counts;
+    verdict.counts["calls on files"] = world.calls;
     verdict.struck = world.struck;
     verdict.ended = world.now();
     return verdict;
@@ -213,8 +259,10 @@ Verdict verdict_of(std::uint64_t seed, Simulation& simulation, const std::functi
 
 }  // namespace
 
-Verdict run_seed(std::uint64_t seed, const PlanRange& range, std::function<void(const std::string&)> sink) {
+Verdict run_seed(std::uint64_t seed, const PlanRange& range, std::function<void(const std::string&)> sink,
+                 const std::string& calls_of) {
     Simulation simulation{seed, plan_of(seed, range), std::move(sink)};
+    simulation.world().calls_of = calls_of;
     return verdict_of(seed, simulation, [&] { simulation.run(); });
 }
 

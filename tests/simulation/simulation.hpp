@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "tests/simulation/clients/client.hpp"
+#include "tests/simulation/clients/reader.hpp"
 #include "tests/simulation/clients/text_client.hpp"
+#include "tests/simulation/faults/operator.hpp"
 #include "tests/simulation/faults/vandal.hpp"
 #include "tests/simulation/host.hpp"
 
@@ -26,6 +28,9 @@ struct Verdict {
 class Simulation {
 public:
     Simulation(std::uint64_t seed, const Plan& plan, std::function<void(const std::string&)> sink);
+    Simulation(const Simulation&) = delete;
+    Simulation& operator=(const Simulation&) = delete;
+    ~Simulation() { site_.kernel.shut_down(); }
     void run();
     /// One epoch of so many rounds: what a node keeps, reads at its start, and leaves on the volume stays bounded.
     void run_months(std::uint64_t rounds);
@@ -34,13 +39,18 @@ public:
 private:
     friend class Storyteller;  // stories.cpp: plays by hand what the phases leave to chance
 
+    void add_station(const std::string& path);
+    /// Clients begin anew, because the operator may have taken back what they were acked.
+    void end_history();
     void run_until(SimTime end);
     void fault_phase();
     void heal();
     void remove_some();
     void liveness_phase();
     void idle_phase();
-    void check_agreement() const;
+    void reading_phase();
+    /// All is quiet: nodes and folders have what was decided.
+    void check_agreement();
     void check_bounds();
     [[nodiscard]] bool all_done() const;
     [[nodiscard]] std::string describe_stuck() const;
@@ -55,14 +65,16 @@ private:
     void kill_all();
     void start_second_process();
     void deafen_one();
-    void cut_power();
+    void cut_power(Station& station);
     void part();
     void fill_disk();
+    void use_up_descriptors();
+    void take_log_away();
     [[nodiscard]] Host& any_host() { return *hosts_[world_.random.below(hosts_.size())]; }
 
     World world_;
-    SimVolume volume_;
-    Judge judge_;
+    Site site_{world_};
+    Judge& judge_{site_.judge};
     Network network_;
     Mail mail_;
     /// Whoever hears what is sent to a node; with two processes of one id, either.
@@ -74,11 +86,14 @@ private:
     std::vector<std::unique_ptr<Client>> clients_;
     std::vector<std::unique_ptr<TextClient>> text_clients_;
     std::unique_ptr<Client> rival_;
+    std::vector<std::unique_ptr<Reader>> readers_;
     Vandal vandal_;
+    Operator operator_;
 };
 
 [[nodiscard]] Verdict run_months(std::uint64_t seed, std::uint64_t rounds);
+/// @param calls_of  the process whose calls on files the trace shows
 [[nodiscard]] Verdict run_seed(std::uint64_t seed, const PlanRange& range,
-                               std::function<void(const std::string&)> sink = {});
+                               std::function<void(const std::string&)> sink = {}, const std::string& calls_of = {});
 
 }  // namespace anel::simulation

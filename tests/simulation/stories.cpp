@@ -45,7 +45,6 @@ public:
         start_all();
         rest();
         simulation_.check_agreement();
-        simulation_.judge_.check_end();
     }
 
     // --- what a story is made of -------------------------------------------------------------------
@@ -61,7 +60,17 @@ public:
     [[nodiscard]] StoryClient& client_of(const Host& host) { return *clients_[host.node_id().value]; }
     void say(const Host& host, const std::string& payload) { client_of(host).say(payload); }
     void wait(Duration length) { simulation_.run_until(world_.now() + length); }
-    void cut_power() { simulation_.cut_power(); }
+    /// The disk has no new record, and all of the output but its last bytes.
+    void cut_power(std::size_t lost_bytes) {
+        auto& site = simulation_.site_;
+        for (const auto& [name, segment] : site.kernel.disk.find("shared/data/.anel/journal")->names)
+            segment->dirty.clear();
+        auto& output = *site.kernel.disk.find("shared/data/output.txt");
+        output.bytes.resize(output.bytes.size() - lost_bytes);
+        output.stored = output.bytes;
+        output.stored_size = output.bytes.size();
+        simulation_.cut_power(site.stations.front());
+    }
     void start_all() {
         for (auto& host : simulation_.hosts_) host->start();
     }
@@ -69,8 +78,8 @@ public:
     void tell_volume() {
         world_.tell([&] {
             return fmt::format("volume: round {}, durable {}, output.txt has {} bytes",
-                               simulation_.volume_.tip().round.value, simulation_.volume_.durable().value,
-                               simulation_.volume_.output.size());
+                               simulation_.judge_.newest().value, simulation_.judge_.durable().value,
+                               simulation_.site_.kernel.disk.find("shared/data/output.txt")->bytes.size());
         });
     }
 
@@ -102,6 +111,7 @@ private:
     [[nodiscard]] bool is_ring_at_rest() const {
         std::vector<NodeStatus> awake;
         for (const auto& host : simulation_.hosts_) {
+            if (host->started() && !host->alive()) return false;
             if (host->alive() && !host->paused()) awake.push_back(host->node()->status());
         }
         const auto stands = [&](const NodeStatus& status) {
@@ -109,7 +119,7 @@ private:
         };
         const auto parked = std::count_if(awake.begin(), awake.end(), [](const auto& status) { return status.parked; });
         return std::all_of(awake.begin(), awake.end(), stands) && parked == 1 &&
-               simulation_.volume_.durable() == simulation_.volume_.tip().round;
+               simulation_.judge_.durable() == simulation_.judge_.newest();
     }
     [[nodiscard]] bool nobody_sleeps() const {
         return std::none_of(simulation_.hosts_.begin(), simulation_.hosts_.end(),
@@ -128,7 +138,7 @@ private:
 
 namespace {
 
-/// One hop takes 0.2 ms, a sync 1 to 2 ms: near to life, and slow enough to be seen.
+/// One hop takes 0.2 ms, a sync 1.5 ms: near to life, and slow enough to be seen.
 Plan plan_of_stories() {
     Plan plan;
     plan.nodes = 3;
@@ -136,7 +146,10 @@ Plan plan_of_stories() {
     plan.text_clients = 0;
     plan.delay_min = 200us;
     plan.delay_max = 200us;
-    plan.sync_max = 2ms;
+    plan.calm_sync_max = 1500us;
+    plan.is_disk_even = true;
+    plan.readers = 0;
+    plan.start_takes = 30ms;
     return plan;
 }
 
@@ -177,7 +190,7 @@ void power_cut(Storyteller& teller) {
     teller.say(holder, "hello");
     teller.until_told("-> make_durable");
     teller.tell_volume();
-    teller.cut_power();
+    teller.cut_power(22);
     teller.tell_volume();
     teller.wait(100ms);
     teller.start_all();
@@ -190,14 +203,13 @@ void power_cut(Storyteller& teller) {
 struct Story {
     std::string_view name;
     void (*tell)(Storyteller&);
-    std::uint64_t seed = 1;  ///< of the power cut: one that takes the record and leaves most of its text
     Duration linger{0};
 };
-constexpr Story stories[] = {{"lap", lap, 1, 2ms},
+constexpr Story stories[] = {{"lap", lap, 2ms},
                              {"standing_votes", standing_votes},
                              {"killed_holder", killed_holder},
                              {"fenced_sleeper", fenced_sleeper},
-                             {"power_cut", power_cut, 27}};
+                             {"power_cut", power_cut}};
 
 }  // namespace
 
@@ -213,7 +225,7 @@ Verdict run_story(std::string_view name, std::optional<std::uint64_t> seed,
         if (story.name != name) continue;
         auto plan = plan_of_stories();
         plan.config.linger = story.linger;
-        Storyteller teller{seed.value_or(story.seed), plan, std::move(sink)};
+        Storyteller teller{seed.value_or(1), plan, std::move(sink)};
         Verdict verdict;
         try {
             teller.tell(story.tell);

@@ -22,6 +22,9 @@ namespace anel::simulation {
 /// Simulated time since the world began. Each node sees it through a clock of its own.
 using SimTime = Duration;
 
+/// What the wall clocks say when a world begins, if they are right.
+inline constexpr std::int64_t first_wall_us = 1'700'000'000'000'000;
+
 /// One process. Its node's id is the rest modulo 64; from 64 on it is a second process of an id.
 using Process = Strong<struct ProcessTag>;
 [[nodiscard]] constexpr NodeId node_of(Process process) { return {process.value % limits::nodes_max}; }
@@ -118,14 +121,16 @@ struct World {
     Trace trace;
     Counts counts;
     FaultCounts struck{};
-    std::vector<NodeId> nodes;       ///< those that clients try
-    std::set<Process> candidates;    ///< under way to a grant
-    bool faults = false;             ///< the fault phase is on
-    bool had_silent_ledger = false;  ///< it strikes once, so that some node can go on
+    std::vector<NodeId> nodes;     ///< those that clients try
+    std::set<Process> candidates;  ///< under way to a grant
+    bool faults = false;           ///< the fault phase is on
+    bool is_healed = false;        ///< it is over
+    std::uint64_t calls = 0;       ///< on files
+    std::string calls_of;          ///< the process whose calls the trace shows, or "all"
 
     [[nodiscard]] SimTime now() const { return events.now(); }
     [[nodiscard]] NodeId any_node() { return random.pick(nodes); }
-    [[nodiscard]] bool fault(double probability) { return faults && random.chance(probability); }
+    [[nodiscard]] bool fault(double probability) { return faults && probability > 0 && random.chance(probability); }
     void count(std::string_view what, std::uint64_t by = 1) {
         const auto at = counts.find(what);
         if (at == counts.end()) counts.emplace(std::string{what}, by);

@@ -41,14 +41,18 @@ void Client::crash() {
     if (world_.random.chance(world_.plan.outbox_lost)) {
         world_.strike(Fault::outbox_lost);
         world_.tell([&] { return fmt::format("client {} loses its outbox", id_); });
-        outbox_.clear();
-        new_instance();
+        begin_anew();
     } else if (may_push() == 0 || sent_.value == 0) {
         new_instance();
     } else {
         earlier_ = true;
         connect();
     }
+}
+
+void Client::begin_anew() {
+    outbox_.clear();
+    new_instance();
 }
 
 void Client::become_copy_of(const Client& other) {
@@ -141,6 +145,7 @@ void Client::make_messages() {
     if (!world_.faults) count = left_;
     for (; count > 0 && left_ > 0; --count, --left_) {
         auto payload = nasty_payload(world_.random, fmt::format("{}/{}", name_, ++made_));
+        payload.append(world_.plan.padding, 'x');
         // Clocks of clients are coarse and wrong, so that ties and steps back happen.
         const auto time = static_cast<Timestamp>(world_.random.below(20));
         outbox_.push_back({ClientSequence{}, time, std::move(payload)});

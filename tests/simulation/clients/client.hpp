@@ -24,6 +24,8 @@ public:
     void become_copy_of(const Client& other);
     /// Leaves its node for another one with whatever is under way.
     void fail_over();
+    /// Forgets its outbox and its session.
+    void begin_anew();
     /// Gives up for good, without a word.
     void vanish();
     /// Makes the last messages at once; after them it only waits for acks.

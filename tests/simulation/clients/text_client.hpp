@@ -22,6 +22,10 @@ public:
         left_ = world_.plan.messages_each / 2;
         tick();
     }
+    void begin_anew() {
+        payload_.clear();
+        line_.reset();
+    }
     void hurry() { left_ += 1; }
     [[nodiscard]] bool done() const { return left_ == 0 && payload_.empty(); }
     [[nodiscard]] std::string describe() const {

@@ -26,18 +26,22 @@ void Simulation::begin_faults() {
     repeat_fault(plan.all_killed_mean, [this] { kill_all(); });
     repeat_fault(plan.second_process_mean, [this] { start_second_process(); });
     repeat_fault(plan.wall_jump_mean, [this] { any_host().jump_wall(); });
-    repeat_fault(plan.power_cut_mean, [this] { cut_power(); });
-    if (plan.power_cut_mean > Duration{0}) {
-        volume_.output_renamed = [this] {
-            if (!world_.faults || !world_.random.chance(0.05)) return;
-            world_.events.after(world_.random.between(1us, 100us), [this] { cut_power(); });
-        };
-    }
+    repeat_fault(plan.power_cut_mean, [this] { cut_power(site_.any_station()); });
     repeat_fault(plan.partition_mean, [this] { part(); });
     repeat_fault(plan.link_reset_mean, [this] { network_.reset_some_link(); });
     repeat_fault(plan.deaf_mean, [this] { deafen_one(); });
     repeat_fault(plan.stale_control_mean, [this] { network_.repeat_stale_control(); });
     repeat_fault(plan.disk_full_mean, [this] { fill_disk(); });
+    repeat_fault(plan.no_descriptors_mean, [this] { use_up_descriptors(); });
+    repeat_fault(plan.log_away_mean, [this] { take_log_away(); });
+    repeat_fault(plan.prune_mean, [this] { operator_.prune(); });
+    repeat_fault(plan.compress_mean, [this] { operator_.compress(); });
+    repeat_fault(plan.remove_mean, [this] { operator_.remove_oldest_file(); });
+    repeat_fault(plan.verify_mean, [this] { operator_.verify(); });
+    repeat_fault(plan.backup_mean, [this] { operator_.back_up(); });
+    repeat_fault(plan.snapshot_mean, [this] { operator_.take_snapshot(); });
+    repeat_fault(plan.restore_mean, [this] { operator_.restore(); });
+    repeat_fault(plan.migrate_mean, [this] { operator_.migrate(); });
     repeat_fault(plan.client_crash_mean, [this] {
         if (rival_ && world_.random.chance(0.3)) rival_->become_copy_of(*clients_.front());
         else if (!clients_.empty()) world_.random.pick(clients_)->crash();
@@ -48,14 +52,14 @@ void Simulation::begin_faults() {
     // Whoever is down comes back some time, whatever took it down.
     repeat_fault(50ms, [this] {
         for (auto& host : hosts_) {
-            if (!host->alive() && world_.random.chance(0.2)) host->start();
+            if (!host->started() && world_.random.chance(0.2)) host->start();
         }
     });
 }
 
 void Simulation::crash_one() {
     auto& host = any_host();
-    if (!host.alive()) return;
+    if (!host.started()) return;
     world_.strike(Fault::killed);
     host.kill("killed");
     if (world_.random.chance(0.3)) host.start();
@@ -102,7 +106,7 @@ void Simulation::kill_all() {
 /// A second process with the id of a node: an operator's mistake, or a container that was believed dead.
 void Simulation::start_second_process() {
     auto& second = *world_.random.pick(seconds_);
-    if (second.alive()) return;
+    if (second.started() || site_.has_log()) return;
     world_.strike(Fault::second_process);
     second.start();
     world_.events.after(world_.random.between(10ms, 2000ms), [&second] { second.kill("one of an id is enough"); });
@@ -116,13 +120,16 @@ void Simulation::deafen_one() {
     world_.events.after(world_.random.between(10ms, 3000ms), [this] { network_.heal_links(); });
 }
 
-void Simulation::cut_power() {
+void Simulation::cut_power(Station& station) {
+    const bool is_shared = &station == &site_.stations.front();
+    if (station.is_closed || (is_shared && site_.has_log())) return;
     world_.strike(Fault::power_cut);
-    world_.tell([] { return "the power goes"; });
-    for (auto& host : hosts_) host->kill("power cut");
-    for (auto& host : seconds_) host->kill("power cut");
-    network_.power_cut();
-    volume_.power_cut();
+    world_.tell([&] { return is_shared ? "the power goes" : "the power of " + station.path + " goes"; });
+    site_.kernel.kill_all(station, "power cut");
+    if (is_shared) network_.power_cut();
+    ++station.boots;
+    site_.kernel.disk.cut_power(station.path);
+    station.folder->read_again(Judge::Cause::power_cut);
 }
 
 void Simulation::part() {
@@ -147,9 +154,22 @@ void Simulation::part() {
 }
 
 void Simulation::fill_disk() {
-    volume_.disk_full = true;
-    world_.tell([] { return "the disk is full"; });
-    world_.events.after(world_.random.between(1ms, 1000ms), [this] { volume_.disk_full = false; });
+    auto& station = site_.any_station();
+    station.is_disk_full = true;
+    world_.tell([&] { return fmt::format("the disk of {} is full", station.path); });
+    world_.events.after(world_.random.between(1ms, 1000ms), [&station] { station.is_disk_full = false; });
+}
+
+/// For less than the three seconds that a node waits for one.
+void Simulation::use_up_descriptors() {
+    auto& until = site_.any_station().without_descriptors_until;
+    if (until + 100ms < world_.now()) until = world_.now() + world_.random.between(1ms, 500ms);
+}
+
+void Simulation::take_log_away() {
+    if (!site_.has_log()) return;
+    world_.strike(Fault::ledger_away);
+    site_.servers.away_until = world_.now() + world_.random.between(10ms, world_.random.chance(0.2) ? 7s : 1s);
 }
 
 }  // namespace anel::simulation

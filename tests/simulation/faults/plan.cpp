@@ -38,9 +38,8 @@ void draw_node_faults(Plan& plan, Random& random) {
     if (random.chance(0.2)) plan.leave_mean = random.between(300ms, 3000ms);
     if (random.chance(0.3)) plan.pause_at_action = random.chance(0.3) ? 0.02 : 0.001;
     if (random.chance(0.3)) plan.crash_at_action = random.chance(0.3) ? 0.005 : 0.0005;
-    if (random.chance(0.4)) plan.freeze_in_disk = random.chance(0.3) ? 0.05 : 0.01;
-    if (random.chance(0.2)) plan.crash_in_disk = 0.005;
-    if (random.chance(0.2)) plan.crash_in_grant = 0.1;
+    if (random.chance(0.5)) plan.freeze_in_call = random.chance(0.3) ? 0.005 : 0.001;
+    if (random.chance(0.3)) plan.crash_in_call = random.chance(0.3) ? 0.005 : 0.001;
     if (random.chance(0.15)) plan.hunt_mean = random.between(500ms, 3000ms);
     if (random.chance(0.15)) plan.storm_mean = random.between(500ms, 3000ms);
     if (random.chance(0.1)) plan.all_killed_mean = random.between(500ms, 3000ms);
@@ -51,6 +50,7 @@ void draw_node_faults(Plan& plan, Random& random) {
     if (random.chance(0.3)) plan.wall_jump = 0.5;
     if (random.chance(0.2)) plan.wall_jump_mean = random.between(100ms, 1000ms);
     if (random.chance(0.25)) plan.power_cut_mean = random.between(300ms, 3000ms);
+    if (random.chance(0.25)) plan.power_cut_at_name = random.chance(0.5) ? 0.05 : 0.01;
     if (random.chance(0.5)) plan.client_crash_mean = random.between(100ms, 2000ms);
     if (random.chance(0.5)) plan.bye = 0.05;
 }
@@ -58,11 +58,36 @@ void draw_node_faults(Plan& plan, Random& random) {
 void draw_disk_faults(Plan& plan, Random& random) {
     if (random.chance(0.3)) plan.disk_full_mean = random.between(200ms, 2000ms);
     if (random.chance(0.2)) plan.sync_failure = 0.01;
-    if (random.chance(0.15)) plan.output_failure = 0.01;
-    if (random.chance(0.15)) plan.output_half = 0.005;
-    if (random.chance(0.15)) plan.grant_failure = 0.05;
-    if (random.chance(0.3)) plan.late_checkpoint = 0.3;
-    if (random.chance(0.2)) plan.bid_spoilt = 0.02;
+    plan.words_need_room = random.chance(0.3);
+    if (random.chance(0.2)) plan.no_descriptors_mean = random.between(200ms, 2000ms);
+    if (random.chance(0.2)) plan.call_failure = 0.0005;
+    if (random.chance(0.4)) plan.slow_call = random.chance(0.3) ? 0.02 : 0.003;
+    if (random.chance(0.3)) plan.short_write = 0.1;
+    if (random.chance(0.2)) plan.bid_spoilt = 0.1;
+    if (random.chance(0.5)) plan.log_loss = random.chance(0.3) ? 0.05 : 0.01;
+    if (random.chance(0.3)) plan.log_silence = 0.02;
+    if (random.chance(0.3)) plan.log_away_mean = random.between(500ms, 3000ms);
+}
+
+void draw_keeping(Plan& plan, Random& random) {
+    if (random.chance(0.5)) plan.compress_mean = random.between(20ms, 300ms);
+    if (!random.chance(0.5)) return;
+    plan.prune_mean = random.between(20ms, 300ms);
+    plan.keep_bytes = random.between(1, 60'000);
+    const bool stays = plan.restore_mean + plan.migrate_mean == Duration{0} && !plan.config.remote_ledger;
+    plan.has_named_reader = stays && random.chance(0.5);
+    if (plan.has_named_reader) plan.remove_mean = {};
+}
+
+void draw_operator(Plan& plan, Random& random) {
+    if (random.chance(0.5)) plan.remove_mean = random.between(5ms, 500ms);
+    if (random.chance(0.4)) plan.verify_mean = random.between(100ms, 1000ms);
+    if (random.chance(0.3)) plan.backup_mean = random.between(200ms, 1000ms);
+    if (random.chance(plan.config.remote_ledger ? 0.4 : 0.2)) {
+        plan.snapshot_mean = random.between(100ms, 700ms);
+        plan.restore_mean = random.between(300ms, 1500ms);
+    }
+    if (random.chance(0.1)) plan.migrate_mean = random.between(300ms, 1500ms);
 }
 
 /// Small limits make rotation, checkpoints and full tokens happen within seconds.
@@ -81,9 +106,28 @@ void draw_config(NodeConfig& config, Random& random) {
 
 /// Files of the output that are full within seconds.
 void draw_rotation(OutputRotation& rotation, Random& random) {
-    if (random.chance(0.3)) rotation.bytes = random.between(300, 10'000);
+    if (random.chance(0.4)) rotation.bytes = random.between(300, 5000);
     if (random.chance(0.25)) rotation.seconds = 1;
     rotation.seconds_min = 0;
+}
+
+/// A small ring on a good network writes many rounds. It is always about to begin a segment, a checkpoint or a file.
+void work_the_ledger(Plan& plan, Random& random) {
+    plan.nodes = std::min<std::size_t>(plan.nodes, 3);
+    plan.remain = std::min(plan.remain, plan.nodes);
+    plan.messages_each = random.between(30, 80);
+    plan.fault_phase = random.between(1s, 3s);
+    plan.sync_max = 2ms;
+    plan.config.segment_bytes = random.between(300, 4000);
+    plan.config.checkpoint_rounds = random.between(2, 12);
+    plan.config.timing = Timing::from(100ms);
+    if (random.chance(0.7)) plan.config.rotation.bytes = random.between(300, 3000);
+    if (!random.chance(0.04)) return;
+    // The output has a checksum for each MiB.
+    plan.padding = 15'000;
+    plan.config.pending_bytes = NodeConfig{}.pending_bytes;
+    plan.config.client_limits = {};
+    plan.config.rotation.bytes *= 200;
 }
 
 /// Sessions retire within seconds. The clocks of writers say how idle one is, so none of them may be wrong by hours.
@@ -132,13 +176,26 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     plan.fault_phase = random.between(500ms, 4000ms);
     if (random.chance(0.3)) plan.sync_max = 30ms;
     draw_config(plan.config, random);
-    if (range.level == FaultLevel::links || range.level == FaultLevel::all) draw_link_faults(plan, random);
+    const bool is_about_ledger = range.nodes_min <= 3 && random.chance(0.4);
+    if (is_about_ledger) work_the_ledger(plan, random);
+    else if (range.level == FaultLevel::links || range.level == FaultLevel::all) draw_link_faults(plan, random);
     if (range.level == FaultLevel::crash || range.level == FaultLevel::all) draw_node_faults(plan, random);
     if (range.level == FaultLevel::all) draw_disk_faults(plan, random);
     if (random.chance(0.15)) retire_soon(plan, random);
     if (range.level == FaultLevel::crash || range.level == FaultLevel::all) draw_slept_hellos(plan, random);
     draw_rotation(plan.config.rotation, random);
-    plan.config.remote_ledger = random.chance(0.25);
+    // Each machine of a log writes every round, which large rings would pay dearly for.
+    const bool is_small = plan.nodes <= 7;
+    if (is_small && random.chance(0.25)) plan.use_log();
+    if (random.chance(0.5)) plan.entry_bytes_max = 1280;
+    if (range.level == FaultLevel::all) draw_operator(plan, random);
+    if (is_about_ledger && range.level == FaultLevel::all && random.chance(0.5)) {
+        plan.power_cut_mean = random.between(200ms, 1000ms);
+        plan.power_cut_at_name = 0.02;
+    }
+    if (!is_small) plan.migrate_mean = {};
+    if (range.level == FaultLevel::all) draw_keeping(plan, random);
+    plan.readers = random.between(1, 2);
     plan.client_rotates = plan.clients > 1 && random.chance(0.2);
     return plan;
 }
@@ -149,7 +206,8 @@ Plan plan_of_months() {
     plan.clients = 8;
     plan.text_clients = 0;
     plan.messages_each = 4;
-    plan.sync_max = 1ms;
+    plan.calm_sync_max = 1ms;
+    plan.start_takes = 50ms;
     plan.config.segment_bytes = 20'000;
     plan.config.checkpoint_rounds = 200;
     plan.config.sessions = 20;
@@ -183,10 +241,20 @@ std::string describe(const Plan& plan) {
     mean("failover", plan.failover_mean);
     mean("link_reset", plan.link_reset_mean);
     mean("disk_full", plan.disk_full_mean);
+    mean("no_descriptors", plan.no_descriptors_mean);
+    mean("log_away", plan.log_away_mean);
+    mean("prune", plan.prune_mean);
+    mean("compress", plan.compress_mean);
+    mean("remove", plan.remove_mean);
+    mean("verify", plan.verify_mean);
+    mean("backup", plan.backup_mean);
+    mean("snapshot", plan.snapshot_mean);
+    mean("restore", plan.restore_mean);
+    mean("migrate", plan.migrate_mean);
     mean("client_crash", plan.client_crash_mean);
     part("pause_at_action", plan.pause_at_action);
     part("crash_at_action", plan.crash_at_action);
-    part("freeze_in_disk", plan.freeze_in_disk);
+    part("freeze_in_call", plan.freeze_in_call);
     part("slow", plan.slow_message);
     part("control_loss", plan.control_loss);
     part("control_repeat", plan.control_repeat);
@@ -195,18 +263,20 @@ std::string describe(const Plan& plan) {
     part("link_repeat", plan.link_repeat);
     part("link_swap", plan.link_swap);
     part("sync_failure", plan.sync_failure);
-    part("output_failure", plan.output_failure);
-    part("output_half", plan.output_half);
-    part("grant_failure", plan.grant_failure);
-    part("late_checkpoint", plan.late_checkpoint);
+    part("power_cut_at_name", plan.power_cut_at_name);
+    part("call_failure", plan.call_failure);
+    part("slow_call", plan.slow_call);
+    part("short_write", plan.short_write);
     part("bid_spoilt", plan.bid_spoilt);
-    part("crash_in_disk", plan.crash_in_disk);
-    part("crash_in_grant", plan.crash_in_grant);
+    part("crash_in_call", plan.crash_in_call);
+    part("log_loss", plan.log_loss);
+    part("log_silence", plan.log_silence);
     part("long_pause", plan.long_pause);
     part("stranger", plan.stranger);
     part("client_slow", plan.client_slow);
     part("bye", plan.bye);
     part("hello_sleeps", plan.hello_sleeps);
+    if (plan.has_named_reader) text += " named_reader";
     if (plan.rival) text += " rival";
     if (plan.vandal) text += " vandal";
     if (plan.config.remote_ledger) text += " remote_ledger";

@@ -22,10 +22,13 @@ struct Plan {
     std::size_t remain = 3;  ///< so many of them come back after the faults
     std::size_t clients = 3;
     std::size_t text_clients = 1;
+    std::size_t readers = 1;
     bool rival = false;   ///< a second client has the first one's id
     bool vandal = false;  ///< somebody sends what no client sends
     std::uint64_t messages_each = 20;
+    std::size_t padding = 0;  ///< bytes that each message is longer
     Duration fault_phase{0};
+    Duration start_takes{0};  ///< at least; so nodes that are started together are ready together
     Duration liveness_bound = std::chrono::seconds{30};
 
     // Between nodes.
@@ -55,11 +58,10 @@ struct Plan {
     Duration leave_mean{0};
     double pause_at_action = 0;
     double crash_at_action = 0;
-    double freeze_in_disk = 0;  ///< in the middle of a decide, grant, rotation: between its steps
-    double crash_in_disk = 0;
-    double crash_in_grant = 0;  ///< a candidate dies in front of its next step
-    Duration hunt_mean{0};      ///< holder after holder is killed
-    Duration storm_mean{0};     ///< one node is killed and started again and again
+    double freeze_in_call = 0;  ///< before a call on a file, of any thread of any process
+    double crash_in_call = 0;
+    Duration hunt_mean{0};   ///< holder after holder is killed
+    Duration storm_mean{0};  ///< one node is killed and started again and again
     Duration all_killed_mean{0};
     Duration second_process_mean{0};
     double long_pause = 0;  ///< of pauses: longer than several epochs
@@ -68,17 +70,42 @@ struct Plan {
     double wall_jump = 0;        ///< at a start: the wall clock is anything
     Duration wall_jump_mean{0};  ///< while the node runs
 
-    // Volume.
+    // Disks.
     bool client_rotates = false;  ///< the last client has an id of `anel rotate`, so each of its sessions ends a file
     Duration sync_max = std::chrono::milliseconds{4};
+    Duration calm_sync_max = std::chrono::milliseconds{2};  ///< outside of the fault phase
+    /// Each sync takes just that long, and other calls no time. Then one call more in the ledger changes no story.
+    bool is_disk_even = false;
     Duration power_cut_mean{0};
+    double power_cut_at_name = 0;  ///< soon after a name has changed
     Duration disk_full_mean{0};
     double sync_failure = 0;
-    double output_failure = 0;
-    double output_half = 0;  ///< the node dies within the write of a round
-    double grant_failure = 0;
-    double late_checkpoint = 0;
+    bool words_need_room = false;  ///< as on btrfs
+    Duration no_descriptors_mean{0};
+    double call_failure = 0;
+    double slow_call = 0;  ///< only this thread waits
+    double short_write = 0;
     double bid_spoilt = 0;  ///< other bytes stand where a bid was placed
+
+    // The replicated log.
+    std::size_t entry_bytes_max = 4000;
+    double log_loss = 0;     ///< for each kind of thing that may become of a request
+    double log_silence = 0;  ///< an append is not answered until the ring has done without its node
+    Duration log_away_mean{0};
+
+    // What the nodes do with finished files, each at times of its own.
+    Duration prune_mean{0};
+    std::uint64_t keep_bytes = 0;
+    bool has_named_reader = false;  ///< the first one. Nothing but retention removes files then
+    Duration compress_mean{0};
+
+    // The operator.
+    Duration remove_mean{0};
+    Duration verify_mean{0};
+    Duration backup_mean{0};
+    Duration snapshot_mean{0};
+    Duration restore_mean{0};
+    Duration migrate_mean{0};
 
     // Clients.
     Duration client_crash_mean{0};
@@ -90,6 +117,12 @@ struct Plan {
     Duration hello_sleep_max = std::chrono::seconds{3};
 
     NodeConfig config;  ///< of every node, `self` aside
+
+    /// From now on the ledger is a replicated log, and each node has a machine of its own.
+    void use_log() {
+        config.remote_ledger = true;
+        config.place_bids_from = 0;
+    }
 };
 
 struct PlanRange {

@@ -21,7 +21,7 @@ const PushedMessage& Judge::known(const std::string& payload) const {
 void Judge::acked(const std::string& payload) {
     const auto at = written_.find(payload);
     if (at == written_.end()) throw Violation{fmt::format("S2: '{}' is acked and not in the ledger", payload)};
-    if (at->second.round > volume_.durable()) {
+    if (at->second.round > durable_) {
         throw Violation{fmt::format("S6: '{}' is acked, its round {} is not durable", payload, at->second.round.value)};
     }
     world_.count("acked messages");
@@ -47,7 +47,7 @@ void Judge::text_acked(const std::string& payload, Sequence sequence) {
 void Judge::byed(const std::string& client_id, Instance instance) const {
     // An old hello of the same instance may have made the session once more since; so not: there is none.
     const auto at = retired_.find({client_id, instance});
-    if (at != retired_.end() && at->second <= volume_.durable()) return;
+    if (at != retired_.end() && at->second <= durable_) return;
     throw Violation{fmt::format("S6: client {} was told bye, its session's end is not durable", client_id)};
 }
 
@@ -97,9 +97,9 @@ void Judge::replied(NodeId node, const ClientReply& reply) const {
             throw Violation{fmt::format("node {} acks sequence {} as of round {}, it is of {}", node.value,
                                         sequence.value, said->value, round.value)};
         }
-        if (round > volume_.durable()) {
-            throw Violation{fmt::format("S6: node {} acks round {}, durable are {}", node.value, round.value,
-                                        volume_.durable().value)};
+        if (round > durable_) {
+            throw Violation{
+                fmt::format("S6: node {} acks round {}, durable are {}", node.value, round.value, durable_.value)};
         }
         vouched_ = std::max(vouched_, round);
         return message;
@@ -133,9 +133,9 @@ void Judge::token_sent(Process process, const Token& token) {
 }
 
 void Judge::vouched(NodeId node, Round round) const {
-    if (round > volume_.durable()) {
+    if (round > durable_) {
         throw Violation{fmt::format("S6: node {} says round {} is durable, durable are {}", node.value, round.value,
-                                    volume_.durable().value)};
+                                    durable_.value)};
     }
     vouched_ = std::max(vouched_, round);
 }
@@ -161,102 +161,6 @@ void Judge::snapshot_taken(NodeId node, const Snapshot& snapshot) const {
     if (snapshot.round.value > newest_round() || taken != sessions || sequence != snapshot.sequence) {
         throw Violation{fmt::format("node {}'s snapshot of round {} is not what was decided ({} sessions, {})",
                                     node.value, snapshot.round.value, taken.size(), sessions.size())};
-    }
-}
-
-// --- the volume ----------------------------------------------------------------------------------
-
-void Judge::record_written(Process process, const SimSegment& segment, const SimRecord& record) {
-    const auto* there = segment.at(segment.slot_of(record.record.round));
-    if (there && there->writer != process && there->record != record.record) {
-        throw Violation{fmt::format("S1: nodes {} and {} both hold the token of epoch {}: round {}",
-                                    there->writer.value, process.value, segment.epoch.value,
-                                    record.record.round.value)};
-    }
-}
-
-void Judge::decided(Process process, const SimSegment& segment, const SimRecord& record) {
-    if (segment.number != volume_.newest()->number) {
-        throw Violation{fmt::format("S1: node {} decides in segment {}, the newest is {}", process.value,
-                                    segment.number.value, volume_.newest()->number.value)};
-    }
-    world_.count("rounds");
-    add(segment, record);
-}
-
-void Judge::checkpointed(const Snapshot& snapshot) { vouched_ = std::max(vouched_, snapshot.round); }
-
-void Judge::power_was_cut() {
-    const auto tip = volume_.tip().round;
-    if (tip < vouched_) {
-        throw Violation{fmt::format("S2: a power cut left {} rounds, {} were durable", tip.value, vouched_.value)};
-    }
-    if (rounds_.size() > tip.value) rounds_.resize(tip.value);
-    std::erase_if(retired_, [&](const auto& each) { return each.second > tip; });
-    written_.clear();
-    sessions_.clear();
-    for (const auto& round : rounds_) {
-        apply(round.record, sessions_);
-        for (std::size_t index = 0; index < round.messages.size(); ++index) {
-            written_[round.messages[index].payload] = {round.record.round, Sequence{round.record.first.value + index}};
-        }
-    }
-    // A record that was written and not yet decided counts now, if it survived: nobody decided otherwise.
-    for (const auto& [number, segment] : volume_.segments()) {
-        for (std::uint64_t slot = 1; slot <= volume_.count(*segment); ++slot) {
-            if (segment->at(slot)->record.round.value > rounds_.size()) add(*segment, *segment->at(slot));
-        }
-    }
-    hops_.clear();
-    granted_.clear();
-    for (const auto& [number, segment] : volume_.segments()) granted_.insert(segment->epoch);
-    check_acked_written();
-}
-
-void Judge::check_acked_written() const {
-    for (const auto& payload : acked_) {
-        if (!written_.contains(payload)) throw Violation{fmt::format("S2: the acked '{}' is lost", payload)};
-    }
-}
-
-void Judge::forget_below(Round round) {
-    auto last = rounds_.begin();
-    for (; last != rounds_.end() && std::next(last) != rounds_.end() && last->record.round < round; ++last) {
-        apply(last->record, forgotten_sessions_);
-        for (const auto& message : last->messages) {
-            written_.erase(message.payload);
-            pushed_.erase(message.payload);
-            acked_.erase(message.payload);
-        }
-        ++forgotten_;
-        forgotten_sequence_ = {last->record.first.value + last->record.count - 1};
-        forgotten_bytes_ = last->offset + last->record.text.size();
-    }
-    rounds_.erase(rounds_.begin(), last);
-    std::erase_if(retired_, [&](const auto& each) { return each.second < round; });
-    std::erase_if(
-        hops_, [&](const auto& each) { return each.first.second.value + 10'000 < hops_.rbegin()->first.second.value; });
-}
-
-void Judge::check_end() const {
-    check_acked_written();
-    const auto& bytes = volume_.output.bytes();
-    if (bytes != volume_.output.promised()) throw Violation{"S5: output.txt is not what was written to it"};
-    std::size_t end = forgotten_bytes_;
-    for (const auto& round : rounds_) {
-        if (round.record.count == 0) continue;
-        if (round.offset + round.record.text.size() > bytes.size()) {
-            throw Violation{fmt::format("S2: round {} is not in output.txt", round.record.round.value)};
-        }
-        for (; end < round.offset; ++end) {
-            const char wanted = end + 1 == round.offset ? '\n' : ' ';
-            if (bytes[end] == wanted || (bytes[end] == '\n' && end > 0 && bytes[end - 1] == ' ')) continue;
-            throw Violation{fmt::format("S5: byte {} of output.txt belongs to no round", end)};
-        }
-        if (bytes.compare(end, round.record.text.size(), round.record.text) != 0) {
-            throw Violation{fmt::format("S4: round {} stands otherwise in output.txt", round.record.round.value)};
-        }
-        end += round.record.text.size();
     }
 }
 

@@ -1,4 +1,4 @@
-// The checkers: they stand outside, see every decision, answer and token, and share no code with the core.
+// The checkers: they stand outside, see every decision, answer and token, and share no code with the product.
 #pragma once
 
 #include <map>
@@ -8,9 +8,11 @@
 #include <vector>
 
 #include "common/client_protocol.hpp"
+#include "common/reading/source.hpp"
 #include "ring/core/messages.hpp"
 #include "tests/simulation/judge/classic_reader.hpp"
-#include "tests/simulation/volume/volume.hpp"
+#include "tests/simulation/judge/disk_format.hpp"
+#include "tests/simulation/world.hpp"
 
 namespace anel::simulation {
 
@@ -23,9 +25,9 @@ struct PushedMessage {
     std::set<NodeId> nodes;  ///< where copies were sent to
 };
 
-class Judge final : public VolumeWatch {
+class Judge {
 public:
-    Judge(World& world, SimVolume& volume) : world_{world}, volume_{volume} { volume.watch = this; }
+    explicit Judge(World& world) : world_{world} {}
 
     // --- what clients do and hear ----------------------------------------------------------------
     void pushed(const std::string& payload, const PushedMessage& message, NodeId to);
@@ -43,17 +45,42 @@ public:
     void vouched(NodeId node, Round round) const;
     void granted(NodeId node, const Grant& grant);
     void snapshot_taken(NodeId node, const Snapshot& snapshot) const;
+    /// The ledger asks for a checkpoint, which may need a round with nothing in it.
+    void segments_pile_up() { may_be_empty_ = true; }
 
-    // --- what happens on the volume --------------------------------------------------------------
-    void record_written(Process process, const SimSegment& segment, const SimRecord& record) override;
-    void decided(Process process, const SimSegment& segment, const SimRecord& record) override;
-    void checkpointed(const Snapshot& snapshot) override;
-    void power_was_cut() override;
+    // --- what happens in the ledger (judge_history.cpp) ------------------------------------------
+    void decided(StoredRound stored);
+    /// All rounds up to this one would survive a power cut.
+    void became_durable(Round round);
+    enum class Cause { power_cut, operator_ };
+    /// The ledger has these rounds now, after the one with this hash. Only the operator may take back what was acked.
+    void found(std::uint64_t base_hash, std::vector<StoredRound> rounds, Cause cause);
+    /// The ledger continues in a log, whose epochs begin with 1 again.
+    void migrated();
+    /// A machine writes a round of the log to its own folder.
+    void copied(const std::string& process, const StoredRound& round) const;
+    /// The output has this text at this offset, or is given it.
+    void check_text(std::uint64_t offset, std::string_view text) const;
+    /// A finished file of the output may be missing from now on.
+    void removed(std::uint64_t file) { removed_.insert(file); }
+    /// A reader at this place gets a round.
+    void given(const std::string& reader, const Cursor& before, const RoundText& given, bool must_be_durable) const;
+
+    [[nodiscard]] Round newest() const { return {newest_round()}; }
+    [[nodiscard]] std::uint64_t newest_hash() const { return rounds_.empty() ? 0 : rounds_.back().hash; }
+    [[nodiscard]] Round durable() const { return durable_; }
+    [[nodiscard]] Sequence last_sequence() const;
+    [[nodiscard]] std::uint64_t output_bytes() const { return text_.size(); }
+    /// Whether the ledger has the round with this hash now.
+    [[nodiscard]] bool has(std::uint64_t hash) const;
+    [[nodiscard]] bool was_restored() const { return restores_ > 0; }
+    [[nodiscard]] bool was_removed(std::uint64_t file) const { return removed_.contains(file); }
+    /// Whether the files with the messages from `first` up to before `end` were removed.
+    [[nodiscard]] bool are_removed(Sequence first, Sequence end) const;
 
     /// For worlds of very many rounds: what came before is right, and nobody asks for it any more.
     void forget_below(Round round);
-    /// All is quiet: the file is what was decided, and everything acked is in it.
-    void check_end() const;
+    void check_acked_written() const;
     /// All has been quiet for longer than a period: no text is left in a file that is not finished.
     void check_last_period() const;
 
@@ -63,24 +90,24 @@ private:
         Round round;
         Sequence sequence;
     };
-    struct DecidedRound {
-        RoundRecord record;
-        std::uint64_t offset = 0;
-        bool may_leave_gap = false;  ///< blanks may stand before it, from a reboot
+    struct DecidedRound : StoredRound {
+        explicit DecidedRound(StoredRound stored);
         std::vector<PrintedMessage> messages;
-        std::uint64_t file = 0;  ///< of the output
+        bool was_durable = false;
     };
 
-    void add(const SimSegment& segment, const SimRecord& record);
-    void check_numbers(const SimSegment& segment, const SimRecord& record) const;
+    void add(const DecidedRound& round);
+    /// The ledger ends with the round that has this hash.
+    void go_to(std::uint64_t hash);
+    void check_round(const DecidedRound& round) const;
+    void check_numbers(const DecidedRound& round) const;
     void check_messages(const DecidedRound& round) const;
     void check_order(const DecidedRound& round) const;
-    void check_changes(const DecidedRound& round, Sessions& sessions) const;
+    void check_changes(const DecidedRound& round) const;
     void check_end_of_session(const DecidedRound& round, const std::string& client_id, const Session& session) const;
     void check_runs(const DecidedRound& round) const;
     void check_runs(NodeId node, const Ack& ack) const;
     void check_file(const DecidedRound& round) const;
-    void check_acked_written() const;
     [[nodiscard]] std::int64_t period_of(WallTime time) const;
     /// Null: no round that is remembered has text.
     [[nodiscard]] const DecidedRound* last_with_text() const;
@@ -90,14 +117,18 @@ private:
     [[nodiscard]] const PrintedMessage* at(Sequence sequence, Round& round) const;
 
     World& world_;
-    SimVolume& volume_;
     std::unordered_map<std::string, PushedMessage> pushed_;
     std::unordered_map<std::string, WrittenMessage> written_;
     std::set<std::string> acked_;
-    std::vector<DecidedRound> rounds_;  ///< behind those forgotten
+    std::vector<DecidedRound> rounds_;                      ///< behind those forgotten
+    std::unordered_map<std::uint64_t, DecidedRound> ever_;  ///< by their hashes, also those that were taken back
+    std::string text_;                                      ///< the whole output, with zeros between the rounds
+    Round durable_;
+    std::set<std::uint64_t> removed_;  ///< files of the output
+    std::uint64_t restores_ = 0;
+    bool may_be_empty_ = false;
     std::uint64_t forgotten_ = 0;
     Sequence forgotten_sequence_;
-    std::uint64_t forgotten_bytes_ = 0;
     Sessions forgotten_sessions_;
     Sessions sessions_;
     std::map<std::pair<std::string, Instance>, Round> retired_;

@@ -8,37 +8,27 @@
 
 namespace anel::simulation {
 
-void Judge::add(const SimSegment& segment, const SimRecord& record) {
-    check_numbers(segment, record);
-    DecidedRound round{record.record, record.offset, record.record.round == segment.base.round.next(),
-                       read_classic(record.record.text), segment.output.file};
+void Judge::check_round(const DecidedRound& round) const {
+    check_numbers(round);
     check_messages(round);
     check_order(round);
     check_runs(round);
     check_file(round);
-    for (const auto& change : record.record.changes) {
+    for (const auto& change : round.record.changes) {
         const auto before = sessions_.find(change.client_id);
-        const bool was = before != sessions_.end();
-        if (was && (!change.session || change.session->instance != before->second.instance)) {
-            retired_[{change.client_id, before->second.instance}] = record.record.round;
-            if (!change.session) check_end_of_session(round, change.client_id, before->second);
-        }
+        if (before != sessions_.end() && !change.session) check_end_of_session(round, change.client_id, before->second);
     }
-    check_changes(round, sessions_);
-    for (std::size_t index = 0; index < round.messages.size(); ++index) {
-        written_[round.messages[index].payload] = {record.record.round, Sequence{record.record.first.value + index}};
-    }
+    check_changes(round);
     world_.count("written messages", round.messages.size());
-    world_.trace.mix(record.hash);
-    rounds_.push_back(std::move(round));
 }
 
-void Judge::check_numbers(const SimSegment& segment, const SimRecord& record) const {
-    const auto& made = record.record;
+void Judge::check_numbers(const DecidedRound& round) const {
+    const auto& made = round.record;
     const auto broken = [&](std::string_view what) {
         throw Violation{fmt::format("S4: round {}: {}", made.round.value, what)};
     };
     if (made.round.value != newest_round() + 1) broken("not the next round");
+    if (round.previous_hash != newest_hash()) broken("it does not continue the round before");
     std::uint64_t first = 1;
     std::uint64_t end = 0;
     WallTime wall_us = 0;
@@ -50,10 +40,11 @@ void Judge::check_numbers(const SimSegment& segment, const SimRecord& record) co
     }
     if (made.first.value != first) broken(fmt::format("its first sequence is {}, not {}", made.first.value, first));
     if (made.wall_us < wall_us && wall_us - made.wall_us <= clock_wrong_from_us) broken("its wall time goes back");
-    if (record.offset < end) broken("its bytes overlap the round before");
-    if (record.offset > end && made.round != segment.base.round.next()) broken("a gap before its bytes");
+    if (round.offset < end) broken("its bytes overlap the round before");
+    if (round.offset > end && !round.may_leave_gap) broken("a gap before its bytes");
     const bool ends_period = period_of(made.wall_us) != period_of(wall_us);
-    if (made.count == 0 && made.changes.empty() && !ends_period) broken("a round of nothing took a slot");
+    if (made.count == 0 && made.changes.empty() && !ends_period && !may_be_empty_)
+        broken("a round of nothing took a slot");
 }
 
 std::int64_t Judge::period_of(WallTime time) const {
@@ -184,7 +175,7 @@ void Judge::apply(const RoundRecord& record, Sessions& sessions) {
     }
 }
 
-void Judge::check_changes(const DecidedRound& round, Sessions& sessions) const {
+void Judge::check_changes(const DecidedRound& round) const {
     const auto& record = round.record;
     const auto broken = [&](const std::string& id, std::string_view what) {
         throw Violation{fmt::format("round {}: session of {}: {}", record.round.value, id, what)};
@@ -198,8 +189,8 @@ void Judge::check_changes(const DecidedRound& round, Sessions& sessions) const {
     for (const auto& change : record.changes) {
         const auto& id = change.client_id;
         if (!changed.insert(id).second && change.session) broken(id, "changed twice");  // its end may come second
-        const auto before = sessions.find(id);
-        const bool was = before != sessions.end();
+        const auto before = sessions_.find(id);
+        const bool was = before != sessions_.end();
         if (!change.session) continue;
         const auto& now = *change.session;
         if (now.round != record.round) broken(id, "its round is not this one");
@@ -228,7 +219,6 @@ void Judge::check_changes(const DecidedRound& round, Sessions& sessions) const {
     for (const auto& [id, wrote] : last) {
         if (!changed.contains(id)) broken(id, "it wrote and did not change");
     }
-    apply(record, sessions);
 }
 
 }  // namespace anel::simulation

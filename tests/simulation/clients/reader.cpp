@@ -1,0 +1,125 @@
+#include "tests/simulation/clients/reader.hpp"
+
+#include <fmt/format.h>
+
+#include "ring/reading/folder_reader.hpp"
+#include "ring/reading/reader_names.hpp"
+
+namespace anel::simulation {
+
+using namespace std::chrono_literals;
+
+Reader::Reader(Site& site, std::size_t number)
+    : site_{site},
+      world_{site.world},
+      name_{fmt::format("reader {}", number)},
+      is_named_{number == 0 && site.world.plan.has_named_reader} {}
+
+void Reader::start() {
+    if (program_ != nullptr) return;
+    auto& station = site_.any_station();
+    const auto again = [this] {
+        program_ = nullptr;
+        world_.events.after(world_.random.between(1ms, 200ms), [this] { start(); });
+    };
+    // A copy is no follower of the log before its node has said so in the folder.
+    if (site_.has_log() && !station.folder->is_in_use()) return again();
+    program_ = &site_.kernel.spawn(
+        name_, station, Program::Role::tool, [this, &station] { follow(station); }, again);
+}
+
+void Reader::restart() {
+    if (program_ != nullptr) site_.kernel.kill(*program_, "it starts again");
+}
+
+void Reader::take_place(const Station& station) {
+    FileSystem files;
+    const auto place = [&]() -> Result<Sequence> {
+        const auto ledger = ANEL_TRY(open_to_look(files, station.data()));
+        if (!site_.reader_has_name) ANEL_TRY(make_reader(files, ledger.folders, {"tea", {}, {}}));
+        const auto found = ANEL_TRY(find_reader(files, ledger.folders, "tea"));
+        if (!found) throw Violation{"the name of a reader is lost"};
+        return found->place;
+    }();
+    if (!place) site_.kernel.exit(place.error().text);
+    site_.kernel.check_alive();
+    site_.reader_has_name = true;
+    cursor_ = {.sequence = *place};
+}
+
+void Reader::keep_place(const Station& station) {
+    FileSystem files;
+    const auto raised = open_to_look(files, station.data()).and_then([&](const OpenedLedger& ledger) {
+        return raise_reader(files, ledger.folders, "tea", cursor_.sequence);
+    });
+    if (!raised) site_.kernel.exit(raised.error().text);
+}
+
+void Reader::follow(Station& station) {
+    // Its name must not be in a ledger whose own name a power cut may still take.
+    while (is_named_ && !station.folder->is_in_use()) site_.kernel.sleep(20ms);
+    if (is_named_) take_place(station);
+    FolderReader folder{station.data()};
+    while (true) {
+        if (read_some(station, folder)) continue;
+        // Now and then it falls behind by many checkpoints.
+        const bool is_eager = world_.faults && world_.random.chance(0.95);
+        site_.kernel.sleep(world_.random.between(100us, is_eager ? 60ms : 1000ms));
+    }
+}
+
+bool Reader::read_some(Station& station, FolderReader& folder) {
+    const auto closings = station.closings;
+    const bool was_closed = station.is_closed;
+    const auto looked = folder.look();
+    const auto portion = looked ? folder.read(cursor_, world_.random.between(1, 3000)) : tl::unexpected{looked.error()};
+    site_.kernel.check_alive();
+    const bool is_disturbed = was_closed || closings != station.closings;
+    if (!portion) {
+        told(portion.error(), is_disturbed);
+        return false;
+    }
+    for (const auto& round : portion->rounds) {
+        // A backup may have a round that was decided and not durable yet.
+        site_.judge.given(name_, cursor_, round, !is_disturbed);
+        cursor_ = {portion->next.ledger, round.last(), round.hash};
+    }
+    if (is_named_ && !portion->rounds.empty()) keep_place(station);
+    return !portion->rounds.empty();
+}
+
+void Reader::told(const ReadError& error, bool is_disturbed) {
+    world_.tell([&] { return fmt::format("{} is told {}: {}", name_, name_of(error.fault), error.text); });
+    if (program_->met_error) site_.kernel.exit("its disk has failed");
+    if (is_disturbed) return;
+    const auto& judge = site_.judge;
+    if (error.fault == ReadFault::no_ledger && judge.newest() == Round{}) return;
+    if (error.fault == ReadFault::removed && !is_named_ && error.resume > cursor_.sequence.next() &&
+        (judge.was_restored() || judge.are_removed(cursor_.sequence.next(), error.resume))) {
+        world_.strike(Fault::reader_told_removed);
+        cursor_ = {cursor_.ledger, {error.resume.value - 1}, 0};
+    } else if (error.fault == ReadFault::other_ledger && judge.was_restored()) {
+        cursor_.ledger = {};  // its hash says whether the new ledger has its place
+    } else if (error.fault == ReadFault::other_history && judge.was_restored() &&
+               (site_.has_log() || !judge.has(cursor_.hash))) {
+        world_.strike(Fault::reader_told_restored);
+        cursor_ = {};
+    } else {
+        throw Violation{fmt::format("S6: {} is refused without a cause: {}", name_, error.text)};
+    }
+}
+
+bool Reader::done() const {
+    const auto& judge = site_.judge;
+    // A copy does not refuse a place beyond its end, because other machines may be ahead. Nor does any folder refuse
+    // one without a hash.
+    const bool is_beyond = judge.was_restored() && (site_.has_log() || cursor_.hash == 0);
+    if (is_beyond && cursor_.sequence > judge.last_sequence()) return true;
+    return cursor_.sequence == judge.last_sequence() && judge.has(cursor_.hash);
+}
+
+std::string Reader::describe() const {
+    return fmt::format("{}: at {} of {}", name_, cursor_.sequence.value, site_.judge.last_sequence().value);
+}
+
+}  // namespace anel::simulation

@@ -1,0 +1,41 @@
+// A reader that follows a folder with the shipped FolderReader, and keeps its cursor when it is killed. It must get each
+// message once and in order, or be told why not.
+#pragma once
+
+#include "tests/simulation/site.hpp"
+
+namespace anel {
+class FolderReader;
+}
+
+namespace anel::simulation {
+
+class Reader {
+public:
+    Reader(Site& site, std::size_t number);
+
+    /// At any machine, and again whenever its process has ended.
+    void start();
+    void restart();
+    /// Whether it has read all that the ledger has.
+    [[nodiscard]] bool done() const;
+    [[nodiscard]] std::string describe() const;
+
+private:
+    void follow(Station& station);
+    /// A named reader keeps no cursor of its own. Both end the process if they fail.
+    void take_place(const Station& station);
+    void keep_place(const Station& station);
+    /// @return whether there may be more
+    [[nodiscard]] bool read_some(Station& station, FolderReader& folder);
+    void told(const ReadError& error, bool is_disturbed);
+
+    Site& site_;
+    World& world_;
+    std::string name_;
+    bool is_named_;  ///< then retention must remove nothing that it has not read
+    Cursor cursor_;
+    Program* program_ = nullptr;
+};
+
+}  // namespace anel::simulation

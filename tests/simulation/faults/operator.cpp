@@ -1,0 +1,137 @@
+#include "tests/simulation/faults/operator.hpp"
+
+#include <fmt/format.h>
+
+#include "ring/inspect/audit.hpp"
+#include "ring/inspect/backup.hpp"
+#include "ring/keeping/compress.hpp"
+#include "ring/keeping/prune.hpp"
+#include "ring/ledger/file_ledger.hpp"
+
+namespace anel::simulation {
+
+Operator::Operator(Site& site, std::function<void()> history_ends, std::function<void()> nodes_moved)
+    : site_{site},
+      world_{site.world},
+      kernel_{site.kernel},
+      history_ends_{std::move(history_ends)},
+      nodes_moved_{std::move(nodes_moved)} {
+    site.complain = [this](Station& station, const Error& error) { follow_advice(station, error); };
+}
+
+void Operator::run_tool(const std::string& name, const std::function<void(Station&)>& command,
+                        const std::function<void(Station&)>& afterwards) {
+    auto& station = site_.any_station();
+    if (station.is_closed || !station.folder->is_recovered()) return;
+    kernel_.spawn(
+        name, station, Program::Role::tool, [command, &station] { command(station); },
+        [afterwards, &station] {
+            if (afterwards) afterwards(station);
+        });
+}
+
+void Operator::remove_oldest_file() {
+    run_tool("rm", [this](Station& station) {
+        const auto finished = station.folder->finished_files();
+        if (finished.empty()) return;
+        const auto number = *finished.begin();
+        world_.strike(Fault::file_removed);
+        site_.judge.removed(number);
+        // At once and durably. Otherwise a power cut could bring back an older file and not a newer one.
+        for (const auto& name : {finished_name(number), waiting_archive_name(number), archive_name(number)}) {
+            kernel_.disk.remove(station.data() + "/" + name);
+        }
+        world_.tell([&] { return fmt::format("rm removes file {} of {}", number, station.data()); });
+    });
+}
+
+void Operator::run_keeper(const std::string& name,
+                          const std::function<Result<void>(FileSystem&, const std::string&)>& work) {
+    auto& station = site_.any_station();
+    // Also after a power cut, before any grant.
+    if (station.is_closed || !station.folder->is_in_use()) return;
+    const auto keep = [this, name, work, &station] {
+        FileSystem files;
+        const auto done = work(files, station.data());
+        kernel_.check_alive();
+        if (done || kernel_.self().met_error || kernel_.self().met_full_disk) return;
+        throw Violation{fmt::format("S6: {} fails without a cause: {}", name, done.error().text)};
+    };
+    kernel_.spawn(name, station, Program::Role::tool, keep, {});
+}
+
+void Operator::prune() {
+    if (world_.plan.has_named_reader && !site_.reader_has_name) return;
+    run_keeper("prune", [this](FileSystem& files, const std::string& folder) {
+        PruneOptions options;
+        options.limits.bytes = world_.plan.keep_bytes;
+        return anel::prune(files, folder, options).map([](const PruneReport&) {});
+    });
+}
+
+void Operator::compress() {
+    run_keeper("compress", [this](FileSystem& files, const std::string& folder) -> Result<void> {
+        PutOff put_off;
+        const auto report = ANEL_TRY(compress_finished(files, folder, put_off));
+        if (!report.archived.empty()) world_.strike(Fault::archived);
+        if (!report.failed.empty()) return tl::unexpected{report.failed.begin()->second};
+        return {};
+    });
+}
+
+void Operator::verify() {
+    run_tool("verify", [this](Station& station) {
+        const auto report = audit(station.data());
+        kernel_.check_alive();
+        if (kernel_.self().met_error) return;
+        world_.strike(Fault::verified);
+        if (report && !report->difference) return;
+        throw Violation{"S6: verify finds fault with a sound ledger: " +
+                        (report ? *report->difference : report.error().text)};
+    });
+}
+
+void Operator::back_up() {
+    const auto name = fmt::format("/backup{}", ++copies_);
+    const auto make = [this, name](Station& station) {
+        const auto target = station.path + name;
+        const bool is_shared = !site_.has_log();
+        const Round durable = site_.judge.durable();
+        kernel_.disk.make_empty(target);
+        const auto report = backup(station.data(), target);
+        kernel_.check_alive();
+        if (kernel_.self().met_error || kernel_.self().met_full_disk) return;
+        if (!report) throw Violation{"S6: a backup fails without a cause: " + report.error().text};
+        if (!report->sound()) throw Violation{"S2: a backup of a sound ledger lacks something"};
+        if (is_shared && report->last_round < durable) throw Violation{"S2: a backup lacks rounds that were durable"};
+        world_.strike(Fault::backed_up);
+        if (is_shared) backups_.push_back(kernel_.disk.image_of(target));
+        start_old_folder(target);
+    };
+    run_tool("backup", make, [this, name](Station& station) { kernel_.disk.remove(station.path + name); });
+}
+
+void Operator::start_old_folder(const std::string& path) {
+    LedgerOptions options;
+    options.folder = path;
+    const auto opened = FileLedger::open(options);
+    kernel_.check_alive();
+    world_.strike(Fault::old_folder_started);
+    if (!opened) return;
+    // Outside of this process, which would have to wait for the ledger's threads while it unwinds.
+    world_.events.after(Duration{0}, [path] { throw Violation{"S7: a node starts on the old folder " + path}; });
+    kernel_.wait_for(this);
+}
+
+void Operator::take_snapshot() {
+    if (is_busy() || log_went_back_ || (site_.has_log() && !site_.servers.start)) return;
+    snapshot_.clear();
+    for (auto& station : site_.stations) {
+        const bool is_used = site_.has_log() != (&station == &site_.stations.front());
+        if (is_used) snapshot_[station.path] = kernel_.disk.image_of(station.data());
+    }
+    snapshot_entries_ = site_.servers.entries.size();
+    world_.tell([] { return "a snapshot is taken"; });
+}
+
+}  // namespace anel::simulation

@@ -1,0 +1,177 @@
+// How a host opens its ledger and calls it, as ring/shared.cpp and Daemon do.
+#include "ring/daemon/ledger_calls.hpp"
+#include "ring/ledger/bid_files.hpp"
+#include "ring/replicated/log_ledger.hpp"
+#include "tests/simulation/host.hpp"
+
+namespace anel::simulation {
+
+using namespace std::chrono_literals;
+
+struct Host::OpenLedger {
+    std::unique_ptr<Ledger> ledger;
+    std::function<Result<void>()> check_path;
+    std::optional<LedgerCalls> calls;
+    std::deque<LedgerAction> questions;  ///< for a log
+    FileSystem files;
+    std::optional<BidFiles> bids;
+};
+
+Host::Host(Site& site, Process self, Network& network, Mail& mail)
+    : site_{site},
+      world_{site.world},
+      kernel_{site.kernel},
+      judge_{site.judge},
+      self_{self},
+      node_id_{node_of(self)},
+      network_{network},
+      mail_{mail} {}
+
+Host::~Host() = default;
+
+Result<History> Host::open_ledger() {
+    ledger_ = std::make_unique<OpenLedger>();
+    ANEL_TRY(site_.has_log() ? open_log() : open_folder());
+    ledger_->calls.emplace(*ledger_->ledger);
+    auto history = ANEL_TRY(ledger_->ledger->read(Round{}));
+    if (history.has_many_segments) judge_.segments_pile_up();
+    if (site_.has_log()) static_cast<void>(kernel_.start([this] { answer_questions(); }));
+    else ledger_->bids.emplace(ledger_->files, station_->data(), node_id_);
+    return history;
+}
+
+void Host::close_ledger() { ledger_.reset(); }
+
+Result<void> Host::open_folder() {
+    LedgerOptions options;
+    options.folder = station_->data();
+    options.rotation = world_.plan.config.rotation;
+    options.durable = [this](const Result<Round>& durable) {
+        take(durable.map([](Round round) -> Input { return BecameDurable{round}; }));
+    };
+    auto opened = ANEL_TRY(FileLedger::open(options));
+    ledger_->check_path = [files = opened.get()] {
+        return files->check_path().map([files] { files->leave_removed_output(); });
+    };
+    ledger_->ledger = std::move(opened);
+    return {};
+}
+
+Result<void> Host::open_log() {
+    const auto& config = world_.plan.config;
+    auto& start_of_log = site_.servers.start;
+    const auto own = ANEL_TRY(LocalCopy::id_of(station_->data()));
+    kernel_.check_alive();
+    if (!own && !start_of_log) start_of_log = LogStart{LedgerId{kernel_.random()}, {}, 0};
+    LocalCopy::Options options;
+    options.folder = station_->data();
+    options.id = own ? *own : start_of_log->id;
+    options.checkpoint_bytes = std::min(config.checkpoint_bytes, config.segment_bytes / 2);
+    options.checkpoint_rounds = config.checkpoint_rounds;
+    auto copy = ANEL_TRY(LocalCopy::open(options));
+    // After a migration only one folder may begin the log, and the others wait for it.
+    const auto new_log = ANEL_TRY(copy->start_of_new_log());
+    if (!start_of_log) start_of_log = new_log;
+    while (!start_of_log) kernel_.sleep(50ms);
+    ledger_->check_path = [files = copy.get()] { return files->check_path(); };
+    const auto failed = [this](const Result<Round>& durable) { take(tl::unexpected{durable.error()}); };
+    ledger_->ledger = ANEL_TRY(LogLedger::open(site_.servers.connect(), std::move(copy), *start_of_log,
+                                               {.rotation = config.rotation, .durable = failed}));
+    return {};
+}
+
+void Host::check_path() {
+    check_path_at_ = world_.now() + 1s;
+    if (const auto same = ledger_->check_path(); !same) end(same.error());
+    kernel_.check_alive();
+}
+
+void Host::ask_ledger(Action& action) {
+    const bool begins_epoch = is_one_of<AskGrant, CatchUp>(action);
+    if (begins_epoch) check_path();
+    if (is_one_of<AskGrant>(action)) {
+        if (!world_.candidates.empty()) world_.strike(Fault::two_candidates);
+        world_.candidates.insert(self_);
+    }
+    auto question = std::visit(
+        [&]<class Kind>(Kind& one) -> LedgerAction {
+            if constexpr (std::is_constructible_v<LedgerAction, Kind>) return std::move(one);
+            else return node_->snapshot();
+        },
+        action);
+    if (const auto* snapshot = std::get_if<Snapshot>(&question); snapshot != nullptr && is_judged()) {
+        world_.count("checkpoints asked");
+        judge_.snapshot_taken(node_id_, *snapshot);
+    }
+    if (site_.has_log()) {
+        ledger_->questions.push_back(std::move(question));
+        return kernel_.wake(*program_, &ledger_->questions, 10us);
+    }
+    if (begins_epoch) {
+        if (const auto same = ledger_->ledger->check_contains(node_->status().tip); !same) end(same.error());
+    }
+    auto answer = ledger_->calls->perform(std::move(question));
+    kernel_.check_alive();
+    if (!answer) end(answer.error());
+    if (*answer) outcomes_.push_back(std::move(**answer));
+}
+
+void Host::sync(bool is_idle) {
+    const auto written = std::exchange(unsynced_, std::nullopt);
+    if (written) ledger_->ledger->sync(written->segment, written->round, is_idle);
+    kernel_.check_alive();
+}
+
+void Host::answer_questions() {
+    auto& questions = ledger_->questions;
+    while (true) {
+        while (questions.empty()) kernel_.wait_for(&questions);
+        auto question = std::move(questions.front());
+        questions.pop_front();
+        auto answer = ledger_->calls->perform(std::move(question));
+        kernel_.check_alive();
+        if (!answer) take(tl::unexpected{std::move(answer.error())});
+        else if (*answer) take(std::move(**answer));
+    }
+}
+
+void Host::note_answer(const Input& answer) {
+    const auto note_history = [&](const History& history) {
+        if (history.has_many_segments) judge_.segments_pile_up();
+        if (history.snapshot && node_->status().tip.round > Round{}) world_.strike(Fault::overtaken_by_trimming);
+    };
+    if (is_one_of<Granted, GrantRefused>(answer)) world_.candidates.erase(self_);
+    std::visit(
+        Overloaded{[&](const Granted& granted) {
+                       world_.count("grants");
+                       if (is_judged()) judge_.granted(node_id_, granted.grant);
+                       note_history(granted.history);
+                   },
+                   [&](const CaughtUp& caught_up) { note_history(caught_up.history); },
+                   [&](const Rotated&) { world_.strike(Fault::rotated); },
+                   [&](const RoundRefused& refused) {
+                       world_.strike(refused.why == DecideRefusal::fenced ? Fault::fenced : Fault::round_refused);
+                   },
+                   [](const auto&) {}},
+        answer);
+}
+
+bool Host::put(std::span<const Blob> chunks) {
+    std::vector<Blob> placed{chunks.begin(), chunks.end()};
+    if (world_.fault(world_.plan.bid_spoilt, Fault::bid_spoilt)) {
+        auto& chunk = world_.random.pick(placed);
+        chunk = chunk.slice(0, chunk.size() / 2);
+    }
+    const bool is_placed = ledger_->bids->put(placed);
+    kernel_.check_alive();
+    if (is_placed) world_.count("bids placed");
+    return is_placed;
+}
+
+Blob Host::get(NodeId node, std::size_t bytes) {
+    auto bid = ledger_->bids->get(node, bytes);
+    kernel_.check_alive();
+    return bid;
+}
+
+}  // namespace anel::simulation

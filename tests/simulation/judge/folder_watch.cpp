@@ -1,0 +1,185 @@
+#include "tests/simulation/judge/folder_watch.hpp"
+
+#include <fmt/format.h>
+#include <zstd.h>
+
+#include <cstdlib>
+
+namespace anel::simulation {
+namespace {
+
+/// 0: the name is not that of a finished file.
+std::uint64_t number_of_finished(const std::string& name) {
+    return name.starts_with("output.") ? std::strtoull(name.c_str() + 7, nullptr, 10) : 0;
+}
+
+/// @param bytes  that its text should have
+std::string unpacked(const std::string& archive, std::size_t bytes) {
+    std::string text(bytes + 1, '\0');
+    const auto size = ZSTD_decompress(text.data(), text.size(), archive.data(), archive.size());
+    text.resize(ZSTD_isError(size) != 0 ? 0 : size);
+    return text;
+}
+
+}  // namespace
+
+FolderWatch::FolderWatch(World& world, Disk& disk, Judge& judge, Machine& machine, bool is_copy)
+    : world_{world}, disk_{disk}, judge_{judge}, machine_{machine}, data_{machine.data()}, is_copy_{is_copy} {
+    machine.watch = [this](const Program& program, const FileCall& call, const SharedFile& file) {
+        saw(program, call, file);
+    };
+}
+
+SharedFile FolderWatch::newest_segment() const {
+    const auto journal = find(".anel/journal");
+    if (!journal) return nullptr;
+    std::uint64_t highest = 0;
+    for (const auto& [name, file] : journal->names) {
+        highest = std::max<std::uint64_t>(highest, std::strtoull(name.c_str(), nullptr, 10));
+    }
+    return journal->find(std::to_string(highest));
+}
+
+std::uint64_t FolderWatch::newest_file() const { return read_segment_head(newest_segment()->bytes).value().file; }
+
+std::set<std::uint64_t> FolderWatch::finished_files() const {
+    std::set<std::uint64_t> numbers;
+    for (const auto& [name, file] : disk_.find(data_)->names) numbers.insert(number_of_finished(name));
+    numbers.erase(0);
+    return numbers;
+}
+
+void FolderWatch::saw(const Program& program, const FileCall& call, const SharedFile& file) {
+    if (call.kind == FileCall::exchange) {
+        // A seal sets the highest bit.
+        const bool decides = offset_of_word(call) == 0 && *call.word >> 63U == 0 && read_segment_head(file->bytes);
+        if (decides) decided(program, file, *call.word);
+    } else if (call.kind == FileCall::write) {
+        const auto base = bases_.find(file->identity);
+        if (base == bases_.end() || !judge_.has(tip_hash_)) return;
+        const auto offset = static_cast<std::size_t>(call.offset);
+        const std::string_view first{static_cast<const char*>(call.pieces[0].iov_base), call.pieces[0].iov_len};
+        judge_.check_text(base->second + offset, first);
+    } else if (call.kind == FileCall::sync) {
+        find_durable();
+    } else if (call.kind == FileCall::unlink && program.name == "prune" && number_of_finished(call.name) != 0) {
+        world_.strike(Fault::pruned);
+        judge_.removed(number_of_finished(call.name));
+    } else {
+        count_names(call, file);
+    }
+}
+
+/// Some things are worth counting, to show that the worlds come to them.
+void FolderWatch::count_names(const FileCall& call, const SharedFile& folder) {
+    if (call.kind == FileCall::rename && std::string_view{call.name} == "output.txt") {
+        world_.strike(Fault::output_goes_on);
+    }
+    if (folder != find(".anel/journal")) return;
+    if (call.kind == FileCall::unlink) world_.strike(Fault::trimmed);
+    if (call.kind == FileCall::link && folder->find(call.name) != newest_segment()) {
+        world_.strike(Fault::number_relinked);
+    }
+}
+
+void FolderWatch::decided(const Program& program, const SharedFile& segment, std::uint64_t slot) {
+    const auto head = *read_segment_head(segment->bytes);
+    if (segment != newest_segment()) {
+        throw Violation{
+            fmt::format("S1: {} decides in segment {}, which is not the newest", program.name, head.number)};
+    }
+    if (slot == 1) {
+        if (head.life != 0) world_.strike(Fault::segment_used_again);
+        segment_ = segment;
+        slots_ = 0;
+        records_end_ = SegmentHead::first_record;
+    }
+    auto round = segment == segment_ && slot == slots_ + 1
+                     ? read_stored_round(std::string_view{segment->bytes}.substr(records_end_), head.life)
+                     : std::nullopt;
+    if (!round) {
+        throw Violation{fmt::format("S1: {} decides slot {} of segment {}, which is not the next one or has no record",
+                                    program.name, slot, head.number)};
+    }
+    round->file = head.file;
+    round->may_leave_gap = slot == 1;
+    const auto output = find("output.txt");
+    if (bases_.try_emplace(output->identity, head.file_base).first->second != head.file_base) {
+        throw Violation{fmt::format("S5: a round of file {} is decided while output.txt is another", head.file)};
+    }
+    ++slots_;
+    records_end_ += round->length;
+    tip_hash_ = round->hash;
+    is_in_use_ = is_recovered_ = true;
+    if (is_copy_) return judge_.copied(program.name, *round);
+    if (round->offset < std::exchange(seen_end_, 0)) {
+        throw Violation{
+            fmt::format("S5: round {} is written over what a power cut has left", round->record.round.value)};
+    }
+    unsynced_.push_back(
+        {round->record.round, segment, std::to_string(head.number), records_end_ - round->length, records_end_});
+    world_.tell([&] { return fmt::format("{} -> write_output round={}", program.name, round->record.round.value); });
+    judge_.decided(std::move(*round));
+}
+
+void FolderWatch::find_durable() {
+    for (; !unsynced_.empty(); unsynced_.pop_front()) {
+        const auto& next = unsynced_.front();
+        if (!next.segment->is_stored(next.begin, next.end)) return;
+        if (!next.segment->is_stored(4096, SegmentHead::first_record)) return;
+        if (!find(".anel/journal")->stored_names.contains(next.name)) return;
+        judge_.became_durable(next.round);
+    }
+}
+
+void FolderWatch::read_again(Judge::Cause cause) {
+    is_recovered_ = false;
+    unsynced_.clear();
+    segment_ = newest_segment();
+    slots_ = 0;
+    records_end_ = SegmentHead::first_record;
+    const auto head = segment_ ? read_segment_head(segment_->bytes) : SegmentHead{};
+    if (!head) throw Violation{"S2: the newest segment has a name and no header"};
+    // The word counts only in the boot that it was written in.
+    const auto word = segment_ ? number_at(segment_->bytes, 0) : 0;
+    const auto most = !segment_ ? 0 : head->boot == machine_.boot() ? word << 1U >> 1U : UINT64_MAX;
+    std::vector<StoredRound> rounds;
+    for (tip_hash_ = head->base_hash; slots_ < most; ++slots_) {
+        auto round = read_stored_round(std::string_view{segment_->bytes}.substr(records_end_), head->life);
+        if (!round || round->previous_hash != tip_hash_) break;
+        round->file = head->file;
+        round->may_leave_gap = slots_ == 0;
+        records_end_ += round->length;
+        tip_hash_ = round->hash;
+        rounds.push_back(std::move(*round));
+    }
+    const auto output = find("output.txt");
+    const auto base = output ? bases_.find(output->identity) : bases_.end();
+    if (cause == Judge::Cause::operator_) is_in_use_ = false;
+    seen_end_ = cause == Judge::Cause::power_cut && base != bases_.end() ? base->second + output->bytes.size() : 0;
+    if (!is_copy_) judge_.found(head->base_hash, std::move(rounds), cause);
+}
+
+void FolderWatch::check_end() const {
+    const auto series = find(".anel/series");
+    const auto base_of = [&](std::uint64_t file) {
+        return file == 1 ? 0 : number_at(series->bytes, (file - 2) * 128 + 16);
+    };
+    const auto newest = newest_file();
+    for (std::uint64_t number = 1; number <= newest; ++number) {
+        const auto name = number == newest ? "output.txt" : fmt::format("output.{:06}.txt", number);
+        const auto file = find(name);
+        const auto archive = find(name + ".zst");
+        if (!file && !archive && number < newest && judge_.was_removed(number)) continue;
+        if (!file && !archive)
+            throw Violation{fmt::format("S2: {}/{} is gone, and nobody has removed it", data_, name)};
+        const auto text = file ? file->bytes : unpacked(archive->bytes, base_of(number + 1) - base_of(number));
+        judge_.check_text(base_of(number), text);
+        const auto end = base_of(number) + text.size();
+        if (number == newest ? end < judge_.output_bytes() : end != base_of(number + 1)) {
+            throw Violation{fmt::format("S2: {}/{} has a wrong length, {} bytes", data_, name, text.size())};
+        }
+    }
+}
+
+}  // namespace anel::simulation

@@ -1,0 +1,61 @@
+// Watches the bytes of one data folder, and tells the judge what was decided there and what would survive a power cut.
+#pragma once
+
+#include <deque>
+
+#include "tests/simulation/judge/judge.hpp"
+#include "tests/simulation/system/kernel.hpp"
+
+namespace anel::simulation {
+
+class FolderWatch {
+public:
+    /// @param is_copy  a log decides, and this folder only has to agree with it
+    FolderWatch(World& world, Disk& disk, Judge& judge, Machine& machine, bool is_copy);
+
+    /// The files have changed while no process ran.
+    void read_again(Judge::Cause cause);
+    /// All is quiet: the files have the text of all rounds, except those that somebody has removed.
+    void check_end() const;
+
+    /// Whether a node has decided a round here since the folder was made or put back; or since the last power cut, too.
+    [[nodiscard]] bool is_in_use() const { return is_in_use_; }
+    [[nodiscard]] bool is_recovered() const { return is_recovered_; }
+    /// The number of output.txt, as the newest segment says.
+    [[nodiscard]] std::uint64_t newest_file() const;
+    /// The numbers of the finished files that are there.
+    [[nodiscard]] std::set<std::uint64_t> finished_files() const;
+
+private:
+    struct Unsynced {
+        Round round;
+        SharedFile segment;
+        std::string name;
+        std::size_t begin = 0;
+        std::size_t end = 0;
+    };
+    void saw(const Program& program, const FileCall& call, const SharedFile& file);
+    void decided(const Program& program, const SharedFile& segment, std::uint64_t slot);
+    void find_durable();
+    void count_names(const FileCall& call, const SharedFile& folder);
+    [[nodiscard]] SharedFile find(const std::string& path) const { return disk_.find(data_ + "/" + path); }
+    [[nodiscard]] SharedFile newest_segment() const;
+
+    World& world_;
+    Disk& disk_;
+    Judge& judge_;
+    Machine& machine_;
+    std::string data_;
+    bool is_copy_;
+    bool is_in_use_ = false;
+    bool is_recovered_ = false;
+    std::uint64_t tip_hash_ = 0;
+    SharedFile segment_;  ///< of the last decision
+    std::uint64_t slots_ = 0;
+    std::size_t records_end_ = 0;
+    std::deque<Unsynced> unsynced_;
+    std::map<std::uint64_t, std::uint64_t> bases_;  ///< where files begin in the output, by their identities
+    std::uint64_t seen_end_ = 0;                    ///< a power cut has left text up to this byte
+};
+
+}  // namespace anel::simulation

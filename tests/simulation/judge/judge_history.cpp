@@ -1,0 +1,176 @@
+// Which rounds the ledger has: as they are decided, and when a power cut or the operator has taken some back.
+#include <fmt/format.h>
+
+#include "tests/simulation/judge/judge.hpp"
+
+namespace anel::simulation {
+
+void Judge::decided(StoredRound stored) {
+    world_.count("rounds");
+    const DecidedRound round{std::move(stored)};
+    check_round(round);
+    add(round);
+}
+
+Judge::DecidedRound::DecidedRound(StoredRound stored)
+    : StoredRound{std::move(stored)}, messages{read_classic(record.text)} {}
+
+void Judge::add(const DecidedRound& round) {
+    const auto& record = round.record;
+    for (const auto& change : record.changes) {
+        const auto before = sessions_.find(change.client_id);
+        if (before != sessions_.end() && (!change.session || change.session->instance != before->second.instance)) {
+            retired_[{change.client_id, before->second.instance}] = record.round;
+        }
+    }
+    apply(record, sessions_);
+    for (std::size_t index = 0; index < round.messages.size(); ++index) {
+        written_[round.messages[index].payload] = {record.round, Sequence{record.first.value + index}};
+    }
+    text_.resize(round.offset);
+    text_ += record.text;
+    rounds_.push_back(round);
+    ever_.try_emplace(round.hash, round);
+}
+
+void Judge::became_durable(Round round) {
+    for (; durable_ < round; durable_ = durable_.next()) {
+        ever_.at(rounds_.at(durable_.value - forgotten_).hash).was_durable = true;
+    }
+}
+
+bool Judge::has(std::uint64_t hash) const {
+    const auto found = ever_.find(hash);
+    if (found == ever_.end()) return hash == 0;
+    const auto number = found->second.record.round.value;
+    return number <= newest_round() && rounds_.at(number - forgotten_ - 1).hash == hash;
+}
+
+void Judge::go_to(std::uint64_t hash) {
+    std::vector<const DecidedRound*> chain;
+    for (; hash != 0; hash = chain.back()->previous_hash) {
+        const auto round = ever_.find(hash);
+        if (round == ever_.end()) throw Violation{"S4: the journal continues a round that nobody has decided"};
+        chain.push_back(&round->second);
+    }
+    rounds_.clear();
+    written_.clear();
+    sessions_.clear();
+    retired_.clear();
+    text_.clear();
+    for (auto round = chain.rbegin(); round != chain.rend(); ++round) add(**round);
+}
+
+void Judge::found(std::uint64_t base_hash, std::vector<StoredRound> rounds, Cause cause) {
+    const auto vouched_hash = vouched_.value == 0 ? 0 : rounds_.at(vouched_.value - 1).hash;
+    go_to(base_hash);
+    for (auto& stored : rounds) {
+        // A record that was written and not decided counts now, if it has survived: nobody has decided otherwise.
+        const DecidedRound round{std::move(stored)};
+        if (cause == Cause::power_cut && !ever_.contains(round.hash)) check_round(round);
+        add(round);
+    }
+    if (cause == Cause::power_cut) {
+        if (!has(vouched_hash)) {
+            throw Violation{
+                fmt::format("S2: a power cut left {} rounds, {} were durable", rounds_.size(), vouched_.value)};
+        }
+        check_acked_written();
+    } else {
+        ++restores_;
+        vouched_ = {};
+        std::erase_if(acked_, [&](const std::string& payload) { return !written_.contains(payload); });
+    }
+    durable_ = {};
+    became_durable(newest());
+    hops_.clear();
+    granted_.clear();
+}
+
+void Judge::migrated() {
+    became_durable(newest());
+    hops_.clear();
+    granted_.clear();
+}
+
+void Judge::copied(const std::string& process, const StoredRound& round) const {
+    if (ever_.contains(round.hash)) return;
+    throw Violation{fmt::format("S7: {} takes a round {} into its folder that the log has never had", process,
+                                round.record.round.value)};
+}
+
+void Judge::check_text(std::uint64_t offset, std::string_view text) const {
+    const auto wanted = std::string_view{text_}.substr(std::min<std::size_t>(offset, text_.size()), text.size());
+    if (text == wanted) return;
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        const bool is_of_round = at < wanted.size() && wanted[at] != '\0';
+        if (is_of_round ? text[at] == wanted[at] : text[at] == ' ' || text[at] == '\n') continue;
+        throw Violation{fmt::format("S5: byte {} of the output is {}", offset + at,
+                                    is_of_round ? "not what its round has there" : "of no round, and not blank")};
+    }
+}
+
+void Judge::check_acked_written() const {
+    for (const auto& payload : acked_) {
+        if (!written_.contains(payload)) throw Violation{fmt::format("S2: the acked '{}' is lost", payload)};
+    }
+}
+
+void Judge::forget_below(Round round) {
+    auto last = rounds_.begin();
+    for (; last != rounds_.end() && std::next(last) != rounds_.end() && last->record.round < round; ++last) {
+        apply(last->record, forgotten_sessions_);
+        for (const auto& message : last->messages) {
+            written_.erase(message.payload);
+            pushed_.erase(message.payload);
+            acked_.erase(message.payload);
+        }
+        ever_.erase(last->hash);
+        ++forgotten_;
+        forgotten_sequence_ = {last->record.first.value + last->record.count - 1};
+    }
+    rounds_.erase(rounds_.begin(), last);
+    std::erase_if(retired_, [&](const auto& each) { return each.second < round; });
+    std::erase_if(
+        hops_, [&](const auto& each) { return each.first.second.value + 10'000 < hops_.rbegin()->first.second.value; });
+}
+
+// --- readers -------------------------------------------------------------------------------------
+
+void Judge::given(const std::string& reader, const Cursor& before, const RoundText& given, bool must_be_durable) const {
+    const auto broken = [&](std::string_view promise, std::string_view what) {
+        throw Violation{fmt::format("{}: {} has read up to {}, and is given round {} from {} on: {}", promise, reader,
+                                    before.sequence.value, given.round.value, given.first.value, what)};
+    };
+    const auto found = ever_.find(given.hash);
+    if (found == ever_.end()) broken("S5", "nobody has decided it");
+    const auto& round = found->second;
+    if (must_be_durable && !round.was_durable) broken("S5", "it is not durable");
+    if (given.first != before.sequence.next()) broken("S4", "that is not the next message");
+    const auto& record = round.record;
+    if (given.round != record.round || given.first != record.first || given.count != record.count ||
+        given.wall_us != record.wall_us || given.text != record.text) {
+        broken("S5", "it was decided otherwise");
+    }
+    auto previous = ever_.find(round.previous_hash);
+    while (previous != ever_.end() && previous->second.record.count == 0) {
+        previous = ever_.find(previous->second.previous_hash);
+    }
+    if (before.hash != 0 && (previous == ever_.end() || previous->first != before.hash)) {
+        broken("S7", "it is of another history, and the reader was not told");
+    }
+    world_.count("messages read", given.count);
+}
+
+bool Judge::are_removed(Sequence first, Sequence end) const {
+    return std::ranges::all_of(rounds_, [&](const DecidedRound& round) {
+        const auto& record = round.record;
+        return record.count == 0 || record.first < first || record.first >= end || was_removed(round.file);
+    });
+}
+
+Sequence Judge::last_sequence() const {
+    return rounds_.empty() ? Sequence{} : Sequence{rounds_.back().record.first.value + rounds_.back().record.count - 1};
+}
+
+}  // namespace anel::simulation

@@ -1,0 +1,230 @@
+#include "tests/simulation/system/disk.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "common/assert.hpp"
+
+namespace anel::simulation {
+namespace {
+
+/// "a/b/c" becomes "a/b" and "c".
+std::pair<std::string, std::string> split_path(std::string_view path) {
+    const auto slash = path.rfind('/');
+    if (slash == std::string_view::npos) return {"", std::string{path}};
+    return {std::string{path.substr(0, slash)}, std::string{path.substr(slash + 1)}};
+}
+
+std::size_t sectors_for(std::size_t bytes) { return (bytes + SimFile::sector_bytes - 1) / SimFile::sector_bytes; }
+
+void mark_dirty(SimFile& file, std::size_t begin, std::size_t end) {
+    if (file.dirty.size() < sectors_for(end)) file.dirty.resize(sectors_for(end));
+    for (auto sector = begin / SimFile::sector_bytes; sector < sectors_for(end); ++sector) file.dirty[sector] = true;
+}
+
+/// The sectors that a sync covers.
+std::pair<std::size_t, std::size_t> covered_by(const FileCall& call, const SimFile& file) {
+    const auto end = call.bytes == 0 ? SIZE_MAX : sectors_for(static_cast<std::size_t>(call.offset + call.bytes));
+    return {static_cast<std::size_t>(call.offset) / SimFile::sector_bytes, std::min(end, file.dirty.size())};
+}
+
+void store_part(SimFile& file, const FileCall& call) {
+    if (!file.changes.empty()) file.stored_names = file.names;
+    file.changes.clear();
+    for (auto [sector, end] = covered_by(call, file); sector < end; ++sector) {
+        if (file.dirty[sector]) file.store(sector);
+    }
+    file.stored_size = file.bytes.size();
+}
+
+void store_tree(SimFile& file) {
+    store_part(file, {});
+    for (const auto& [name, inner] : file.names) store_tree(*inner);
+}
+
+}  // namespace
+
+std::size_t bytes_to_write(const FileCall& call) {
+    std::size_t bytes = 0;
+    for (const auto& piece : call.pieces) bytes += piece.iov_len;
+    return bytes;
+}
+
+void SimFile::NameChange::apply(Names& to) const {
+    to.erase(from);
+    if (file) to[name] = file;
+    else to.erase(name);
+}
+
+SharedFile SimFile::find(std::string_view path) const {
+    const auto slash = path.find('/');
+    const auto found = names.find(path.substr(0, slash));
+    if (found == names.end()) return nullptr;
+    return slash == std::string_view::npos ? found->second : found->second->find(path.substr(slash + 1));
+}
+
+bool SimFile::is_stored(std::size_t begin, std::size_t end) const {
+    return end <= std::min({stored_size, stored.size(), bytes.size()}) &&
+           stored.compare(begin, end - begin, bytes, begin, end - begin) == 0;
+}
+
+void SimFile::store(std::size_t sector) {
+    const auto begin = sector * sector_bytes;
+    if (stored.size() < begin + sector_bytes) stored.resize(begin + sector_bytes);
+    std::fill_n(stored.data() + begin, sector_bytes, '\0');
+    if (begin < bytes.size()) bytes.copy(stored.data() + begin, sector_bytes, begin);
+    dirty[sector] = false;
+}
+
+Disk::Disk(World& world) : world_{world}, root_{real_file(AT_FDCWD, ".")} {}
+
+Disk::~Disk() {
+    while (!root_->names.empty()) remove(std::string{root_->names.begin()->first});
+}
+
+SharedFile Disk::with_inode(std::uint64_t inode, bool is_folder) {
+    auto& known = by_inode_[inode];
+    if (auto file = known.lock()) return file;
+    auto file = std::make_shared<SimFile>();
+    file->identity = ++identities_;
+    file->is_folder = is_folder;
+    known = file;
+    return file;
+}
+
+SharedFile Disk::real_file(int fd, const char* name) {
+    struct stat status {};
+    if (::fstatat(fd, name, &status, AT_EMPTY_PATH) != 0) return nullptr;
+    return with_inode(status.st_ino, S_ISDIR(status.st_mode));
+}
+
+SharedFile Disk::opened(int fd) const {
+    if (fd == AT_FDCWD) return root_;
+    return fd >= 0 && fd < std::ssize(descriptors_) ? descriptors_[static_cast<std::size_t>(fd)].file : nullptr;
+}
+
+SharedFile Disk::subject_of(const FileCall& call) {
+    if (call.word != nullptr) return pages_.at(reinterpret_cast<std::uintptr_t>(call.word) - offset_of_word(call));
+    return opened(call.folder != -1 ? call.folder : call.fd);
+}
+
+void Disk::disguise(struct statx& status) {
+    status.stx_ino = with_inode(status.stx_ino, S_ISDIR(status.stx_mode))->identity;
+    status.stx_btime = {};
+    status.stx_btime.tv_sec = static_cast<std::int64_t>(status.stx_ino);
+    status.stx_mask |= STATX_BTIME;
+}
+
+bool Disk::needs_room(const FileCall& call) {
+    const auto file = subject_of(call);
+    if (!file) return false;
+    const auto offset = static_cast<std::size_t>(call.offset);
+    switch (call.kind) {
+        case FileCall::open:
+            return (call.flags & O_TMPFILE) == O_TMPFILE || ((call.flags & O_CREAT) != 0 && !file->find(call.name));
+        case FileCall::make_folder: return !file->find(call.name);
+        case FileCall::write: return offset + bytes_to_write(call) > file->room;
+        case FileCall::reserve:
+        case FileCall::extend: return offset + static_cast<std::size_t>(call.bytes) > file->room;
+        case FileCall::exchange: return world_.plan.words_need_room;
+        default: return false;
+    }
+}
+
+void Disk::change_name(const FileCall& call, const SharedFile& file) {
+    const auto [path, name] = split_path(call.name);
+    const auto folder = path.empty() ? opened(call.folder) : real_file(call.folder, path.c_str());
+    ANEL_ASSERT(folder != nullptr);
+    if (file) file->name = folder->name + "/" + name;
+    folder->changes.push_back({name, file, call.from});
+    folder->changes.back().apply(folder->names);
+}
+
+void Disk::note_open(const FileCall& call, int fd) {
+    const auto file = real_file(fd, "");
+    descriptors_.resize(std::max(descriptors_.size(), static_cast<std::size_t>(fd) + 1));
+    descriptors_[static_cast<std::size_t>(fd)] = {file, file->errors};
+    if ((call.flags & O_CREAT) != 0 && !opened(call.folder)->find(call.name)) change_name(call, file);
+}
+
+void Disk::write(SimFile& file, std::size_t offset, std::string_view text) {
+    if (text.empty()) return;
+    // The kernel writes sectors whenever it likes, so the disk may have a state between two syncs.
+    const auto first = offset / SimFile::sector_bytes;
+    if (first < file.dirty.size() && file.dirty[first] && world_.fault(0.1)) file.store(first);
+    if (file.bytes.size() < offset + text.size()) file.bytes.resize(offset + text.size());
+    text.copy(file.bytes.data() + offset, text.size());
+    mark_dirty(file, offset, offset + text.size());
+    file.room = std::max(file.room, (offset + text.size() + 4095) / 4096 * 4096);
+}
+
+void Disk::fail_sync(const FileCall& call) {
+    auto& [file, heard] = descriptors_.at(static_cast<std::size_t>(call.fd));
+    if (file->is_folder) return;
+    heard = ++file->errors;
+    for (auto [sector, end] = covered_by(call, *file); sector < end; ++sector) file->dirty[sector] = false;
+}
+
+std::int64_t Disk::sync(const FileCall& call) {
+    auto& [file, heard] = descriptors_.at(static_cast<std::size_t>(call.fd));
+    if (call.kind == FileCall::sync_all) store_tree(*file);
+    else store_part(*file, call);
+    if (std::exchange(heard, file->errors) == file->errors) return 0;
+    errno = EIO;
+    return -1;
+}
+
+std::int64_t Disk::perform(const FileCall& call, const std::function<std::int64_t()>& make) {
+    const auto file = subject_of(call);
+    const auto offset = static_cast<std::size_t>(call.offset);
+    // tmpfs has nothing to sync, and would only fill the memory that is reserved with zeros.
+    if (file && (call.kind == FileCall::sync || call.kind == FileCall::sync_all)) return sync(call);
+    if (file && (call.kind == FileCall::reserve || call.kind == FileCall::extend)) {
+        const auto end = offset + static_cast<std::size_t>(call.bytes);
+        file->room = std::max(file->room, end);
+        if (call.kind == FileCall::reserve || end <= file->bytes.size()) return 0;
+        file->bytes.resize(end);
+        return ::ftruncate(call.fd, static_cast<off_t>(end));
+    }
+    const auto result = make();
+    if (result == -1) return result;
+    switch (call.kind) {
+        case FileCall::open: note_open(call, static_cast<int>(result)); break;
+        case FileCall::make_folder:
+        case FileCall::link:
+        case FileCall::rename: change_name(call, real_file(call.folder, call.name)); break;
+        case FileCall::unlink: change_name(call, nullptr); break;
+        case FileCall::write: {
+            auto at = offset;
+            for (const auto& piece : call.pieces) {
+                write(*file, at, {static_cast<const char*>(piece.iov_base), piece.iov_len});
+                at += piece.iov_len;
+            }
+            ANEL_ASSERT(at == offset + static_cast<std::size_t>(result));
+            break;
+        }
+        case FileCall::shorten:
+            if (offset < file->bytes.size()) mark_dirty(*file, offset, file->bytes.size());
+            file->bytes.resize(offset);
+            file->room = (offset + 4095) / 4096 * 4096;
+            break;
+        case FileCall::map: pages_[static_cast<std::uintptr_t>(result)] = file; break;
+        case FileCall::exchange:
+            if (result == 1) write(*file, offset_of_word(call), {reinterpret_cast<const char*>(call.word), 8});
+            break;
+        default: break;
+    }
+    return result;
+}
+
+void Disk::set_name(const std::string& path, const SharedFile& file) {
+    const auto [above, name] = split_path(path);
+    const auto folder = above.empty() ? root_ : find(above);
+    const SimFile::NameChange change{name, file, {}};
+    change.apply(folder->names);
+    change.apply(folder->stored_names);
+}
+
+}  // namespace anel::simulation

@@ -1,0 +1,182 @@
+// What may become of a call on a file.
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+
+#include "tests/simulation/system/kernel.hpp"
+
+namespace anel::simulation {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+bool is_sync(const FileCall& call) { return call.kind == FileCall::sync || call.kind == FileCall::sync_all; }
+
+/// Whether other processes can see what the call does.
+bool is_change(const FileCall& call) {
+    return call.kind == FileCall::write || call.kind == FileCall::exchange || call.kind == FileCall::link ||
+           call.kind == FileCall::unlink || call.kind == FileCall::rename || call.kind == FileCall::shorten;
+}
+
+std::string describe_call(const FileCall& call, const std::string& file) {
+    const auto path = call.folder == AT_FDCWD ? std::string{call.name} : fmt::format("{}/{}", file, call.name);
+    switch (call.kind) {
+        case FileCall::open: return ((call.flags & O_TMPFILE) == O_TMPFILE ? "make a file in " : "open ") + path;
+        case FileCall::make_folder: return "mkdir " + path;
+        case FileCall::read: return fmt::format("read {}, {} bytes at {}", file, call.bytes, call.offset);
+        case FileCall::list: return "list " + file;
+        case FileCall::write: return fmt::format("write {}, {} bytes at {}", file, bytes_to_write(call), call.offset);
+        case FileCall::reserve:
+        case FileCall::extend: return fmt::format("reserve {}, {} bytes at {}", file, call.bytes, call.offset);
+        case FileCall::shorten: return fmt::format("shorten {} to {}", file, call.offset);
+        case FileCall::sync: return "sync " + file;
+        case FileCall::sync_all: return "sync everything";
+        case FileCall::link: return "link " + path;
+        case FileCall::unlink: return "unlink " + path;
+        case FileCall::rename: return fmt::format("rename {} to {}", call.from, path);
+        case FileCall::lock: return "lock " + file;
+        case FileCall::watch: return "watch";
+        case FileCall::map: return "map " + file;
+        case FileCall::load: return fmt::format("load word {} of {}", offset_of_word(call) / 8, file);
+        case FileCall::exchange:
+            return fmt::format("compare-and-set word {} of {}, now {}", offset_of_word(call) / 8, file, *call.word);
+    }
+    return "?";
+}
+
+std::int64_t fail_with(int error) {
+    errno = error;
+    return -1;
+}
+
+}  // namespace
+
+Duration Kernel::moment(Duration most) { return world_.plan.is_disk_even ? 0us : world_.random.between(1us, most); }
+
+Duration Kernel::sync_time() {
+    if (world_.plan.is_disk_even) return world_.plan.calm_sync_max;
+    return world_.random.between(Duration{100}, world_.faults ? world_.plan.sync_max : world_.plan.calm_sync_max);
+}
+
+bool Kernel::reach_call(bool changes, Duration takes) {
+    if (program_->is_dead) return false;
+    ++world_.calls;
+    const auto& plan = world_.plan;
+    auto& dice = world_.random;
+    // Most calls only look, and to be stopped before one of those is much like being stopped before the next.
+    if (world_.faults && (changes || dice.chance(0.15))) {
+        if (world_.fault(plan.crash_in_call, Fault::killed_in_call)) {
+            kill_soon("before a call");
+        } else if (world_.fault(plan.freeze_in_call, Fault::frozen_in_call)) {
+            freeze(*program_, dice.between(100us, Duration{1500ms}));
+        } else if (world_.fault(plan.slow_call, Fault::call_slow)) {
+            takes += dice.between(1ms, dice.chance(0.3) ? 1500ms : 50ms);
+        }
+    }
+    pass(takes);
+    return !program_->is_dead;
+}
+
+int Kernel::error_for(const FileCall& what) {
+    if (what.kind == FileCall::watch) return EMFILE;  // closing an inotify descriptor takes milliseconds
+    if (program_->role == Program::Role::offline) return 0;
+    const auto& machine = program_->machine;
+    if (what.kind == FileCall::open && world_.now() < machine.without_descriptors_until) {
+        world_.strike(Fault::no_descriptor);
+        return EMFILE;
+    }
+    if (machine.is_disk_full && disk.needs_room(what)) {
+        world_.strike(what.kind == FileCall::exchange ? Fault::no_room_for_a_word : Fault::no_room);
+        return ENOSPC;
+    }
+    if (is_sync(what)) {
+        if (!world_.fault(world_.plan.sync_failure, Fault::sync_failed)) return 0;
+        disk.fail_sync(what);
+        return EIO;
+    }
+    const bool may_fail = what.word == nullptr && what.kind != FileCall::lock;
+    return may_fail && world_.fault(world_.plan.call_failure, Fault::call_failed) ? EIO : 0;
+}
+
+/// Only the beginning of the first piece is written.
+std::int64_t Kernel::write_part(const FileCall& what) {
+    const iovec piece{what.pieces.front().iov_base, (what.pieces.front().iov_len + 1) / 2};
+    auto part = what;
+    part.pieces = {&piece, 1};
+    return disk.perform(part, [&] { return ::pwritev(what.fd, &piece, 1, what.offset); });
+}
+
+std::int64_t Kernel::call(const FileCall& what, const std::function<std::int64_t()>& make) {
+    // A sync takes effect somewhere between its call and its return.
+    const auto takes = is_sync(what) ? sync_time() : Duration{0};
+    const auto before = is_sync(what) && world_.plan.is_disk_even ? takes : moment(is_sync(what) ? takes : 6us);
+    if (!reach_call(is_change(what) || is_sync(what), before)) {
+        return what.kind == FileCall::load ? make() : fail_with(EIO);
+    }
+    const int refusal = error_for(what);
+    const bool is_short =
+        refusal == 0 && !what.pieces.empty() && world_.fault(world_.plan.short_write, Fault::write_short);
+    const auto result = refusal != 0 ? fail_with(refusal) : is_short ? write_part(what) : disk.perform(what, make);
+    const int error = errno;
+    if (result == -1 && error == EIO) program_->met_error = true;
+    if (result == -1 && error == ENOSPC) program_->met_full_disk = true;
+    after_call(what, result);
+    if (is_sync(what)) pass(takes - before);
+    if (is_sync(what) && program_->is_dead) return fail_with(EIO);
+    errno = error;
+    return result;
+}
+
+void Kernel::after_call(const FileCall& what, std::int64_t result) {
+    const auto file = disk.subject_of(what);
+    const bool differs_between_runs = what.kind == FileCall::open || what.kind == FileCall::map;
+    tell_call([&] { return describe_call(what, file ? file->name : "nothing"); },
+              differs_between_runs && result != -1 ? 0 : result);
+    if (result == -1 || (what.kind == FileCall::exchange && result == 0)) return;
+    for (const auto& piece : what.pieces) {
+        world_.trace.mix(std::hash<std::string_view>{}({static_cast<const char*>(piece.iov_base), piece.iov_len}));
+    }
+    auto& machine = program_->machine;
+    try {
+        if (is_change(what) || is_sync(what)) machine.watch(*program_, what, file);
+    } catch (...) {
+        failure_ = std::current_exception();
+    }
+    if (failure_) park(nullptr, std::nullopt);
+    // Names that no sync covers yet are rare, so a power cut at a random time would seldom meet one.
+    const bool names = what.kind == FileCall::link || what.kind == FileCall::rename || what.kind == FileCall::unlink;
+    if (names && world_.fault(world_.plan.power_cut_at_name)) {
+        world_.events.after(world_.random.between(0us, world_.random.chance(0.5) ? 100us : 10ms), machine.cut_power);
+    }
+}
+
+int Kernel::status(int fd, const char* name, int flags, unsigned mask, struct statx& into) {
+    if (!reach_call(false, moment(3us))) return static_cast<int>(fail_with(EIO));
+    const int result = Env::status(fd, name, flags, mask | STATX_INO | STATX_TYPE, into);
+    const int error = errno;
+    if (result == 0) disk.disguise(into);
+    const auto describe = [&] {
+        const auto file = disk.subject_of({.fd = fd});
+        return fmt::format("stat {}{}{}", file && fd != AT_FDCWD ? file->name : "", *name != 0 && fd >= 0 ? "/" : "",
+                           name);
+    };
+    tell_call(std::cref(describe), result);
+    errno = error;
+    return result;
+}
+
+void Kernel::tell_call(const std::function<std::string()>& describe, std::int64_t result) {
+    const int error = errno;
+    world_.trace.mix(static_cast<std::uint64_t>(world_.now().count()) << 16U ^ static_cast<std::uint64_t>(result));
+    if (world_.calls_of != program_->name && world_.calls_of != "all") return;
+    world_.tell([&] {
+        return fmt::format("{}, thread {}: {} = {}", program_->name, thread_->number, describe(),
+                           result == -1 ? std::strerror(error) : std::to_string(result));
+    });
+}
+
+}  // namespace anel::simulation

@@ -1,0 +1,37 @@
+// The servers of a replicated log, in memory. An append may be lost, come late or twice, or lose its answer. The servers
+// may be away, may never answer one node, and may be put back to a snapshot.
+#pragma once
+
+#include "ring/replicated/engine.hpp"
+#include "tests/simulation/system/kernel.hpp"
+
+namespace anel::simulation {
+
+class Servers {
+public:
+    Servers(World& world, Kernel& kernel) : world_{world}, kernel_{kernel} {}
+
+    std::optional<LogStart> start;  ///< none: there is no log yet
+    std::vector<Blob> entries;
+    SimTime away_until{0};
+    std::function<void()> appended;
+
+    /// For the process that calls.
+    [[nodiscard]] std::unique_ptr<ReplicatedLog> connect();
+    /// Only so many entries are left, and all connections have ended.
+    void go_back(std::size_t length);
+    /// The node that has had no answer gets one.
+    void answer_at_last();
+
+private:
+    class Line;
+    /// @param after  none: wherever the log ends   @return whether it was taken
+    bool take(const Blob& entry, std::optional<std::uint64_t> after);
+
+    World& world_;
+    Kernel& kernel_;
+    std::uint64_t restarts_ = 0;
+    enum class Silence { not_yet, now, over } silence_ = Silence::not_yet;  ///< once, so that some node can go on
+};
+
+}  // namespace anel::simulation
