@@ -11,7 +11,7 @@ foreach(name admission feed hostile http)
 endforeach()
 
 # These take long, or need root.
-foreach(name disk fencing full_disk namespaces no_ipv6 real_input removal rotation slow_reading)
+foreach(name disk full_disk namespaces no_ipv6 real_input removal rotation slow_reading)
   anel_test(${name} TIER full SANITIZED)
 endforeach()
 anel_test(retention TIER full SANITIZED)
@@ -21,6 +21,8 @@ anel_test(sign SANITIZED)
 anel_test(editor TIER full SANITIZED)
 anel_test(follow_log TIER full SANITIZED)
 anel_test(resume_steps TIER full)
+# The simulator freezes the same code before every call. This shows it with real processes.
+anel_test(fencing TIER release SANITIZED)
 foreach(name journal names)
   anel_test(${name} TIER full SANITIZED FIGURES)
 endforeach()
