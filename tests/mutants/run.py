@@ -10,7 +10,7 @@ import os
 import signal
 import sys
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import catalogue
 from steps import Step
@@ -93,6 +93,7 @@ def arguments():
     parser.add_argument("--check", action="store_true", help="only check that every mutant still applies to the sources")
     parser.add_argument("--every-step", action="store_true",
                         help="do not stop at the first test that fails: which tests find it at all?")
+    parser.add_argument("--with", dest="step", metavar="TEST", help="this test instead of each mutant's own: 'simulate 3000'")
     return parser.parse_args()
 
 
@@ -111,6 +112,12 @@ def main():
     except KeyError as unknown:
         print(f"mutants: no mutant is called {unknown.args[0]}; --list names them", file=sys.stderr)
         return 2
+    if options.step:
+        try:
+            chosen = [replace(mutant, steps=[Step.named(options.step)]) for mutant in chosen]
+        except KeyError as unknown:
+            print(f"mutants: {unknown.args[0]}", file=sys.stderr)
+            return 2
     faults = catalogue.faults(root, chosen if options.names else mutants)
     for fault in faults:
         print(fault)
