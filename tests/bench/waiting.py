@@ -56,15 +56,22 @@ class Pair:
         return "PASS" if holds else "FAIL"
 
 
+@contextlib.contextmanager
+def ring_of_five(place):
+    """A healthy ring, whose output is verified at the end."""
+    with place.folder() as folder, Ring(place.binaries, folder=folder) as ring:
+        ring.wait_healthy()
+        yield ring
+        ring.stop()
+        measure.verify(place, ring, 600)
+
+
 def on_ring(once):
     """The side of a ring of five. `once(place, ring, seconds)` makes a run."""
     @contextlib.contextmanager
     def side(bench):
-        with bench.place.folder() as folder, Ring(bench.place.binaries, folder=folder) as ring:
-            ring.wait_healthy()
+        with ring_of_five(bench.place) as ring:
             yield lambda seconds: once(bench.place, ring, seconds)
-            ring.stop()
-            measure.verify(bench.place, ring, 600)
     return side
 
 
@@ -126,18 +133,24 @@ PAIRS = [
     python("one", "Python, one at a time", "redis-py", 0.6),
     python("many", "Python, many messages", "a redis-py pipeline", 3),
     Pair("wait-batches", "5 clients of the library, in batches", "flock, 1,024 lines a lock",
-         fresh(lambda place, seconds: measure.anel(place, "throughput", seconds, **AS_IT_COMES)),
-         fresh(lambda place, seconds: measure.on_file(place, "flock", seconds, batch=1024)), 1.05),
+         fresh(lambda place, seconds: measure.anel(place, "throughput", 3 * seconds, **AS_IT_COMES)),
+         fresh(lambda place, seconds: measure.on_file(place, "flock", 3 * seconds, batch=1024)), 1.05),
 ]
 
 
 def fixed_rate(earlier):
-    """The slowest acks of today's build and of an earlier one, both at half of the earlier one's peak."""
+    """The slowest acks of today's build and of an earlier one, both at half of the earlier one's peak.
+
+    Each ring has carried its peak just before. A ring that is seconds old has trimmed next to nothing of its journal, so it
+    is not the ring that users have.
+    """
     def runs(bench, count, seconds):
-        peak = measure.anel(earlier.place, "throughput", seconds, **AS_IT_COMES)["messages_per_second"]
+        peak = measure.anel(earlier.place, "throughput", 3 * seconds, **AS_IT_COMES)["messages_per_second"]
 
         def once(place, length):
-            return measure.anel(place, "throughput", 3 * length, rate=peak // 2, **AS_IT_COMES)
+            with ring_of_five(place) as ring:
+                measure.on_ring(place, ring, 2 * length, **AS_IT_COMES)
+                return measure.on_ring(place, ring, 4 * length, rate=peak // 2, **AS_IT_COMES)
         pair = Pair("", "", "", fresh(once), lambda _: fresh(once)(earlier), figure=P99)
         return pair.runs(bench, count, seconds)
     return Row("before-fixed-rate", "pair", "p99 at half of the earlier build's peak", runs)
