@@ -98,6 +98,7 @@ client::Options Ring::client_options(std::uint64_t number, bool all_nodes) const
     }
     options.batch_messages = options_.batch;
     options.window_messages = options_.window;
+    options.stay = options_.insist;
     return options;
 }
 
