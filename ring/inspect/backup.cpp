@@ -22,13 +22,23 @@ struct Moment {
     KeptJournal kept;
     Descriptor checkpoint;
     std::vector<std::unique_ptr<Segment>> segments;
-    Position end;  ///< of the last decided round
+    Descriptor index;  ///< of the newest file of the output
+    Position end;      ///< of the last decided round
 };
 
-Result<Moment> hold_moment(const LedgerView& view) {
+/// Opens the text and the index of the moment's newest file. @return false: the ring may have finished that file since,
+/// so retention may have been there first.
+Result<bool> hold_newest_file(const LedgerView& view, Output& output, Moment& moment) {
+    const auto& file = moment.segments.back()->header().output;
+    ANEL_TRY(output.open_up_to(file));
+    moment.index = ANEL_TRY(hold_index(view.files, view.folders, file));
+    return ANEL_TRY(find_kept_journal(view)).newest == moment.segments.back()->number();
+}
+
+Result<Moment> hold_moment(const LedgerView& view, Output& output) {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
         auto kept = ANEL_TRY(find_kept_journal(view));
-        Moment moment{.kept = kept, .checkpoint = {}, .segments = {}, .end = {}};
+        Moment moment{.kept = kept, .checkpoint = {}, .segments = {}, .index = {}, .end = {}};
         if (kept.mark) {
             moment.checkpoint = ANEL_TRY(open_existing(view.files, view.folders.checkpoint.get(),
                                                        std::to_string(kept.mark->round.value), O_RDONLY));
@@ -39,8 +49,8 @@ Result<Moment> hold_moment(const LedgerView& view) {
         JournalWalk walk{view, kept.lowest};
         auto segment = walk.next();
         for (; segment && *segment != nullptr; segment = walk.next()) moment.segments.push_back(walk.take());
-        if (segment) return moment;
-        if (segment.error().code != ErrorCode::fenced) return forward_error(segment);
+        if (!segment && segment.error().code != ErrorCode::fenced) return forward_error(segment);
+        if (segment && ANEL_TRY(hold_newest_file(view, output, moment))) return moment;
     }
     return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be opened; try again");
 }
@@ -75,15 +85,16 @@ Result<void> copy_journal(FileSystem& files, Moment& moment, const Folders& to) 
 Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders& from, Output& output,
                          const Folders& to, const Progress& progress) {
     const OutputFile newest = moment.segments.empty() ? OutputFile{} : moment.segments.back()->header().output;
-    ANEL_TRY(output.open_up_to(newest));
     auto series = output.series();
     series.resize(std::min<std::size_t>(series.size(), newest.number));
     if (series.back().number < newest.number) {
         series.push_back(newest);
     }
-    ANEL_TRY(copy_index(files, from, to, series));  // first, because retention removes an index after its text
     const std::uint64_t total = moment.end.output_end - std::min(ANEL_TRY(output.begin()), moment.end.output_end);
     std::uint64_t done = 0;
+    progress("copying", done, total);
+    // Retention removes an index after its text. So any text that is still there afterwards has its index in the copy.
+    ANEL_TRY(copy_index(files, from, to, series, moment.index));
     std::vector<SeriesEntry> entries;
     // The newest first: if the oldest files are removed meanwhile, the copy begins later, and has no gap.
     for (auto number = series.size(); number > 0; --number) {
@@ -94,7 +105,7 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders&
             return output.read(into, one.base + at);
         };
         const std::uint64_t bytes = (last ? moment.end.output_end : output.end_of(one.number)) - one.base;
-        const bool is_there = last || ANEL_TRY(output.size_of(one));
+        const bool is_there = last || (!ANEL_TRY(output.is_removed(one)) && ANEL_TRY(output.size_of(one)));
         if (const auto archive = is_there && !last ? output.archive_of(one) : std::nullopt) {
             ANEL_TRY(copy_whole(files, *archive, to.data.get(), archive_name(one.number)));
             progress("copying", done += bytes, total);
@@ -163,7 +174,7 @@ Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std:
     FileSystem files;
     auto from = ANEL_TRY(open_to_look(files, folder));
     const LedgerView view = from.view(files);
-    auto moment = ANEL_TRY(hold_moment(view));
+    auto moment = ANEL_TRY(hold_moment(view, from.output));
     auto to = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(make_inner_folders(files, to));
     ANEL_TRY(copy_journal(files, moment, to));

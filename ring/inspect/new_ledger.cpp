@@ -83,7 +83,8 @@ Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId 
     ANEL_TRY(name_file(old.files, segment.get(), {Segment::first_pages(header)}, fresh.journal.get(),
                        std::to_string(header.number), "repair", "a segment"));
     ANEL_TRY(put_block_sums(old.files, fresh, 0, sums));
-    ANEL_TRY(copy_index(old.files, old.folders, fresh, output.series()));
+    const auto index = ANEL_TRY(hold_index(old.files, old.folders, output.newest()));
+    ANEL_TRY(copy_index(old.files, old.folders, fresh, output.series(), index));
     ANEL_TRY(end.index.write(old.files, fresh));
     ANEL_TRY(adopt_index(old.files, fresh, output, end.at.round));
     return write_checkpoint(old.files, fresh, id, {.mark = mark, .snapshot = end.sessions});

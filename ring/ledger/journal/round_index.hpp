@@ -82,8 +82,12 @@ private:
 [[nodiscard]] Result<void> drop_index(FileSystem& files, const Folders& folders, const OutputFile& file,
                                       const OutputFile& next);
 
+/// Keeps the index of a file readable, even if retention removes it. Invalid: there is none.
+[[nodiscard]] Result<Descriptor> hold_index(FileSystem& files, const Folders& folders, const OutputFile& file);
+
 /// Copies the index of these files to another ledger, durably, as far as it is there.
+/// @param newest  from hold_index(), for the last of them
 [[nodiscard]] Result<void> copy_index(FileSystem& files, const Folders& from, const Folders& to,
-                                      const std::vector<OutputFile>& series);
+                                      const std::vector<OutputFile>& series, const Descriptor& newest);
 
 }  // namespace anel

@@ -206,12 +206,25 @@ BOOST_FIXTURE_TEST_CASE(a_backup_is_sound_if_its_files_are_pruned_while_it_copie
     const Folder target;
     int steps = 0;
     const auto report = backup(folder.path(), target.path(), [&](std::string_view, std::uint64_t, std::uint64_t) {
-        if (++steps == 3) pruned();
+        if (++steps == 4) pruned();
     });
     BOOST_REQUIRE_MESSAGE(report, why(report));
     BOOST_TEST(finished().empty());
     BOOST_TEST(report->sound());
     BOOST_TEST(read_from(target.path()).sequences == (Numbers{5, 6, 7, 8, 9, 10}));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_backup_is_sound_if_even_its_newest_file_is_finished_and_pruned_meanwhile, KeptFolder) {
+    const Folder target;
+    const auto report = backup(folder.path(), target.path(), [&](std::string_view, std::uint64_t, std::uint64_t) {
+        if (rounds > 10) return;
+        add_up_to(14);
+        pruned();
+    });
+    BOOST_REQUIRE_MESSAGE(report, why(report));
+    BOOST_TEST(indexed() == Numbers{7});
+    BOOST_TEST(report->sound());
+    BOOST_TEST(read_from(target.path()).sequences == (Numbers{9, 10}));
 }
 
 BOOST_FIXTURE_TEST_CASE(the_sums_of_removed_blocks_take_no_space_and_the_others_stay_where_they_are, KeptFolder) {
