@@ -71,12 +71,13 @@ void Reader::follow(Station& station) {
 bool Reader::read_some(Station& station, FolderReader& folder) {
     const auto closings = station.closings;
     const bool was_closed = station.is_closed;
+    const Before before{.was_empty = site_.judge.newest() == Round{}, .was_recovered = station.folder->is_recovered()};
     const auto looked = folder.look();
     const auto portion = looked ? folder.read(cursor_, world_.random.between(1, 3000)) : tl::unexpected{looked.error()};
     site_.kernel.check_alive();
     const bool is_disturbed = was_closed || closings != station.closings;
     if (!portion) {
-        told(portion.error(), is_disturbed);
+        told(portion.error(), before, is_disturbed);
         return false;
     }
     for (const auto& round : portion->rounds) {
@@ -88,20 +89,21 @@ bool Reader::read_some(Station& station, FolderReader& folder) {
     return !portion->rounds.empty();
 }
 
-void Reader::told(const ReadError& error, bool is_disturbed) {
+void Reader::told(const ReadError& error, Before before, bool is_disturbed) {
     world_.tell([&] { return fmt::format("{} is told {}: {}", name_, name_of(error.fault), error.text); });
     if (program_->met_error) site_.kernel.exit("its disk has failed");
     if (is_disturbed) return;
     const auto& judge = site_.judge;
-    if (error.fault == ReadFault::no_ledger && judge.newest() == Round{}) return;
+    if (error.fault == ReadFault::no_ledger && (before.was_empty || judge.newest() == Round{})) return;
+    // A snapshot may have the reader's round without the mark that it is durable. The first grant makes up for that.
+    const bool may_lack_place = site_.has_log() || !before.was_recovered || !judge.has(cursor_.hash);
     if (error.fault == ReadFault::removed && !is_named_ && error.resume > cursor_.sequence.next() &&
         (judge.was_restored() || judge.are_removed(cursor_.sequence.next(), error.resume))) {
         world_.strike(Fault::reader_told_removed);
         cursor_ = {cursor_.ledger, {error.resume.value - 1}, 0};
     } else if (error.fault == ReadFault::other_ledger && judge.was_restored()) {
         cursor_.ledger = {};  // its hash says whether the new ledger has its place
-    } else if (error.fault == ReadFault::other_history && judge.was_restored() &&
-               (site_.has_log() || !judge.has(cursor_.hash))) {
+    } else if (error.fault == ReadFault::other_history && judge.was_restored() && may_lack_place) {
         world_.strike(Fault::reader_told_restored);
         cursor_ = {};
     } else {

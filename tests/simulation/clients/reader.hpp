@@ -22,13 +22,19 @@ public:
     [[nodiscard]] std::string describe() const;
 
 private:
+    /// The ledger when a reader began to look. The reader may be frozen for long before it is answered.
+    struct Before {
+        bool was_empty;
+        bool was_recovered;
+    };
+
     void follow(Station& station);
     /// A named reader keeps no cursor of its own. Both end the process if they fail.
     void take_place(const Station& station);
     void keep_place(const Station& station);
     /// @return whether there may be more
     [[nodiscard]] bool read_some(Station& station, FolderReader& folder);
-    void told(const ReadError& error, bool is_disturbed);
+    void told(const ReadError& error, Before before, bool is_disturbed);
 
     Site& site_;
     World& world_;

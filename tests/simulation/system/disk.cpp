@@ -146,7 +146,7 @@ void Disk::note_open(const FileCall& call, int fd) {
     const auto file = real_file(fd, "");
     descriptors_.resize(std::max(descriptors_.size(), static_cast<std::size_t>(fd) + 1));
     descriptors_[static_cast<std::size_t>(fd)] = {file, file->errors};
-    if ((call.flags & O_CREAT) != 0 && !opened(call.folder)->find(call.name)) change_name(call, file);
+    if ((call.flags & O_CREAT) != 0 && opened(call.folder)->find(call.name) != file) change_name(call, file);
 }
 
 void Disk::write(SimFile& file, std::size_t offset, std::string_view text) {

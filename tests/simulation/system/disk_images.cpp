@@ -11,10 +11,9 @@
 namespace anel::simulation {
 namespace {
 
-/// A repair removes whole folders with the standard library, which does not pass through the Env.
+/// Repairs and migrations remove what they left unfinished with the standard library, which does not pass through the Env.
 void forget_removed_trees(SimFile& folder, const std::string& path) {
     std::erase_if(folder.names, [&](const auto& entry) {
-        if (!entry.second->is_folder) return false;
         const auto below = path + "/" + entry.first;
         forget_removed_trees(*entry.second, below);
         if (::access(below.c_str(), F_OK) == 0) return false;
