@@ -169,7 +169,7 @@ Result<std::size_t> Output::read(std::span<std::byte> into, std::uint64_t offset
 
 Result<bool> Output::ends_with_line_feed() const {
     const auto bytes = ANEL_TRY(size());
-    if (bytes == 0) return true;
+    if (bytes == newest().base) return true;  // each file begins a line, and the one before may be gone
     std::array<std::byte, 1> last{};
     ANEL_TRY(read(last, bytes - 1));
     return last[0] == std::byte{'\n'};

@@ -5,6 +5,7 @@
 
 #include "ring/inspect/audit.hpp"
 #include "ring/inspect/backup.hpp"
+#include "ring/inspect/repair.hpp"
 #include "ring/keeping/prune.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 #include "tests/unit/ledger/world/hooked_files.hpp"
@@ -225,6 +226,20 @@ BOOST_FIXTURE_TEST_CASE(a_backup_is_sound_if_even_its_newest_file_is_finished_an
     BOOST_TEST(indexed() == Numbers{7});
     BOOST_TEST(report->sound());
     BOOST_TEST(read_from(target.path()).sequences == (Numbers{9, 10}));
+}
+
+BOOST_FIXTURE_TEST_CASE(an_adoption_leaves_an_empty_output_empty_if_the_file_before_it_is_gone, KeptFolder) {
+    segment = ledger->rotate(segment, {rounds}, one_day).value();
+    const Folder target;
+    BOOST_REQUIRE(backup(folder.path(), target.path()));
+    for (const auto file : finished()) std::filesystem::remove(target.path() / finished_name(file));
+    RepairOptions options;
+    options.folder = target.path();
+    options.mode = RepairMode::adopt;
+    const auto report = repair(options);
+    BOOST_REQUIRE_MESSAGE(report, why(report));
+    BOOST_TEST(report->adopted);
+    BOOST_TEST(std::filesystem::file_size(target.path() / "output.txt") == 0U);
 }
 
 BOOST_FIXTURE_TEST_CASE(the_sums_of_removed_blocks_take_no_space_and_the_others_stay_where_they_are, KeptFolder) {
