@@ -48,25 +48,26 @@ Result<std::unique_ptr<LocalCopy>> LocalCopy::open(Options options) {
     return copy;
 }
 
-bool LocalCopy::is_whole_copy(const std::filesystem::path& folder, std::optional<BootId> boot) {
+Result<bool> LocalCopy::is_whole_copy(const std::filesystem::path& folder, std::optional<BootId> boot) {
     auto options = taking_over(folder, boot);
     options.dry_run = true;
-    const auto found = repair(options);
+    auto found = repair(options);
+    if (!found && found.error().code == ErrorCode::io_failed) return forward_error(found);  // it may be whole
     return found && found->is_whole_copy();
 }
 
 /// A ledger of files refuses a copied folder, because the rings on both folders would continue with the same numbers.
 /// Here the log decides for all copies.
-bool LocalCopy::take_over() const {
-    if (!is_whole_copy(options_.folder, options_.boot)) return false;
+Result<bool> LocalCopy::take_over() const {
+    if (!ANEL_TRY(is_whole_copy(options_.folder, options_.boot))) return false;
     // The note comes first: without it, the folder would have the right to continue the ledger alone.
     FileSystem files;
-    const auto opened = open_to_look(files, options_.folder);
-    if (!opened || !put_note(files, opened->folders, FolderNote::follower)) return false;
-    const auto taken = repair(taking_over(options_.folder, options_.boot));
-    if (!taken || !taken->old_ledger) return false;
+    const auto opened = ANEL_TRY(open_to_look(files, options_.folder));
+    ANEL_TRY(put_note(files, opened.folders, FolderNote::follower));
+    const auto taken = ANEL_TRY(repair(taking_over(options_.folder, options_.boot)));
+    if (!taken.old_ledger) return false;
     std::error_code ignored;  // it says the same as the new one
-    std::filesystem::remove_all(options_.folder / *taken->old_ledger, ignored);
+    std::filesystem::remove_all(options_.folder / *taken.old_ledger, ignored);
     return true;
 }
 
@@ -79,7 +80,7 @@ Result<void> LocalCopy::start() {
     options.boot = options_.boot;
     const bool is_new = !id_of(options_.folder).value_or(options_.id).has_value();
     auto ledger = FileLedger::open(options);
-    if (!ledger && ledger.error().code == ErrorCode::modified_externally && take_over()) {
+    if (!ledger && ledger.error().code == ErrorCode::modified_externally && ANEL_TRY(take_over())) {
         ledger = FileLedger::open(options);
     }
     ledger_ = ANEL_TRY(std::move(ledger));

@@ -31,7 +31,8 @@ public:
     /// Which ledger the folder has; none: it has none yet.
     [[nodiscard]] static Result<std::optional<LedgerId>> id_of(const std::filesystem::path& folder);
     /// Whether the folder was copied from another machine and is whole, so that open() takes it over.
-    [[nodiscard]] static bool is_whole_copy(const std::filesystem::path& folder, std::optional<BootId> boot = {});
+    [[nodiscard]] static Result<bool> is_whole_copy(const std::filesystem::path& folder,
+                                                    std::optional<BootId> boot = {});
     /// `folder_unusable` also if another living node writes the folder.
     [[nodiscard]] static Result<std::unique_ptr<LocalCopy>> open(Options options);
 
@@ -61,7 +62,7 @@ public:
 private:
     explicit LocalCopy(Options options) : options_{std::move(options)} {}
     /// If the folder was copied from another machine and is whole, makes it this one's. @return whether it was so
-    [[nodiscard]] bool take_over() const;
+    [[nodiscard]] Result<bool> take_over() const;
     [[nodiscard]] Result<void> start();
     void checkpoint();
 

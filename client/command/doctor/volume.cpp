@@ -116,7 +116,7 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
                                 check_start(files, opened->folders, opened->file, opened->mark, opened->output)}) {
         if (checked) continue;
         if (!settings.ledger.empty() && checked.error().code == ErrorCode::modified_externally &&
-            LocalCopy::is_whole_copy(folder)) {
+            LocalCopy::is_whole_copy(folder).value_or(false)) {
             return {Level::ok, "ledger", folder, "a copy; the node takes it over when it starts"};
         }
         return failed(checked.error());
