@@ -35,7 +35,6 @@ Result<std::unique_ptr<LogLedger>> LogLedger::open(std::unique_ptr<ReplicatedLog
                                                    const LogStart& start, Options options) {
     const auto from = ANEL_TRY(find_start(*log, start, {copy->folder(), copy->end().position}));
     ANEL_TRY(copy->bind_to_log());
-    log->follow_from(from.after + 1);
     return std::unique_ptr<LogLedger>{new LogLedger{std::move(log), std::move(copy), start, from, std::move(options)}};
 }
 
@@ -78,8 +77,14 @@ void LogLedger::stop() {
 
 void LogLedger::follow() {
     Lock lock{mutex_};
+    std::optional<Look> asked;
     for (unsigned quiet_looks = 0; check();) {
+        // What was on its way during a break may be from another log: the entry just taken, and those behind it.
+        const bool had_break = !is_recent(std::exchange(asked, look()));
+        if (had_break) sure_at_.reset();
+        const auto position = position_;
         lock.unlock();
+        if (had_break) log_->follow_from(position + 1);
         const auto entry = log_->next(look_every);
         lock.lock();
         if (stopped_) return;
@@ -196,7 +201,7 @@ Result<bool> LogLedger::try_append(Lock& lock, std::size_t count,
     const auto before = position_;
     const auto link = link_;
     // After a silence, make_sure() would read the last entry again. While the servers sync, that takes no extra time.
-    const bool reads_meanwhile = sure_at_ && !is_sure() && link.position == before;
+    const bool reads_meanwhile = sure_at_ && !is_recent(sure_at_) && link.position == before;
     const auto begun = look();
     lock.unlock();
     std::unique_lock appending{appending_};
@@ -214,6 +219,7 @@ Result<bool> LogLedger::try_append(Lock& lock, std::size_t count,
     while (position_ < before + there && check()) {  // the thread that follows the log may have taken some meanwhile
         if (auto taken = take({position_ + 1, entries[position_ - before]}); !taken) fail(std::move(taken.error()));
     }
+    if (there > 0 && !is_recent(begun)) sure_at_.reset();  // the answer may be from another log than the one there now
     ANEL_TRY(check());
     moved_.notify_all();
     return there > 0;

@@ -88,7 +88,8 @@ private:
 
     // log_ledger_trust.cpp
     [[nodiscard]] Look look() const { return {env().now(), log_->connections()}; }
-    [[nodiscard]] bool is_sure() const;
+    /// Whether there was no break since then: no new connection, and less time than `sure_for`.
+    [[nodiscard]] bool is_recent(const std::optional<Look>& then) const;
     /// Called when an entry or an ack has come, and before it is taken. On a new connection, after a silence, or in
     /// doubt, it reads the last entry again, and fails the ledger if the log has another one there.
     [[nodiscard]] Result<void> make_sure(Lock& lock);

@@ -17,14 +17,14 @@ constexpr std::chrono::milliseconds read_again_after{50};
 }  // namespace
 
 // The clock alone would not do: it stands still in a virtual machine that is suspended.
-bool LogLedger::is_sure() const {
+bool LogLedger::is_recent(const std::optional<Look>& then) const {
     const auto now = look();
-    return sure_at_ && now.connection == sure_at_->connection && now.at < sure_at_->at + options_.sure_for;
+    return then && now.connection == then->connection && now.at < then->at + options_.sure_for;
 }
 
 Result<void> LogLedger::make_sure(Lock& lock) {
     auto asked_at = look();
-    for (bool sure = is_sure(); !sure && !is_other_log_ && check();) {
+    for (bool sure = is_recent(sure_at_); !sure && !is_other_log_ && check();) {
         asked_at = look();
         const auto link = link_;
         const auto position = position_;
@@ -32,7 +32,7 @@ Result<void> LogLedger::make_sure(Lock& lock) {
         const auto holds = LogSearch{*log_, LogSearch::Node::runs}.holds(link, position);
         lock.lock();
         if (holds.value_or(false)) {
-            sure = true;
+            sure = position == position_ || is_recent(sure_at_);  // the other thread may have taken more
         } else if (holds || holds.error().code != ErrorCode::unreachable) {
             leave_other_log(lock);
         } else {

@@ -98,7 +98,8 @@ public:
         answers_.push_back(engine_.append(entry, position));
     }
     [[nodiscard]] std::size_t finish_appends() override {
-        deaf = false;
+        if (const auto act = std::exchange(before_answer, {})) act();
+        else deaf = false;
         const auto answers = std::exchange(answers_, {});
         return static_cast<std::size_t>(std::find(answers.begin(), answers.end(), false) - answers.begin());
     }
@@ -120,16 +121,27 @@ public:
     [[nodiscard]] std::optional<Entry> next(std::chrono::milliseconds at_most) override {
         const auto until = std::chrono::steady_clock::now() + at_most;
         do {
-            {
-                const std::lock_guard lock{engine_.mutex};
-                if (!deaf && next_ <= engine_.entries.size()) return Entry{next_, engine_.entries[next_++ - 1]};
+            std::unique_lock lock{engine_.mutex};
+            if (!deaf && next_ <= engine_.entries.size()) {
+                const Entry entry{next_, engine_.entries[next_++ - 1]};
+                const auto act =
+                    entry.position == before_delivery.position ? std::exchange(before_delivery, {}).act : nullptr;
+                lock.unlock();
+                if (act) act();
+                return entry;
             }
+            lock.unlock();
             std::this_thread::sleep_for(std::chrono::microseconds{100});
         } while (std::chrono::steady_clock::now() < until);
         return std::nullopt;
     }
 
     std::function<void()> before_append;
+    std::function<void()> before_answer;  ///< once: the engine has answered, and the node has not heard it
+    struct {
+        std::uint64_t position = 0;
+        std::function<void()> act;
+    } before_delivery;               ///< the same for next(); the engine's mutex guards it
     std::atomic<bool> deaf = false;  ///< next() finds nothing, until this node appends
 
 private:

@@ -42,6 +42,22 @@ struct Fork {
     Machine good{restored};
 };
 
+/// The servers go back by one entry, and another one takes its position. All that the sleeper has taken is still there.
+struct LostLastEntry {
+    LostLastEntry() {
+        sleeper.must_start();
+        for (int count = 0; count < 2; ++count) static_cast<void>(sleeper.tip());  // the second barrier is exact
+    }
+    void lose_it() {
+        const std::lock_guard lock{engine.mutex};
+        engine.entries.back() = encode(LogEntry{});
+        ++engine.starts;
+    }
+
+    MemoryEngine engine{1};
+    Machine sleeper{engine};
+};
+
 bool says(const std::string& text, std::string_view part) { return text.find(part) != std::string::npos; }
 
 }  // namespace
@@ -105,6 +121,29 @@ BOOST_FIXTURE_TEST_CASE(a_holder_whose_clock_stood_still_while_the_servers_were_
     ++old.starts;
     BOOST_TEST(!sleeper.write().has_value());
     BOOST_TEST(says(sleeper.failed, " --sequence 3.. "), sleeper.failed);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_grant_that_is_lost_while_its_answer_is_on_the_way_gets_no_round_decided, LostLastEntry) {
+    sleeper.log->deaf = true;
+    sleeper.log->before_answer = [&] { lose_it(); };
+    sleeper.segment = sleeper.ledger->grant({}).value_or(Grant{}).segment;
+    BOOST_TEST(!sleeper.write().has_value());
+    BOOST_TEST(sleeper.has_failed);
+}
+
+BOOST_FIXTURE_TEST_CASE(nothing_is_built_on_an_entry_that_is_lost_while_it_is_delivered, LostLastEntry) {
+    LogEntry grant;
+    grant.kind = LogEntry::Kind::grant;
+    grant.epoch = {1};
+    grant.after = engine.last();
+    {
+        const std::lock_guard lock{engine.mutex};
+        sleeper.log->before_delivery = {engine.entries.size() + 1, [&] { lose_it(); }};
+        engine.entries.push_back(encode(grant));
+    }
+    wait_until([&] { return engine.starts == 2; });
+    BOOST_TEST(!sleeper.ledger->grant({1}).has_value());
+    BOOST_TEST(sleeper.has_failed);
 }
 
 BOOST_FIXTURE_TEST_CASE(an_idle_node_ends_if_the_log_has_become_shorter, TwoMachines) {
