@@ -188,6 +188,7 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     const bool is_small = plan.nodes <= 7;
     if (is_small && random.chance(0.25)) plan.use_log();
     if (random.chance(0.5)) plan.entry_bytes_max = 1280;
+    plan.entry_bytes_max += 4 * plan.padding;  // hundreds of parts would take longer than any time-out of the ring
     if (range.level == FaultLevel::all) draw_operator(plan, random);
     if (is_about_ledger && range.level == FaultLevel::all && random.chance(0.5)) {
         plan.power_cut_mean = random.between(200ms, 1000ms);

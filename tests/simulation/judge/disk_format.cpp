@@ -1,6 +1,7 @@
 #include "tests/simulation/judge/disk_format.hpp"
 
 #include <xxhash.h>
+#include <zstd.h>
 
 #include <cstring>
 
@@ -50,6 +51,13 @@ std::uint64_t number_at(std::string_view bytes, std::size_t offset, std::size_t 
 }
 
 std::uint64_t xxh3_of(std::string_view bytes) { return XXH3_64bits(bytes.data(), bytes.size()); }
+
+std::string unpacked(std::string_view frames, std::size_t bytes) {
+    std::string text(bytes + 1, '\0');
+    const auto size = ZSTD_decompress(text.data(), text.size(), frames.data(), frames.size());
+    text.resize(ZSTD_isError(size) != 0 ? 0 : size);
+    return text;
+}
 
 std::optional<SegmentHead> read_segment_head(std::string_view segment) {
     if (segment.size() < SegmentHead::first_record || segment.substr(4096, 8) != "ANELSEG\n") return std::nullopt;

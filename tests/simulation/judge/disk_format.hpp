@@ -32,6 +32,8 @@ struct SegmentHead {
 /// A little-endian number; 0 where the bytes end before.
 [[nodiscard]] std::uint64_t number_at(std::string_view bytes, std::size_t offset, std::size_t size = 8);
 [[nodiscard]] std::uint64_t xxh3_of(std::string_view bytes);
+/// The text of frames of Zstandard; empty if they are damaged. @param bytes  that it should have at most
+[[nodiscard]] std::string unpacked(std::string_view frames, std::size_t bytes);
 /// None: these bytes are no segment.
 [[nodiscard]] std::optional<SegmentHead> read_segment_head(std::string_view segment);
 /// The record that the bytes begin with; none: it is not whole, or is of another life of its segment's file.

@@ -1,7 +1,6 @@
 #include "tests/simulation/judge/folder_watch.hpp"
 
 #include <fmt/format.h>
-#include <zstd.h>
 
 #include <cstdlib>
 
@@ -11,14 +10,6 @@ namespace {
 /// 0: the name is not that of a finished file.
 std::uint64_t number_of_finished(const std::string& name) {
     return name.starts_with("output.") ? std::strtoull(name.c_str() + 7, nullptr, 10) : 0;
-}
-
-/// @param bytes  that its text should have
-std::string unpacked(const std::string& archive, std::size_t bytes) {
-    std::string text(bytes + 1, '\0');
-    const auto size = ZSTD_decompress(text.data(), text.size(), archive.data(), archive.size());
-    text.resize(ZSTD_isError(size) != 0 ? 0 : size);
-    return text;
 }
 
 }  // namespace

@@ -6,8 +6,9 @@ void LogWatch::begins_after(std::uint64_t hash, std::uint64_t file) { at_ = firs
 
 std::optional<StoredRound> LogWatch::take_next() {
     constexpr std::size_t fields_size = 71;
+    constexpr std::size_t piece_size_max = 1 << 20;
     enum : std::uint64_t { is_grant = 1, is_part = 2, is_barrier = 3 };
-    enum : std::uint64_t { begins_file = 1, is_exact = 2 };
+    enum : std::uint64_t { begins_file = 1, is_exact = 2, is_compressed = 4 };
     const auto entry = entries_[at_.entries++].text();
     const auto kind = number_at(entry, 1, 1);
     const auto flags = number_at(entry, 58, 1);
@@ -18,7 +19,8 @@ std::optional<StoredRound> LogWatch::take_next() {
 
     const auto part = number_at(entry, 59, 4);
     if (part == 0) at_.pieces.clear();
-    at_.pieces += entry.substr(fields_size);  // the entries of a world are too small to be compressed
+    const auto piece = entry.substr(fields_size);
+    at_.pieces += (flags & is_compressed) != 0 ? unpacked(piece, piece_size_max) : std::string{piece};
     if (part + 1 < number_at(entry, 63, 4)) return std::nullopt;
     auto round = read_stored_round(at_.pieces, 0);
     if (!round) throw Violation{"S4: the parts of a round in the log are no record"};
