@@ -100,7 +100,12 @@ Result<void> LocalCopy::start() {
     }
     sessions_.forget_ended();
     segment_ = history.tip.segment;
-    if (!ledger_->ends_with_empty_segment()) segment_ = ANEL_TRY(ledger_->grant(history.tip.epoch)).segment;
+    if (ledger_->ends_with_empty_segment()) {
+        FileSystem files;  // the life that made the segment may have ended before its name was durable
+        ANEL_TRY(fsync_folder(files, folders().journal.get(), ".anel/journal"));
+    } else {
+        segment_ = ANEL_TRY(ledger_->grant(history.tip.epoch)).segment;
+    }
     end_ = ANEL_TRY(ledger_->end());
     if (history.has_many_segments) checkpoint();
     return {};

@@ -231,6 +231,28 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_starts_again_and_again_does_not_pile_up_segm
     wait_until([&] { return one.folder.numbers("journal").size() == 1; });
 }
 
+BOOST_AUTO_TEST_CASE(a_copy_that_goes_on_in_an_empty_segment_makes_its_name_durable_first) {
+    struct Syncs : Env {
+        Syncs() { set_env(this); }
+        ~Syncs() override { set_env(nullptr); }
+        std::int64_t call(const FileCall& what, const std::function<std::int64_t()>& make) override {
+            const auto path = [&] { return std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(what.fd)); };
+            if (what.kind == FileCall::sync && path().filename() == "journal") ++of_journal;
+            return make();
+        }
+        std::atomic<int> of_journal = 0;
+    };
+    MemoryEngine engine{1};
+    Syncs syncs;
+    Machine one{engine};
+    one.must_start();
+    one.stop();
+    syncs.of_journal = 0;
+    one.must_start();
+    BOOST_TEST(one.folder.numbers("journal").size() == 1U);
+    BOOST_TEST(syncs.of_journal > 0);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace anel::testing
