@@ -22,6 +22,8 @@ constexpr std::chrono::milliseconds again_at_most{250};
 constexpr unsigned tries_before_barrier = 20;
 
 constexpr std::chrono::milliseconds barriers_apart{10};
+/// A barrier may be lost with the end of the log. If nothing is read for so long before it, another one is appended.
+constexpr std::chrono::seconds barrier_patience{1};
 /// An exiting node waits this long for rounds that it knows of and has not read. Otherwise its next life reads them.
 constexpr std::chrono::seconds finish_patience{2};
 /// After this many looks without an entry, the node asks whether the log has lost its end.
@@ -316,14 +318,20 @@ Result<void> LogLedger::catch_up(Lock& lock) {
     auto exact = entry(LogEntry::Kind::barrier);
     exact.exact = next_part_ == 0;  // a node that began to read inside a round would miss that round
     if (ANEL_TRY(try_append(lock, encode(exact)))) return {};
-    std::optional<std::uint64_t> end;
-    while (!end) {
-        ANEL_TRY(check());
-        end = append_barrier(lock);
+    while (check()) {
+        const auto end = append_barrier(lock);
         if (!end) moved_.wait_for(lock, again_at_most, [&] { return !check(); });
+        else if (read_up_to(lock, *end)) break;
     }
-    moved_.wait(lock, [&] { return position_ >= *end || !check(); });
     return check();
+}
+
+bool LogLedger::read_up_to(Lock& lock, std::uint64_t end) {
+    while (position_ < end && check()) {
+        const auto before = position_;
+        if (!moved_.wait_for(lock, barrier_patience, [&] { return position_ > before || !check(); })) return false;
+    }
+    return true;
 }
 
 Result<History> LogLedger::read(Round applied) {

@@ -81,6 +81,8 @@ private:
     std::optional<std::uint64_t> append_barrier(Lock& lock);
     /// Reads everything that was in the log when this was called.
     [[nodiscard]] Result<void> catch_up(Lock& lock);
+    /// Waits until this position was read, or the ledger has failed. @return false: nothing more comes
+    [[nodiscard]] bool read_up_to(Lock& lock, std::uint64_t end);
     /// Why the ledger cannot be used any more: an error of the copy, or `fenced` after stop().
     [[nodiscard]] Result<void> check() const;
     void fail(Error error);

@@ -103,7 +103,11 @@ public:
         const auto answers = std::exchange(answers_, {});
         return static_cast<std::size_t>(std::find(answers.begin(), answers.end(), false) - answers.begin());
     }
-    [[nodiscard]] std::optional<std::uint64_t> append(const Blob& entry) override { return engine_.append(entry); }
+    [[nodiscard]] std::optional<std::uint64_t> append(const Blob& entry) override {
+        const auto position = engine_.append(entry);
+        if (const auto act = std::exchange(before_answer, {})) act();
+        return position;
+    }
     [[nodiscard]] std::optional<Range> range() override {
         const std::lock_guard lock{engine_.mutex};
         return Range{engine_.first, engine_.entries.size()};

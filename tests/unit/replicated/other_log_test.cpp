@@ -146,6 +146,19 @@ BOOST_FIXTURE_TEST_CASE(nothing_is_built_on_an_entry_that_is_lost_while_it_is_de
     BOOST_TEST(sleeper.has_failed);
 }
 
+BOOST_FIXTURE_TEST_CASE(a_lone_node_does_not_wait_for_ever_for_a_barrier_that_was_lost, LostLastEntry) {
+    sleeper.log->deaf = true;
+    BOOST_REQUIRE(engine.append(encode(LogEntry{})));  // so its first barrier, which is exact, is refused
+    const auto lose_the_second = [&] {
+        const std::lock_guard lock{engine.mutex};
+        engine.entries.pop_back();
+        sleeper.log->deaf = false;
+    };
+    sleeper.log->before_answer = [&] { sleeper.log->before_answer = lose_the_second; };
+    BOOST_TEST(sleeper.ledger->read({}).has_value());
+    BOOST_TEST(!sleeper.log->deaf);
+}
+
 BOOST_FIXTURE_TEST_CASE(an_idle_node_ends_if_the_log_has_become_shorter, TwoMachines) {
     two.stop();
     one.lead();
