@@ -72,7 +72,7 @@ private:
             throw Violation{"plain text was answered in msgpack"};
         }
         payload_.clear();
-        if (world_.random.chance(0.3)) line_.reset();
+        if (world_.faults && world_.random.chance(0.3)) line_.reset();  // later it keeps a node that answers
     }
 
     /// A good text is refused for good where the node's own session ends: where there are few, or when a second process

@@ -66,7 +66,8 @@ void Judge::check_file(const DecidedRound& round) const {
         return change.client_id.starts_with(rotate_prefix) && change.session && change.session->birth == record.round;
     });
     if (!asked && period_of(record.wall_us) == period_of(text->record.wall_us)) return;
-    if (round.file == text->file) {
+    // The writer's copy may have begun its next file already, for a round that was lost when the log went back.
+    if (round.file == text->file && !(world_.plan.config.remote_ledger && was_restored())) {
         throw Violation{fmt::format("round {} does not finish file {}", record.round.value, round.file)};
     }
     if (text == &rounds_.back()) world_.count(asked ? "files ended on request" : "files ended with their period");
