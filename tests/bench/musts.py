@@ -98,5 +98,6 @@ def all_musts(results):
         figure(results, "idle ring, written to disk in the run", 0, "bytes", "anel-idle", "written_bytes",
                at_least=False),
         figure(results, "idle ring, largest node", 32, "MiB", "anel-idle", "largest_node_mib", at_least=False),
+        ratio(results, "33 nodes against 3", 50, "anel-nodes-33", "anel-nodes-3"),
     ]
     return musts + [disk_share(results, size) for size in rows.SIZES if size >= WHOLE_ROUNDS_FROM]
