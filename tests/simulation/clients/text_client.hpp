@@ -72,7 +72,9 @@ private:
             throw Violation{"plain text was answered in msgpack"};
         }
         payload_.clear();
-        if (world_.faults && world_.random.chance(0.3)) line_.reset();  // later it keeps a node that answers
+        // After the faults it keeps a node that acks: another one may be the one that the log never answers.
+        const bool keeps_node = !world_.faults && std::holds_alternative<TextOk>(reply);
+        if (!keeps_node && world_.random.chance(0.3)) line_.reset();
     }
 
     /// A good text is refused for good where the node's own session ends: where there are few, or when a second process
