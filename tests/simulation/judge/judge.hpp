@@ -73,7 +73,7 @@ public:
     [[nodiscard]] std::uint64_t output_bytes() const { return text_.size(); }
     /// Whether the ledger has the round with this hash now.
     [[nodiscard]] bool has(std::uint64_t hash) const;
-    [[nodiscard]] bool was_restored() const { return restores_ > 0; }
+    [[nodiscard]] bool was_restored() const { return restored_to_.has_value(); }
     [[nodiscard]] bool was_removed(std::uint64_t file) const { return removed_.contains(file); }
     /// Whether the files with the messages from `first` up to before `end` were removed.
     [[nodiscard]] bool are_removed(Sequence first, Sequence end) const;
@@ -124,8 +124,8 @@ private:
     std::unordered_map<std::uint64_t, DecidedRound> ever_;  ///< by their hashes, also those that were taken back
     std::string text_;                                      ///< the whole output, with zeros between the rounds
     Round durable_;
-    std::set<std::uint64_t> removed_;  ///< files of the output
-    std::uint64_t restores_ = 0;
+    std::set<std::uint64_t> removed_;   ///< files of the output
+    std::optional<Round> restored_to_;  ///< the newest round that the last restore left
     bool may_be_empty_ = false;
     std::uint64_t forgotten_ = 0;
     Sequence forgotten_sequence_;

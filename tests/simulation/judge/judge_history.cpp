@@ -77,7 +77,7 @@ void Judge::found(std::uint64_t base_hash, std::vector<StoredRound> rounds, Caus
         }
         check_acked_written();
     } else {
-        ++restores_;
+        restored_to_ = newest();
         vouched_ = {};
         std::erase_if(acked_, [&](const std::string& payload) { return !written_.contains(payload); });
     }

@@ -67,7 +67,8 @@ void Judge::check_file(const DecidedRound& round) const {
     });
     if (!asked && period_of(record.wall_us) == period_of(text->record.wall_us)) return;
     // The writer's copy may have begun its next file already, for a round that was lost when the log went back.
-    if (round.file == text->file && !(world_.plan.config.remote_ledger && was_restored())) {
+    const bool is_first_after_restore = restored_to_ && text->record.round <= *restored_to_;
+    if (round.file == text->file && !(world_.plan.config.remote_ledger && is_first_after_restore)) {
         throw Violation{fmt::format("round {} does not finish file {}", record.round.value, round.file)};
     }
     if (text == &rounds_.back()) world_.count(asked ? "files ended on request" : "files ended with their period");
