@@ -67,26 +67,21 @@ def check_numbers(rounds, runs):
 def check(data, options):
     """Returns (findings, figures)."""
     rounds, findings = parse(data)
-    at_home, full, messages = set(), 0, 0
+    full, messages = 0, 0
     for number, entries in enumerate(rounds, 1):
         findings += check_order(number, entries)
-        one_of_each = sorted(client for _, client, _, _ in entries) == list(range(options.clients))
-        full += one_of_each and len({count for _, _, _, count in entries}) == 1
+        full += sorted(client for _, client, _, _ in entries) == list(range(options.clients))
         messages += len(entries)
         for container, client, _, _ in entries:
-            if container == client:
-                at_home.add(client)
             if container >= options.nodes:
                 findings.append(f"round {number}: there is no container {container}")
             if client >= options.clients:
                 findings.append(f"round {number}: there is no client {client}")
     findings += check_numbers(rounds, options.runs)
-    # How many are torn apart, and how often a client moves on to another node, is a matter of the machine's speed.
+    # How many are torn apart, and whether a client moves on to another node, is a matter of the machine's speed.
     if full < options.min_full_rounds:
         findings.append(f"{full} of {len(rounds)} rounds hold one message of each of {options.clients} clients, "
                         f"at least {options.min_full_rounds} are due")
-    for client in sorted(set(range(options.clients)) - at_home):
-        findings.append(f"no message of client {client} was taken by the node it speaks to first")
     return findings, f"{len(rounds)} rounds, {full} of them full, {messages} messages"
 
 
@@ -96,7 +91,7 @@ def main(arguments):
     parser.add_argument("--nodes", type=int, default=5)
     parser.add_argument("--clients", type=int, default=5)
     parser.add_argument("--runs", type=int, default=1, help="how often the demo was started on this file")
-    parser.add_argument("--min-full-rounds", type=int, default=1, help="rounds with one message of each client, of one number")
+    parser.add_argument("--min-full-rounds", type=int, default=1, help="rounds with one message of each client")
     parser.add_argument("--begins-with", type=Path, help="an older copy of which this file must be a continuation")
     options = parser.parse_args(arguments)
     data = options.output.read_bytes()

@@ -60,7 +60,7 @@ class CheckOutput(unittest.TestCase):
         self.assert_found("no container 5", full_round(0) + entry(0, 1, 1, container=5) + SEPARATOR)
         self.assert_found("no client 5", full_round(0) + entry(5, 1, 0, container=0) + SEPARATOR)
 
-    def test_rounds_are_full_and_clients_at_home(self):
+    def test_a_round_is_full_with_one_message_of_each_client(self):
         self.assert_found("1 of 1 rounds hold one message of each of 5 clients, at least 4", full_round(0),
                           min_full_rounds=4)
         torn = "".join(entry(k, 1, 0) + SEPARATOR for k in range(5))
@@ -68,9 +68,11 @@ class CheckOutput(unittest.TestCase):
         self.assertEqual(self.findings(torn + full_round(1)), [])
         twice = entry(0, 1, 0) + entry(0, 2, 1) + "".join(entry(k, 1000 * k, 0) for k in range(1, 4)) + SEPARATOR
         self.assert_found("0 of 1 rounds hold", twice)
-        elsewhere = "".join(entry(k, 1000 * k, 0, container=max(k, 1)) for k in range(5)) + SEPARATOR
-        self.assertEqual(self.findings(elsewhere),
-                         ["no message of client 0 was taken by the node it speaks to first"])
+
+    def test_a_client_that_came_late_or_has_moved_to_another_node_is_no_finding(self):
+        early = "".join(entry(k, 1000 * k, 0) for k in range(1, 5)) + SEPARATOR
+        late = entry(0, 1, 0, container=1) + "".join(entry(k, 1000 * k, 1) for k in range(1, 5)) + SEPARATOR
+        self.assertEqual(self.findings(early + late), [])
 
 
 if __name__ == "__main__":

@@ -53,6 +53,7 @@ clean_up() {
     trap '' INT TERM
     if [ -f "$stage/up" ]; then
         if [ "$result" -ne 0 ]; then
+            tail -n 24 "$ANEL_SHARED_DATA/output.txt" 2>/dev/null | cut -c1-120 || true
             ring ps -a || true
             ring logs --no-color --tail 40 || true
             say "the last health checks:"

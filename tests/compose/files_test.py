@@ -42,6 +42,12 @@ class Compose(unittest.TestCase):
             nodes = [service for key, service in documents(name)[0]["services"].items() if key.startswith(prefix)]
             self.assertEqual({node["environment"].get("ANEL_NODES_EXPECTED") for node in nodes}, {len(nodes)}, name)
 
+    def test_each_client_of_the_demo_tries_its_own_node_first(self):
+        services = documents("docker-compose.yml")[0]["services"]
+        for number in range(1, 6):
+            command = services[f"client_{number}"]["command"]
+            self.assertTrue(command[command.index("--nodes") + 1].startswith(f"cluster_sync_{number}:"), command)
+
     def test_the_settings_of_retention_reach_the_nodes(self):
         for name, node in (("docker-compose.yml", "cluster_sync_5"), ("elastic.yml", "node"), ("three-machines.yml", "node_3")):
             passed = documents(name)[0]["services"][node]["environment"]
