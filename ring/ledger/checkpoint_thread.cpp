@@ -26,6 +26,12 @@ void CheckpointThread::take_output(Output output) {
     changed_.notify_all();
 }
 
+void CheckpointThread::begin_catch_up() {
+    const std::scoped_lock guard{mutex_};
+    must_catch_up_ = true;
+    changed_.notify_all();
+}
+
 Result<void> CheckpointThread::catch_up() {
     auto mark = ANEL_TRY(view_.newest_mark());
     const Round written = output_.opened_after();
@@ -77,13 +83,14 @@ void CheckpointThread::run() {
         auto job = std::exchange(waiting_, std::nullopt);
         auto unneeded = std::exchange(unneeded_, {});
         auto newer_outputs = std::exchange(newer_outputs_, {});
+        const bool must_catch_up = std::exchange(must_catch_up_, false);
         busy_ = true;
         lock.unlock();
         unneeded.clear();
         for (auto& newer : newer_outputs) {
             output_.take(std::move(newer));
         }
-        auto written = newer_outputs.empty() ? Result<void>{} : catch_up();
+        auto written = must_catch_up ? catch_up() : Result<void>{};
         if (written && job) {
             written = write(*job);
         }

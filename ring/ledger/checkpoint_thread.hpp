@@ -26,6 +26,10 @@ public:
 
     /// The output continues in a new file. `output` was just opened for this thread alone.
     void take_output(Output output);
+    /// Soon writes again the text that was written before this thread had the new file open (Output::opened_before).
+    /// The next checkpoint would do so, too, but by then the file may be finished, and other programs would treat it as
+    /// new.
+    void begin_catch_up();
     /// Makes a checkpoint soon. If one still waits, this one takes its place.
     void begin(SegmentNumber segment, Snapshot snapshot);
     /// Closes a segment soon. @param segment  whatever owns a descriptor of it
@@ -49,10 +53,9 @@ private:
         IndexEntry entry{};  ///< of the round at `position`
     };
     void run();
-    [[nodiscard]] bool has_work() const { return waiting_ || !unneeded_.empty() || !newer_outputs_.empty(); }
-    /// Writes again the text that was written before this thread had the new file open (see Output::opened_before). The
-    /// next checkpoint would do so, too, but by then the file may be finished, and other programs would treat it as
-    /// new.
+    [[nodiscard]] bool has_work() const {
+        return waiting_ || must_catch_up_ || !unneeded_.empty() || !newer_outputs_.empty();
+    }
     [[nodiscard]] Result<void> catch_up();
     /// Closes the files that a checkpoint covers, perhaps another node's, and those that were removed.
     void close_finished();
@@ -82,6 +85,7 @@ private:
     std::optional<Job> waiting_;
     std::vector<std::shared_ptr<void>> unneeded_;
     std::vector<Output> newer_outputs_;
+    bool must_catch_up_ = false;
     bool busy_ = false;
     bool stop_ = false;
     Thread thread_;

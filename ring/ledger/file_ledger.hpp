@@ -109,8 +109,10 @@ private:
     [[nodiscard]] Segment* newest() const { return segments_.empty() ? nullptr : segments_.rbegin()->second.get(); }
 
     // newest_segment.cpp
-    /// Moves on to the newest segment, from the newest one known here.
+    /// open_newest(), for a node that may make the next checkpoint: see CheckpointThread::begin_catch_up().
     [[nodiscard]] Result<void> go_to_newest();
+    /// Moves on to the newest segment, from the newest one known here.
+    [[nodiscard]] Result<void> open_newest();
     [[nodiscard]] Result<void> walk_segments();
     [[nodiscard]] Result<void> find_newest();
     /// Moves on to the file of the output that the segment names.
@@ -168,6 +170,7 @@ private:
     /// A new file of the output, opened for the checkpoint thread. It is handed over once we know the last round whose
     /// text may have been written before it was opened.
     std::optional<Output> newer_output_;
+    bool must_catch_up_ = false;                                  ///< one was handed over since the last go_to_newest()
     std::map<SegmentNumber, std::unique_ptr<Segment>> segments_;  ///< the newest and its predecessor
     Reservation reservation_;                                     ///< of the newest segment
     Bytes head_;                                                  ///< header and changes of the last record

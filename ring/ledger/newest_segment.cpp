@@ -7,6 +7,12 @@
 namespace anel {
 
 Result<void> FileLedger::go_to_newest() {
+    ANEL_TRY(open_newest());
+    if (std::exchange(must_catch_up_, false)) checkpoints_->begin_catch_up();
+    return {};
+}
+
+Result<void> FileLedger::open_newest() {
     ANEL_TRY(walk_segments());
     if (newer_output_ && newest() != nullptr) {
         // No segment follows this one now. So what was written before the descriptor was opened belongs to rounds up to
@@ -14,16 +20,17 @@ Result<void> FileLedger::go_to_newest() {
         auto slots = ANEL_TRY(newest()->slots());
         newer_output_->opened_before({newest()->base_round().value + slots});
         checkpoints_->take_output(std::move(*std::exchange(newer_output_, std::nullopt)));
+        must_catch_up_ = true;
     }
     return {};
 }
 
 void FileLedger::leave_removed_output() {
-    // Not before it is removed, because a node that enters a file writes its latest text once more.
     const bool has_name =
         output_.check(0) || status_at(folders_.data.get(), finished_name(output_.newest().number).c_str());
     if (has_name || newest() == nullptr || !view().is_trimmed(newest()->number()).value_or(false)) return;
-    static_cast<void>(go_to_newest());  // the next call that needs the journal reports an error
+    // Not go_to_newest(): all idle nodes would write the same megabytes again, and the holder's syncs would wait.
+    static_cast<void>(open_newest());  // the next call that needs the journal reports an error
 }
 
 Result<void> FileLedger::walk_segments() {

@@ -121,6 +121,38 @@ BOOST_AUTO_TEST_CASE(finished_files_free_their_space_when_removed_even_if_no_che
     BOOST_TEST(!audit(folder.path())->difference);
 }
 
+BOOST_AUTO_TEST_CASE(an_idle_node_leaves_a_removed_file_and_writes_no_text_again_until_it_takes_part) {
+    struct Counter : FileSystem {
+        ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
+            writes += fs::read_symlink("/proc/self/fd/" + std::to_string(fd)).filename() == "output.txt" ? 1 : 0;
+            return FileSystem::write(fd, pieces, count, offset);
+        }
+        std::atomic<int> writes{0};  ///< to output.txt
+    } files;
+    const Folder folder;
+    const auto busy = must_open(options_for(folder));
+    auto segment = must_grant(*busy, 0).segment;
+    auto options = options_for(folder);
+    options.files = &files;
+    const auto idle = must_open(options);
+    must_append(*busy, segment, make_round(1));
+    segment = busy->rotate(segment, {1}, 1).value();
+    must_append(*busy, segment, make_round(2));
+    must_sync(*busy, segment, 2);
+    must_checkpoint(*busy, 2);
+    must_append(*busy, segment, make_round(3));
+    BOOST_REQUIRE(fs::remove(folder.path() / "output.000001.txt"));
+
+    files.writes = 0;
+    idle->leave_removed_output();
+    idle->wait_for_checkpoint();
+    testing::wait_until([&] { return open_files(folder) == 0; });
+    BOOST_TEST(files.writes == 0);
+    BOOST_REQUIRE(idle->read({2}).has_value());
+    idle->wait_for_checkpoint();
+    BOOST_TEST(files.writes == 1);  // round 3, which no checkpoint covers
+}
+
 BOOST_AUTO_TEST_CASE(finished_files_take_no_more_space_than_their_text_and_little_in_the_journal) {
     const Folder folder;
     Ring ring{folder, nullptr};
