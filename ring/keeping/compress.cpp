@@ -165,20 +165,12 @@ private:
             return io_failure("remove " + plain_name_, errno);
         }
         ANEL_TRY(sync_folder());
-        if (bytes_ > free_step_bytes) free_plain();
-        return {};
-    }
-
-    void free_plain() {
-        const auto rest = [this] {
+        if (bytes_ <= free_step_bytes) return {};
+        free_in_steps(files_, std::move(plain_), [this] {
             env().sleep(std::chrono::milliseconds{10});
             return go_on_();
-        };
-        // Other nodes close a finished file within a second of the checkpoint that has passed it.
-        for (int tries = 0; tries < 120 && !files_.has_alone(plain_.get()); ++tries) {
-            if (!rest()) return;
-        }
-        free_in_steps(files_, std::move(plain_), rest);
+        });
+        return {};
     }
 
     /// Not fsync_folder(), whose error says that the node stops.

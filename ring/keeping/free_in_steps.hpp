@@ -10,11 +10,17 @@ namespace anel {
 
 inline constexpr std::uint64_t free_step_bytes = 4 << 20;
 
-/// The removal of the file's name must be durable. A file that has another name, or that somebody else has open, is left
-/// as it is.
-/// @param pause  called between two steps; false: free the rest at once   @return false: it has said so
+/// Whoever closes a removed file last frees all of it at once. So this waits for the others: a node closes it within a
+/// second. A file that is still open elsewhere after that, or that has another name, is left as it is.
+/// The removal of the file's name must be durable.
+/// @param pause  waits some 10 ms; false: free the rest at once   @return false: it has said so
 inline bool free_in_steps(FileSystem& files, Descriptor file, const std::function<bool()>& pause) {
-    if (!file.valid() || !files.has_alone(file.get())) return true;
+    constexpr int pauses_for_others = 120;
+    if (!file.valid()) return true;
+    for (int pauses = 0; !files.has_alone(file.get()); ++pauses) {
+        if (pauses == pauses_for_others) return true;
+        if (!pause()) return false;
+    }
     const auto status = status_at(file.get(), "");
     for (auto bytes = status && status->names == 0 ? status->bytes : 0; bytes > free_step_bytes;) {
         bytes -= free_step_bytes;

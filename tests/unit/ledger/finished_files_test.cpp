@@ -1,11 +1,13 @@
 // A file of the output that is finished is left alone: nobody writes to it, nobody keeps it open, and it takes no more space
 // than its text.
+#include <fcntl.h>
 #include <sys/stat.h>
 
 #include <atomic>
 #include <boost/test/unit_test.hpp>
 
 #include "ring/inspect/audit.hpp"
+#include "ring/keeping/free_in_steps.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/wait_until.hpp"
 #include "tests/unit/why.hpp"
@@ -151,6 +153,31 @@ BOOST_AUTO_TEST_CASE(an_idle_node_leaves_a_removed_file_and_writes_no_text_again
     BOOST_REQUIRE(idle->read({2}).has_value());
     idle->wait_for_checkpoint();
     BOOST_TEST(files.writes == 1);  // round 3, which no checkpoint covers
+}
+
+BOOST_AUTO_TEST_CASE(a_removed_file_is_freed_in_steps_once_the_others_have_closed_it_and_never_before) {
+    const Folder folder;
+    const auto path = folder.path() / "removed";
+    for (const int closed_after : {3, 1'000'000}) {
+        Descriptor own{::open(path.c_str(), O_RDWR | O_CREAT, 0600)};
+        std::optional<Descriptor> other{::open(path.c_str(), O_RDONLY)};
+        fs::resize_file(path, 3 * free_step_bytes);
+        fs::remove(path);
+        FileSystem files;
+        int pauses = 0;
+        std::vector<std::uint64_t> steps_left;
+        const int fd = own.get();
+        BOOST_TEST(free_in_steps(files, std::move(own), [&] {
+            if (!other) steps_left.push_back(status_at(fd, "")->bytes / free_step_bytes);
+            if (++pauses == closed_after) other.reset();
+            return true;
+        }));
+        if (closed_after == 3) {
+            BOOST_TEST(steps_left == (std::vector<std::uint64_t>{2, 1}));
+        } else {
+            BOOST_TEST(status_at(other->get(), "")->bytes == 3 * free_step_bytes);
+        }
+    }
 }
 
 BOOST_AUTO_TEST_CASE(finished_files_take_no_more_space_than_their_text_and_little_in_the_journal) {
