@@ -4,9 +4,10 @@
 #   kubectl apply -f compose/kubernetes.yml
 #   kubectl exec anel-0 -- anel send --nodes anel:5000 "hello"
 #   kubectl exec anel-2 -- cat /shared_data/output.txt
+#   kubectl exec anel-0 -- anel doctor
 #
 # To serve only clients with a key, make the first one, and give the ring's secret key to all pods. They find it within a
-# minute or two, and serve nobody until then.
+# minute or two, and serve nobody until then. Keep a copy of the Secret: a new volume does not have that key.
 #
 #   (umask 077; kubectl exec anel-0 -- anel key new alice --out - >alice.key_secret)
 #   kubectl exec anel-0 -- cat /shared_data/.anel/server.key_secret |
