@@ -130,6 +130,12 @@ void work_the_ledger(Plan& plan, Random& random) {
     plan.config.rotation.bytes *= 200;
 }
 
+/// A segment is begun and not finished, and the power goes while the next node takes over. Chance alone seldom gets there.
+void stop_at_links(Plan& plan) {
+    plan.stop_at_link = 0.1;
+    plan.power_cut_at_name = 0.05;
+}
+
 /// Sessions retire within seconds. The clocks of writers say how idle one is, so none of them may be wrong by hours.
 void retire_soon(Plan& plan, Random& random) {
     plan.config.sessions = random.between(1, 4);
@@ -193,6 +199,7 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     if (is_about_ledger && range.level == FaultLevel::all && random.chance(0.5)) {
         plan.power_cut_mean = random.between(200ms, 1000ms);
         plan.power_cut_at_name = 0.02;
+        if (random.chance(0.5)) stop_at_links(plan);
     }
     if (!is_small) plan.migrate_mean = {};
     if (range.level == FaultLevel::all) draw_keeping(plan, random);
@@ -265,6 +272,7 @@ std::string describe(const Plan& plan) {
     part("link_swap", plan.link_swap);
     part("sync_failure", plan.sync_failure);
     part("power_cut_at_name", plan.power_cut_at_name);
+    part("stop_at_link", plan.stop_at_link);
     part("call_failure", plan.call_failure);
     part("slow_call", plan.slow_call);
     part("short_write", plan.short_write);

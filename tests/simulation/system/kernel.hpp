@@ -122,6 +122,8 @@ private:
     // kernel_calls.cpp
     /// Time passes, and the process may be frozen or killed. @return false: it is dead
     [[nodiscard]] bool reach_call(bool changes, Duration takes);
+    /// If the call is a link, the process may be frozen or killed here.
+    void stop_at_link(const FileCall& what);
     /// @return the errno that the call fails with; 0: none
     [[nodiscard]] int error_for(const FileCall& what);
     [[nodiscard]] std::int64_t write_part(const FileCall& what);

@@ -81,6 +81,12 @@ bool Kernel::reach_call(bool changes, Duration takes) {
     return !program_->is_dead;
 }
 
+void Kernel::stop_at_link(const FileCall& what) {
+    if (what.kind != FileCall::link || program_->is_dead || !world_.fault(world_.plan.stop_at_link)) return;
+    if (world_.random.chance(0.5)) kill_soon("at a link");
+    else freeze(*program_, world_.random.between(100us, Duration{1500ms}));
+}
+
 int Kernel::error_for(const FileCall& what) {
     if (what.kind == FileCall::watch) return EMFILE;  // closing an inotify descriptor takes milliseconds
     if (program_->role == Program::Role::offline) return 0;
@@ -114,6 +120,7 @@ std::int64_t Kernel::call(const FileCall& what, const std::function<std::int64_t
     // A sync takes effect somewhere between its call and its return.
     const auto takes = is_sync(what) ? sync_time() : Duration{0};
     const auto before = is_sync(what) && world_.plan.is_disk_even ? takes : moment(is_sync(what) ? takes : 6us);
+    stop_at_link(what);
     if (!reach_call(is_change(what) || is_sync(what), before)) {
         return what.kind == FileCall::load ? make() : fail_with(EIO);
     }
@@ -125,6 +132,7 @@ std::int64_t Kernel::call(const FileCall& what, const std::function<std::int64_t
     if (result == -1 && error == EIO) program_->met_error = true;
     if (result == -1 && error == ENOSPC) program_->met_full_disk = true;
     after_call(what, result);
+    stop_at_link(what);
     if (is_sync(what)) pass(takes - before);
     if (is_sync(what) && program_->is_dead) return fail_with(EIO);
     errno = error;
