@@ -1,6 +1,7 @@
 // Gives the space of a removed file back in small steps, because all syncs of a disk wait while it frees blocks.
 #pragma once
 
+#include <cerrno>
 #include <cstdint>
 #include <functional>
 
@@ -18,7 +19,7 @@ inline bool free_in_steps(FileSystem& files, Descriptor file, const std::functio
     constexpr int pauses_for_others = 120;
     if (!file.valid()) return true;
     for (int pauses = 0; !files.has_alone(file.get()); ++pauses) {
-        if (pauses == pauses_for_others) return true;
+        if (errno != EAGAIN || pauses == pauses_for_others) return true;
         if (!pause()) return false;
     }
     const auto status = status_at(file.get(), "");

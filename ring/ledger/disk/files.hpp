@@ -82,6 +82,7 @@ public:
     virtual int rename(int folder, const char* from, const char* name);
     virtual int sync_all(int fd);  ///< syncfs: everything on the file system of `fd`
     /// Whether `fd` is the only way in which any process has this file open or mapped. False also if that is unknown.
+    /// errno is EAGAIN if another one is known to have it.
     virtual bool has_alone(int fd);
 };
 

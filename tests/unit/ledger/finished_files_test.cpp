@@ -180,6 +180,13 @@ BOOST_AUTO_TEST_CASE(a_removed_file_is_freed_in_steps_once_the_others_have_close
     }
 }
 
+BOOST_AUTO_TEST_CASE(nobody_is_waited_for_where_the_kernel_does_not_tell_who_has_a_file_open) {
+    FileSystem files;
+    int pauses = 0;
+    BOOST_TEST(free_in_steps(files, Descriptor{::open("/dev/null", O_RDWR)}, [&] { return ++pauses > 0; }));
+    BOOST_TEST(pauses == 0);
+}
+
 BOOST_AUTO_TEST_CASE(finished_files_take_no_more_space_than_their_text_and_little_in_the_journal) {
     const Folder folder;
     Ring ring{folder, nullptr};
