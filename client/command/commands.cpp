@@ -16,10 +16,16 @@ volatile std::sig_atomic_t signal_seen = 0;
 
 void remember(int) { signal_seen = 1; }
 
+std::string default_nodes() {
+    // PORT alone says nothing, because many programs use that name.
+    const char* port = std::getenv("ANEL_DATA") != nullptr ? std::getenv("PORT") : nullptr;
+    return fmt::format("127.0.0.1:{}", port != nullptr && *port != '\0' ? port : "5000..5004");
+}
+
 }  // namespace
 
 void add_nodes_option(Command& command, std::string& nodes) {
-    nodes = "127.0.0.1:5000..5004";
+    nodes = default_nodes();
     auto& option =
         command.add("--nodes", &nodes, "Comma-separated list of host:port; host:5000..5004 means five ports", "LIST");
     option.variable = "ANEL_NODES";

@@ -37,7 +37,8 @@ Command doctor_command();
 Command key_command();
 Command reader_command();
 
-/// Adds `--nodes`. Its default is ANEL_NODES, or the five ports of the demonstration.
+/// Adds `--nodes`. Its default is ANEL_NODES; else in a node's container that node, and elsewhere the five ports of the
+/// demonstration.
 void add_nodes_option(Command& command, std::string& nodes);
 /// Adds `--key`. Its default is ANEL_KEY.
 void add_key_option(Command& command, std::string& key_file);
