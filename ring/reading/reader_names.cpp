@@ -2,6 +2,8 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -49,6 +51,24 @@ Result<ReaderName> read_reader(int fd, const std::string& name) {
     return ReaderName{name, {page->load(place_word)}, key.data()};
 }
 
+/// After a failed sync Linux takes the page for written, and the next sync succeeds without it. So this first writes a
+/// zero that is there already, next to the place.
+Result<void> sync_place(FileSystem& files, int fd, const std::string& name) {
+    ANEL_TRY(write_all(files, fd, {Bytes(1)}, key_offset + key_bytes, "reader.write", reader_path(name)));
+    if (files.fdatasync(fd) != 0) return io_failure(fmt::format("make {} durable", reader_path(name)), errno);
+    return {};
+}
+
+/// A reader may run as another user than retention, which writes to its file. So whoever can write the folder may.
+void share_with_writers(int fd, int folder) {
+    give_to_owner(fd, folder);
+    struct stat own {};
+    struct stat above {};
+    if (::fstat(fd, &own) != 0 || ::fstat(folder, &above) != 0) return;
+    const mode_t rights = ::fchown(fd, own.st_uid, above.st_gid) == 0 ? S_IWGRP | S_IWOTH : S_IWOTH;
+    ::fchmod(fd, own.st_mode | (above.st_mode & rights));
+}
+
 enum class Places { as_they_are, durable };
 
 Result<std::vector<ReaderName>> read_readers(FileSystem& files, const Folders& folders, Places places) {
@@ -57,14 +77,13 @@ Result<std::vector<ReaderName>> read_readers(FileSystem& files, const Folders& f
     if (!folder.valid()) return readers;
     auto names = ANEL_TRY(list_names(folder.get(), readers_path));
     std::ranges::sort(names);
+    const int access = places == Places::durable ? O_RDWR : O_RDONLY;
     for (const auto& name : names) {
-        const auto fd = is_client_name(name) ? ANEL_TRY(open_reader(files, folders, name, O_RDONLY)) : Descriptor{};
+        const auto fd = is_client_name(name) ? ANEL_TRY(open_reader(files, folders, name, access)) : Descriptor{};
         if (!fd.valid()) continue;
         // The sync comes after the read, so the disk has this place or a later one.
         readers.push_back(ANEL_TRY(read_reader(fd.get(), name)));
-        if (places == Places::durable && files.fdatasync(fd.get()) != 0) {
-            return io_failure(fmt::format("make {} durable", reader_path(name)), errno);
-        }
+        if (places == Places::durable) ANEL_TRY(sync_place(files, fd.get(), name));
     }
     if (places == Places::durable) ANEL_TRY(fsync_folder(files, folder.get(), readers_path));
     return readers;
@@ -88,9 +107,9 @@ Result<std::optional<ReaderName>> find_reader(FileSystem& files, const Folders& 
 
 Result<void> make_reader(FileSystem& files, const Folders& folders, const ReaderName& reader) {
     const auto folder = ANEL_TRY(make_folder(files, folders, folders.anel.get(), readers_folder));
-    give_to_owner(folder.get(), folders.anel.get());
+    share_with_writers(folder.get(), folders.anel.get());
     const auto fd = ANEL_TRY(open_unnamed(files, folder.get(), reader_path(reader.name)));
-    give_to_owner(fd.get(), folder.get());
+    share_with_writers(fd.get(), folder.get());
     Bytes page(MappedPage::bytes);
     std::memcpy(page.data(), &reader.place.value, sizeof reader.place.value);
     std::memcpy(page.data() + key_offset, reader.key.data(), std::min(reader.key.size(), key_bytes));

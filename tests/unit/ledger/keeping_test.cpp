@@ -162,6 +162,48 @@ BOOST_FIXTURE_TEST_CASE(a_place_is_durable_before_the_file_that_it_has_passed_go
     BOOST_TEST(watching.before_unlink.value() == Numbers{place});
 }
 
+// The trap: after a failed sync the kernel takes the page for written, and the next sync succeeds without it.
+BOOST_FIXTURE_TEST_CASE(a_place_whose_sync_has_failed_is_written_again_before_a_file_goes, KeptFolder) {
+    struct FailingOnce : FileSystem {
+        ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
+            is_dirty = is_dirty || (status_at(fd, "")->inode == place && offset < 512);
+            return FileSystem::write(fd, pieces, count, offset);
+        }
+        int fdatasync(int) override {
+            is_stored = std::exchange(is_dirty, false) && has_failed;
+            errno = EIO;
+            return std::exchange(has_failed, true) ? 0 : -1;
+        }
+        std::uint64_t place = 0;
+        bool is_dirty = true;
+        bool is_stored = false;
+        bool has_failed = false;
+    } disk;
+    const NameUser user{true, std::string(40, 'k')};
+    BOOST_REQUIRE(keep("billing", 0, user) && keep("billing", 2, user));
+    const auto before = content_of(folder.path() / ".anel/readers/billing");
+    disk.place = status_at(ledger->folders().anel.get(), "readers/billing")->inode;
+    BOOST_TEST(!prune(disk, folder.path(), {nearly_nothing}));
+    BOOST_TEST(finished() == (Numbers{1, 2, 3, 4}));
+    BOOST_REQUIRE(prune(disk, folder.path(), {nearly_nothing}));
+    BOOST_TEST(finished() == (Numbers{2, 3, 4}));
+    BOOST_TEST(disk.is_stored);
+    BOOST_TEST((content_of(folder.path() / ".anel/readers/billing") == before));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_name_can_be_written_by_all_who_can_write_the_folder, KeptFolder) {
+    using std::filesystem::perms;
+    const auto umask_before = ::umask(022);
+    for (const auto mode : {0755, 0775, 0777}) {
+        const auto name = std::to_string(mode);
+        std::filesystem::permissions(folder.path() / ".anel", perms(mode));
+        BOOST_TEST(fault_of(keep(name, 1)) == "none");
+        const auto given = std::filesystem::status(folder.path() / ".anel/readers" / name).permissions();
+        BOOST_TEST((given == perms(mode & 0666)));
+    }
+    ::umask(umask_before);
+}
+
 BOOST_FIXTURE_TEST_CASE(a_cursor_before_the_oldest_message_is_checked_and_an_older_one_is_told, KeptFolder) {
     const auto early = cursor_after(3);
     auto border = cursor_after(8);
