@@ -67,6 +67,11 @@ ReadResult<Kept> FolderReader::keep(const Keep& request, const NameUser& user) {
                                              "remove {1}",
                                              user.key, name));
     }
+    // A reader that starts relies on its name, whose maker may have died before the name was durable.
+    if (found && (!request.done || request.may_make)) {
+        if (const auto synced = sync_reader_names(files_, folders); !synced)
+            return cannot_keep(name, synced.error(), user);
+    }
     auto place = found ? std::optional{found->place} : std::nullopt;
     if (request.done) {
         const auto raised = found ? raise_reader(files_, folders, name, done) : std::optional<Sequence>{};

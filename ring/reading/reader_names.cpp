@@ -117,6 +117,11 @@ Result<void> make_reader(FileSystem& files, const Folders& folders, const Reader
     return {};
 }
 
+Result<void> sync_reader_names(FileSystem& files, const Folders& folders) {
+    const auto folder = ANEL_TRY(open_readers(files, folders));
+    return folder.valid() ? fsync_folder(files, folder.get(), readers_path) : Result<void>{};
+}
+
 Result<std::optional<Sequence>> raise_reader(FileSystem& files, const Folders& folders, const std::string& name,
                                              Sequence place) {
     const auto fd = ANEL_TRY(open_reader(files, folders, name, O_RDWR));

@@ -42,6 +42,8 @@ struct ReaderName {
                                                             const std::string& name);
 /// Makes a name, durably. If it is there already, nothing changes.
 [[nodiscard]] Result<void> make_reader(FileSystem& files, const Folders& folders, const ReaderName& reader);
+/// Makes durable which names there are, but not their places.
+[[nodiscard]] Result<void> sync_reader_names(FileSystem& files, const Folders& folders);
 /// Raises a place. @return the place that it has now; none: there is no such reader
 [[nodiscard]] Result<std::optional<Sequence>> raise_reader(FileSystem& files, const Folders& folders,
                                                            const std::string& name, Sequence place);

@@ -191,6 +191,18 @@ BOOST_FIXTURE_TEST_CASE(a_place_whose_sync_has_failed_is_written_again_before_a_
     BOOST_TEST((content_of(folder.path() / ".anel/readers/billing") == before));
 }
 
+// The trap: the second attempt finds the name that the first one has left, and a power cut takes it.
+BOOST_FIXTURE_TEST_CASE(no_reader_is_told_its_place_before_its_name_is_durable, KeptFolder) {
+    {
+        const Armed failing{"sync .anel/readers/billing=error:EIO,sync .anel/readers=error:EIO"};
+        BOOST_TEST(!keep("billing", 1));
+        BOOST_REQUIRE(std::filesystem::exists(folder.path() / ".anel/readers/billing"));
+        BOOST_TEST(!keep("billing", 1));
+        BOOST_TEST(!FolderReader{folder.path()}.keep({"billing"}));
+    }
+    BOOST_TEST(fault_of(FolderReader{folder.path()}.keep({"billing"})) == "none");
+}
+
 BOOST_FIXTURE_TEST_CASE(a_name_can_be_written_by_all_who_can_write_the_folder, KeptFolder) {
     using std::filesystem::perms;
     const auto umask_before = ::umask(022);
