@@ -137,6 +137,10 @@ Result<void> OutboxFile::read_all() {
         return failure(ErrorCode::bad_configuration, fmt::format("{} is not an outbox file of anel", path_.string()));
     }
     if (first_record(rest) || has_later_record(rest)) return damaged();
+    // If the last process ended with a failed sync, Linux takes its pages for written, and our sync would leave them out.
+    if (sync_ && (::lseek(file_.get(), 0, SEEK_SET) != 0 || !write_all(file_.get(), {bytes.data(), file_bytes_}))) {
+        return failed("cannot be written");
+    }
     return truncate_tail();
 }
 

@@ -278,6 +278,23 @@ BOOST_AUTO_TEST_CASE(what_an_earlier_process_left_is_synced_before_it_is_used) {
     BOOST_TEST(data_syncs == before + 1);
 }
 
+// The trap: the earlier process ended with a failed sync, and another sync alone would succeed without those pages.
+BOOST_AUTO_TEST_CASE(what_an_earlier_process_left_is_written_again_for_that_sync) {
+    const auto written_by_this_thread = [] {
+        const auto counts = read("/proc/thread-self/io");
+        return std::stoull(counts.substr(counts.find("wchar:")).substr(sizeof "wchar:"));
+    };
+    const Folder folder;
+    auto options = wanted("tea");
+    options.sync = true;
+    if (auto earlier = OutboxFile::open(folder.file(), options)) take(*earlier, {std::string(100'000, 'x')});
+    const auto left = read(folder.file());
+    const auto before = written_by_this_thread();
+    BOOST_REQUIRE(OutboxFile::open(folder.file(), options));
+    BOOST_TEST(written_by_this_thread() - before >= left.size());
+    BOOST_TEST((read(folder.file()) == left));
+}
+
 BOOST_AUTO_TEST_CASE(a_rewrite_keeps_mode_and_link_and_leaves_no_other_file) {
     const Folder folder;
     const auto link = folder.path / "link";
