@@ -116,7 +116,7 @@ def _run(command, seconds, environment):
 # The first line that matches says best what went wrong: Boost.Test, chaos, the simulator, an assertion, unittest.
 REASONS = [r'error: in "([^"]+)"', r"^chaos: FAILED: (?:the output is not what was promised:\s*)?(.*)",
            r"^  (S\d.*|.*)\n  replay:", r"^(too little happened.*)", r"(ANEL_ASSERT.*|.*assertion.*)",
-           r"^(?:FAIL|ERROR): (\S+)", r"^(simulate: aborted in seed \d+)"]
+           r"^(?:FAIL|ERROR): (\S+)"]
 
 
 def _why(output, code):

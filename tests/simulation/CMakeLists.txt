@@ -42,7 +42,11 @@ anel_test(campaign TIER release COMMAND simulate --seeds 50000 --nodes 1..7 --fa
 
 # The trap: tests pass because nothing happened.
 anel_test(missing_kind_of_fault COMMAND simulate --seeds 1 --nodes 3 --faults none --every-kind)
+# The kernel kills this worker after a second of processor time.
+anel_test(seed_of_a_crash COMMAND prlimit --cpu=1 --core=0 $<TARGET_FILE:simulate> --from 7000000 --jobs 1)
 if(NOT ANEL_SANITIZE)
+  set_tests_properties(simulation.seed_of_a_crash
+                       PROPERTIES PASS_REGULAR_EXPRESSION "ended with code 137.*replay: simulate --seed 700")
   set_tests_properties(simulation.missing_kind_of_fault
                        PROPERTIES PASS_REGULAR_EXPRESSION "too little happened: no fault of the kind 'power cut'")
 endif()

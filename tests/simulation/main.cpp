@@ -3,13 +3,9 @@
 #include <fmt/ranges.h>
 #include <malloc.h>
 #include <spdlog/spdlog.h>
-#include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <atomic>
-#include <csignal>
-#include <cstdlib>
-#include <cstring>
 #include <optional>
 #include <sstream>
 #include <thread>
@@ -56,22 +52,6 @@ PlanRange Options::range() const {
     return range;
 }
 
-std::uint64_t current_seed = 0;
-
-/// An assertion of the product ends the process; the seed must not be lost with it.
-extern "C" void on_abort(int) {
-    char text[64] = "simulate: aborted in seed ";
-    auto* at = text + std::strlen(text);
-    char digits[24];
-    int count = 0;
-    for (auto rest = current_seed; count == 0 || rest > 0; rest /= 10)
-        digits[count++] = static_cast<char>('0' + rest % 10);
-    while (count > 0) *at++ = digits[--count];
-    *at++ = '\n';
-    if (::write(STDERR_FILENO, text, static_cast<std::size_t>(at - text)) < 0) std::_Exit(3);
-    std::_Exit(3);
-}
-
 /// The results of all seeds.
 class Report {
 public:
@@ -86,11 +66,7 @@ public:
             fmt::print("seed {}: {} after {} ms, {}\n", verdict.seed, verdict.ok() ? "kept" : "BROKEN",
                        verdict.ended.count() / 1000, describe(plan_of(verdict.seed, options_.range())));
         }
-        if (!verdict.ok()) {
-            ++failed_;
-            fmt::print("  {}\n  replay: simulate --seed {} --nodes {} --faults {} --trace\n", verdict.broken,
-                       verdict.seed, options_.nodes, options_.faults);
-        }
+        if (!verdict.ok()) fail(verdict.seed, verdict.broken);
         std::fflush(stdout);
     }
     [[nodiscard]] std::string for_parent() const {
@@ -102,8 +78,7 @@ public:
     /// In the parent.
     void add(const WorkerResult& worker) {
         if (worker.exit_code != 0) {
-            ++failed_;
-            fmt::print("a worker ended with code {}\n", worker.exit_code);
+            fail(worker.seed, fmt::format("a worker ended with code {}, and its counts are lost", worker.exit_code));
         }
         std::istringstream text{worker.text};
         std::uint64_t number = 0;
@@ -124,6 +99,12 @@ public:
     }
 
 private:
+    void fail(std::uint64_t seed, const std::string& why) {
+        ++failed_;
+        fmt::print("  {}\n  replay: simulate --seed {} --nodes {} --faults {} --trace\n", why, seed, options_.nodes,
+                   options_.faults);
+    }
+
     /// A simulator in which nothing happens proves nothing.
     [[nodiscard]] bool was_active(std::uint64_t seeds) const {
         const auto at_least = [&](const char* name, std::uint64_t wanted) {
@@ -151,7 +132,7 @@ private:
 };
 
 Verdict run_one(std::uint64_t seed, const PlanRange& range, const Options& options) {
-    current_seed = seed;
+    note_seed(seed);
     auto verdict = run_seed(seed, range);
     if (options.twice && verdict.ok()) {
         const auto again = run_seed(seed, range);
@@ -193,7 +174,6 @@ void print_line(const std::string& line) {
 
 int run_single(const Options& options) {
     const auto range = options.range();
-    current_seed = *options.seed;
     fmt::print("seed {}: {}\n", *options.seed, describe(plan_of(*options.seed, range)));
     std::function<void(const std::string&)> sink;
     if (options.trace || !options.calls.empty()) sink = print_line;
@@ -236,8 +216,7 @@ int main(int argc, char** argv) {
     mallopt(M_MMAP_THRESHOLD, 1 << 30);
     Options options;
     CLI::App app{"Simulates whole rings with faults, each from one seed."};
-    app.add_option("--seeds", options.seeds,
-                   "how many seeds; ANEL_SIMULATION_SEEDS in the environment where this is not given");
+    app.add_option("--seeds", options.seeds, "how many seeds");
     app.add_option("--seconds", options.seconds, "one seed after the other for so long, instead of --seeds");
     app.add_option("--from", options.from, "the first seed");
     app.add_option("--seed", options.seed, "this seed alone");
@@ -254,11 +233,7 @@ int main(int argc, char** argv) {
                    "as --trace, with the calls on files of this node: 2; or of 'reader 0', backup, all");
     app.add_flag("--twice", options.twice, "each seed twice, with the same history");
     CLI11_PARSE(app, argc, argv);
-    if (const char* wanted = std::getenv("ANEL_SIMULATION_SEEDS"); wanted && !app.count("--seeds")) {
-        options.seeds = std::strtoull(wanted, nullptr, 10);
-    }
     spdlog::set_level(spdlog::level::off);
-    std::signal(SIGABRT, on_abort);
     try {
         if (options.kinds) return print_kinds();
         static_cast<void>(options.range());

@@ -18,6 +18,7 @@ namespace anel::simulation {
 namespace {
 
 std::atomic<bool>* stop_asked = nullptr;  // shared by the parent and its workers
+std::uint64_t* noted_seed = nullptr;      // shared by the parent and one worker
 
 extern "C" void note_stop_signal(int) { *stop_asked = true; }
 
@@ -37,6 +38,8 @@ extern "C" void note_stop_signal(int) { *stop_asked = true; }
 
 }  // namespace
 
+void note_seed(std::uint64_t seed) { *noted_seed = seed; }
+
 bool is_told_to_stop() { return *stop_asked; }
 
 std::vector<WorkerResult> run_workers(unsigned count, const std::function<int(std::string&)>& work) {
@@ -53,13 +56,14 @@ std::vector<WorkerResult> run_workers(unsigned count, const std::function<int(st
     ::sigaction(SIGINT, &action, nullptr);
     ::sigaction(SIGTERM, &action, nullptr);
     std::fflush(stdout);
-    std::vector<pid_t> workers;
+    std::vector<std::pair<pid_t, const std::uint64_t*>> workers;
     for (unsigned number = 0; number < count; ++number) {
-        workers.push_back(::fork());
-        if (workers.back() == 0) be_worker(fmt::format("{}/{}", scratch, number), work);
+        noted_seed = &shared_by_workers<std::uint64_t>();
+        workers.emplace_back(::fork(), noted_seed);
+        if (workers.back().first == 0) be_worker(fmt::format("{}/{}", scratch, number), work);
     }
     std::vector<WorkerResult> results;
-    for (const pid_t worker : workers) {
+    for (const auto& [worker, seed] : workers) {
         int status = 0;
         const bool has_ended = worker > 0 && ::waitpid(worker, &status, 0) == worker;
         std::ostringstream text;
@@ -67,7 +71,7 @@ std::vector<WorkerResult> run_workers(unsigned count, const std::function<int(st
         results.push_back({!has_ended          ? 2
                            : WIFEXITED(status) ? WEXITSTATUS(status)
                                                : 128 + WTERMSIG(status),
-                           text.str()});
+                           text.str(), *seed});
     }
     std::filesystem::remove_all(scratch);
     return results;
