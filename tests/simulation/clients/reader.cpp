@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "ring/reading/folder_reader.hpp"
-#include "ring/reading/reader_names.hpp"
 
 namespace anel::simulation {
 
@@ -32,34 +31,27 @@ void Reader::restart() {
     if (program_ != nullptr) site_.kernel.kill(*program_, "it starts again");
 }
 
-void Reader::take_place(const Station& station) {
-    FileSystem files;
-    const auto place = [&]() -> Result<Sequence> {
-        const auto ledger = ANEL_TRY(open_to_look(files, station.data()));
-        if (!site_.reader_has_name) ANEL_TRY(make_reader(files, ledger.folders, {"tea", {}, {}}));
-        const auto found = ANEL_TRY(find_reader(files, ledger.folders, "tea"));
-        if (!found) throw Violation{"the name of a reader is lost"};
-        return found->place;
-    }();
-    if (!place) site_.kernel.exit(place.error().text);
+std::optional<Cursor> Reader::keep(FolderReader& folder, std::optional<Cursor> done) {
+    const auto kept = folder.keep({"tea", done, done && !site_.reader_has_name});
     site_.kernel.check_alive();
-    site_.reader_has_name = true;
-    cursor_ = {.sequence = *place};
+    if (kept) return kept->place;
+    if (program_->met_error || program_->met_full_disk) site_.kernel.exit(kept.error().text);
+    throw Violation{fmt::format("S6: the name of {} is refused without a cause: {}", name_, kept.error().text)};
 }
 
-void Reader::keep_place(const Station& station) {
-    FileSystem files;
-    const auto raised = open_to_look(files, station.data()).and_then([&](const OpenedLedger& ledger) {
-        return raise_reader(files, ledger.folders, "tea", cursor_.sequence);
-    });
-    if (!raised) site_.kernel.exit(raised.error().text);
+void Reader::take_place(FolderReader& folder) {
+    const auto place = keep(folder, std::nullopt);
+    if (!place && site_.reader_has_name) throw Violation{"S2: the name of a reader is lost"};
+    if (place && place->sequence > handled_) throw Violation{"S2: a name is ahead of its reader"};
+    cursor_ = place ? *place : keep(folder, Cursor{}).value();
+    site_.reader_has_name = true;
 }
 
 void Reader::follow(Station& station) {
     // Its name must not be in a ledger whose own name a power cut may still take.
     while (is_named_ && !station.folder->is_in_use()) site_.kernel.sleep(20ms);
-    if (is_named_) take_place(station);
     FolderReader folder{station.data()};
+    if (is_named_) take_place(folder);
     while (true) {
         if (read_some(station, folder)) continue;
         // Now and then it falls behind by many checkpoints.
@@ -85,7 +77,8 @@ bool Reader::read_some(Station& station, FolderReader& folder) {
         site_.judge.given(name_, cursor_, round, !is_disturbed);
         cursor_ = {portion->next.ledger, round.last(), round.hash};
     }
-    if (is_named_ && !portion->rounds.empty()) keep_place(station);
+    handled_ = std::max(handled_, cursor_.sequence);
+    if (is_named_ && !portion->rounds.empty()) keep(folder, cursor_);
     return !portion->rounds.empty();
 }
 

@@ -29,9 +29,10 @@ private:
     };
 
     void follow(Station& station);
-    /// A named reader keeps no cursor of its own. Both end the process if they fail.
-    void take_place(const Station& station);
-    void keep_place(const Station& station);
+    /// A named reader keeps no cursor of its own.
+    void take_place(FolderReader& folder);
+    /// Asks as Keep does, and ends the process if the disk fails. @return the place of the name; none: there is no name
+    std::optional<Cursor> keep(FolderReader& folder, std::optional<Cursor> done);
     /// @return whether there may be more
     [[nodiscard]] bool read_some(Station& station, FolderReader& folder);
     void told(const ReadError& error, Before before, bool is_disturbed);
@@ -41,6 +42,7 @@ private:
     std::string name_;
     bool is_named_;  ///< then retention must remove nothing that it has not read
     Cursor cursor_;
+    Sequence handled_;  ///< the furthest that any of its lives has come
     Program* program_ = nullptr;
 };
 

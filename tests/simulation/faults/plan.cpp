@@ -76,7 +76,10 @@ void draw_keeping(Plan& plan, Random& random) {
     plan.keep_bytes = random.between(1, 60'000);
     const bool stays = plan.restore_mean + plan.migrate_mean == Duration{0} && !plan.config.remote_ledger;
     plan.has_named_reader = stays && random.chance(0.5);
-    if (plan.has_named_reader) plan.remove_mean = {};
+    if (!plan.has_named_reader) return;
+    plan.remove_mean = {};
+    // Few syncs are those of its place, and only a power cut shows what became of one that failed.
+    if (plan.power_cut_mean > Duration{0} && random.chance(0.5)) plan.sync_failure = 0.02;
 }
 
 void draw_operator(Plan& plan, Random& random) {
