@@ -25,6 +25,7 @@ std::string_view name_of(Fault fault) {
         case Fault::frozen: return "frozen";
         case Fault::frozen_between_actions: return "frozen between actions";
         case Fault::frozen_in_call: return "frozen before a call";
+        case Fault::stopped_at_link: return "stopped where a file gets its name";
         case Fault::two_candidates: return "two candidates";
         case Fault::holders_hunted: return "holders hunted";
         case Fault::restart_storm: return "restart storm";

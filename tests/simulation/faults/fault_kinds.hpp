@@ -32,6 +32,7 @@ enum class Fault : std::size_t {
     frozen,
     frozen_between_actions,
     frozen_in_call,
+    stopped_at_link,
     two_candidates,
     holders_hunted,
     restart_storm,

@@ -82,7 +82,8 @@ bool Kernel::reach_call(bool changes, Duration takes) {
 }
 
 void Kernel::stop_at_link(const FileCall& what) {
-    if (what.kind != FileCall::link || program_->is_dead || !world_.fault(world_.plan.stop_at_link)) return;
+    if (what.kind != FileCall::link || program_->is_dead) return;
+    if (!world_.fault(world_.plan.stop_at_link, Fault::stopped_at_link)) return;
     if (world_.random.chance(0.5)) kill_soon("at a link");
     else freeze(*program_, world_.random.between(100us, Duration{1500ms}));
 }
