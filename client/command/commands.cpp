@@ -18,11 +18,16 @@ void remember(int) { signal_seen = 1; }
 
 std::string default_nodes() {
     // PORT alone says nothing, because many programs use that name.
-    const char* port = std::getenv("ANEL_DATA") != nullptr ? std::getenv("PORT") : nullptr;
-    return fmt::format("127.0.0.1:{}", port != nullptr && *port != '\0' ? port : "5000..5004");
+    const auto port = variable("ANEL_DATA").empty() ? "" : variable("PORT");
+    return "127.0.0.1:" + (port.empty() ? "5000..5004" : port);
 }
 
 }  // namespace
+
+std::string variable(const char* name) {
+    const char* value = std::getenv(name);
+    return value == nullptr ? "" : value;
+}
 
 void add_nodes_option(Command& command, std::string& nodes) {
     nodes = default_nodes();
@@ -37,7 +42,7 @@ void add_key_option(Command& command, std::string& key_file) {
 }
 
 std::string default_data_folder() {
-    if (const char* folder = std::getenv("ANEL_DATA"); folder != nullptr && *folder != '\0') return folder;
+    if (auto folder = variable("ANEL_DATA"); !folder.empty()) return folder;
     std::error_code ignored;
     return std::filesystem::is_directory("shared_data", ignored) ? "shared_data" : ".";
 }

@@ -42,6 +42,8 @@ Command reader_command();
 void add_nodes_option(Command& command, std::string& nodes);
 /// Adds `--key`. Its default is ANEL_KEY.
 void add_key_option(Command& command, std::string& key_file);
+/// The value of a variable of the environment; empty if it is not set.
+[[nodiscard]] std::string variable(const char* name);
 /// The folder of output.txt if none is named: ANEL_DATA, else ./shared_data, else the current folder.
 [[nodiscard]] std::string default_data_folder();
 

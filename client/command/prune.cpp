@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <chrono>
-#include <cstdlib>
 
 #include "client/command/commands.hpp"
 #include "client/command/print_json.hpp"
@@ -28,8 +27,8 @@ struct PruneFlags {
 /// flag asks for.
 Result<KeepLimits> keep_limits_of(PruneFlags flags) {
     if (flags.bytes.empty() && flags.days.empty()) {
-        if (const char* bytes = std::getenv("ANEL_KEEP_BYTES")) flags.bytes = bytes;
-        if (const char* days = std::getenv("ANEL_KEEP_DAYS")) flags.days = days;
+        flags.bytes = variable("ANEL_KEEP_BYTES");
+        flags.days = variable("ANEL_KEEP_DAYS");
     }
     Values given;
     if (!flags.bytes.empty()) given["keep_bytes"] = flags.bytes;

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdlib>
 #include <utility>
 
 #include "client/command/commands.hpp"
@@ -45,11 +44,6 @@ nlohmann::json answers_as_json(const std::vector<NodeAnswer>& answers, Health he
     nlohmann::json json{{"ring", name_of(health)}, {"nodes", nodes}};
     if (const auto line = two_rings_of(answers); !line.empty()) json["two_rings"] = line.substr(0, line.size() - 1);
     return json;
-}
-
-std::string variable(const char* name) {
-    const char* value = std::getenv(name);
-    return value == nullptr ? "" : value;
 }
 
 /// The highest ledger sequence that any node names; none: no node names one.
