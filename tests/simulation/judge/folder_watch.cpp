@@ -107,8 +107,8 @@ void FolderWatch::decided(const Program& program, const SharedFile& segment, std
         throw Violation{
             fmt::format("S5: round {} is written over what a power cut has left", round->record.round.value)};
     }
-    unsynced_.push_back(
-        {round->record.round, segment, std::to_string(head.number), records_end_ - round->length, records_end_});
+    unsynced_.push_back({round->record.round, segment, find(".anel/journal"), std::to_string(head.number),
+                         records_end_ - round->length, records_end_});
     world_.tell([&] { return fmt::format("{} -> write_output round={}", program.name, round->record.round.value); });
     judge_.decided(std::move(*round));
 }
@@ -118,7 +118,7 @@ void FolderWatch::find_durable() {
         const auto& next = unsynced_.front();
         if (!next.segment->is_stored(next.begin, next.end)) return;
         if (!next.segment->is_stored(4096, SegmentHead::first_record)) return;
-        if (!find(".anel/journal")->stored_names.contains(next.name)) return;
+        if (!next.journal->stored_names.contains(next.name)) return;
         judge_.became_durable(next.round);
     }
 }

@@ -30,6 +30,7 @@ private:
     struct Unsynced {
         Round round;
         SharedFile segment;
+        SharedFile journal;  ///< the folder of the segment; after a restore its path leads elsewhere, or nowhere
         std::string name;
         std::size_t begin = 0;
         std::size_t end = 0;
