@@ -2,7 +2,7 @@
 """Breaks the sources on purpose, one mutant at a time, in a copy of the tree, and demands that the tests notice.
 
 The mutants stand in the .toml files beside this one; README.md there says how to write one. Exit code 0: every mutant
-was found. 1: at least one survived, does not apply or does not compile. 2: bad usage, or the unbroken copy fails."""
+was found. 1: at least one survived, does not apply or does not compile, or the unbroken copy fails. 2: bad usage."""
 
 import argparse
 import fcntl
@@ -20,7 +20,7 @@ from tree import BuildFailed, Tree
 @dataclass
 class Outcome:
     mutant: catalogue.Mutant
-    word: str  # found, SURVIVED, or INVALID: it does not compile
+    word: str  # found, SURVIVED, or INVALID: it does not compile, or its test fails without it, too
     seconds: float
     text: str
 
@@ -28,42 +28,38 @@ class Outcome:
         return f"{self.word:<8}  {self.mutant.name:<48} {self.seconds:5.1f} s  {self.text}"
 
 
-def try_mutant(tree, mutant, everything):
-    """Builds what each step needs and runs it, until one fails."""
-    began = time.monotonic()
-    notes = []
-    found = False
+def try_step(tree, mutant, step):
+    """Builds what the step needs, and runs its commands until one fails. @return a word of Outcome, and why"""
+    commands = step.commands(tree.binaries, tree.source)
     with tree.broken(mutant):
-        for step in mutant.steps:
-            try:
-                tree.build(step.targets)
-            except BuildFailed as failed:
-                return Outcome(mutant, "INVALID", time.monotonic() - began, f"does not compile: {failed}")
-            result = step.run(tree.binaries, tree.source)
-            counts = result.failed and (mutant.hangs or not result.timed_out)
-            if counts or result.timed_out:
-                notes.append(f"{step.name}: {result.why}")
-            found = found or counts
-            if counts and not everything:
-                break
-    word = "found" if found else "SURVIVED"
-    return Outcome(mutant, word, time.monotonic() - began, "; ".join(notes) or "nothing failed")
-
-
-def check_unbroken(tree, mutants):
-    """A test that fails without any break would find every mutant."""
-    steps = {step.name: step for mutant in mutants for step in mutant.steps}
-    for step in sorted(steps.values(), key=lambda one: one.name):
         try:
             tree.build(step.targets)
         except BuildFailed as failed:
-            print(f"mutants: the unbroken copy does not compile: {failed}")
-            return False
-        result = step.run(tree.binaries, tree.source)
-        if result.failed:
-            print(f"mutants: the unbroken copy fails already: {step.name}: {result.why}")
-            return False
-    return True
+            return "INVALID", f"does not compile: {failed}"
+        for command in commands:
+            if (result := step.run(command, tree.binaries)).failed:
+                break
+        else:
+            return "SURVIVED", "nothing failed"
+    if result.timed_out and not mutant.hangs:
+        return "SURVIVED", result.why
+    # A test that fails without any break would find every mutant.
+    if (unbroken := step.run(command, tree.binaries)).failed:
+        return "INVALID", f"the unbroken copy fails, too: {unbroken.why}"
+    return "found", result.why
+
+
+def try_mutant(tree, mutant, everything):
+    began = time.monotonic()
+    words, notes = [], []
+    for step in mutant.steps:
+        word, why = try_step(tree, mutant, step)
+        words.append(word)
+        notes.append(f"{step.name}: {why}")
+        if word != "SURVIVED" and not everything:
+            break
+    word = min(words, key=["INVALID", "found", "SURVIVED"].index)
+    return Outcome(mutant, word, time.monotonic() - began, "; ".join(notes))
 
 
 def run_all(root, mutants, everything):
@@ -72,9 +68,10 @@ def run_all(root, mutants, everything):
     with open(os.path.join(folder, "lock"), "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         tree = Tree(root, folder)
-        tree.configure()
-        if not check_unbroken(tree, mutants):
-            return 2
+        try:
+            tree.prepare(sorted({target for mutant in mutants for step in mutant.steps for target in step.targets}))
+        except BuildFailed as failed:
+            sys.exit(f"mutants: the unbroken copy does not compile: {failed}")
         outcomes = []
         for mutant in mutants:
             outcomes.append(try_mutant(tree, mutant, everything))

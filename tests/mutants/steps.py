@@ -1,5 +1,7 @@
 """The tests that look for mutants: what each needs built, how it runs, and what of its output says why it failed."""
 
+import contextlib
+import functools
 import glob
 import os
 import re
@@ -7,11 +9,13 @@ import resource
 import signal
 import subprocess
 import tempfile
+import xml.etree.ElementTree as xml
 from dataclasses import dataclass
 
 MEMORY_MAX = 6 << 30  # a mutant may allocate without end; it must not take the machine with it
-# name: (the executable, its arguments, seconds). The ledger's slow suites are a step of their own.
+SEEDS_AT_ONCE = 50
 PYTHON_SESSION = "python_session"
+# name: (the executable, its arguments, seconds). The ledger's slow suites are a step of their own.
 UNITS = {
     "unit_core": ("unit_core", [], 240),
     "unit_client": ("unit_client", [], 120),
@@ -37,7 +41,7 @@ class Step:
 
     name: str
     targets: list
-    seconds: float
+    seconds: float  # for each of its commands
 
     @staticmethod
     def named(name):
@@ -50,7 +54,7 @@ class Step:
         if name == PYTHON_SESSION:
             return Step(name, [], 60)
         if kind == "simulate" and rest.isdigit():
-            return Step(name, ["simulate"], 240 + int(rest) * 0.5)
+            return Step(name, ["simulate"], 240)
         if kind == "process" and rest:
             return Step(name, ["aneld", "failing_aneld", "anel"], 300)
         if kind == "chaos" and re.fullmatch(r"\d+ \d+", rest):
@@ -59,13 +63,15 @@ class Step:
         raise KeyError(f"no test is called '{name}'; there are {', '.join([*UNITS, 'traces', PYTHON_SESSION])}, simulate SEEDS, "
                        "process NAME, chaos SECONDS SEED")
 
-    def _commands(self, binaries, source):
+    def commands(self, binaries, source):
+        """The test in small pieces, because the first one that fails is enough. The copy has to be unbroken now."""
         kind, _, rest = self.name.partition(" ")
         if kind == "traces":
             traces = sorted(glob.glob(os.path.join(source, "tests", "traces", "*.trace")))
             return [[os.path.join(binaries, "trace_runner"), trace] for trace in traces]
         if kind == "simulate":
-            return [[os.path.join(binaries, "simulate"), "--seeds", rest, "--nodes", "1..7", "--faults", "all"]]
+            return [[os.path.join(binaries, "simulate"), "--from", str(first), "--seeds", str(SEEDS_AT_ONCE)]
+                    for first in range(1, int(rest) + 1, SEEDS_AT_ONCE)]
         if kind == "process":
             # As ctest does: this is the python that apt-get gave zmq to.
             return [["/usr/bin/python3", os.path.join(source, "tests", "process", f"{rest}_test.py"), "--failfast"]]
@@ -78,17 +84,34 @@ class Step:
             program = os.path.join(source, "tests", "chaos", "chaos.py")
             return [["/usr/bin/python3", program, "--seconds", seconds, "--seed", seed]]
         executable, extra, _ = UNITS[self.name]
-        return [[os.path.join(binaries, executable), "--color_output=no", *extra]]
+        program = os.path.join(binaries, executable)
+        return [[program, "--color_output=no", f"--run_test={case}"] for case in _cases_of(program, *extra)]
 
-    def run(self, binaries, source):
-        # What a failing test keeps to be looked at is of no use here.
-        with tempfile.TemporaryDirectory(prefix="anel-mutants-") as folder:
-            os.chmod(folder, 0o755)  # some tests become another user, who has to come in
-            for command in self._commands(binaries, source):
-                result = _run(command, self.seconds, dict(os.environ, TMPDIR=folder, ANEL_BIN=binaries))
-                if result.failed:
-                    return result
-        return Result(failed=False)
+    def run(self, command, binaries):
+        with _scratch(in_memory=self.name in UNITS) as folder:
+            return _run(command, self.seconds, dict(os.environ, TMPDIR=folder, ANEL_BIN=binaries))
+
+
+@contextlib.contextmanager
+def _scratch(in_memory):
+    """What a failing test keeps to be looked at is of no use here."""
+    with tempfile.TemporaryDirectory(prefix="anel-mutants-", dir="/dev/shm" if in_memory else None) as folder:
+        os.chmod(folder, 0o755)  # some tests become another user, who has to come in
+        yield folder
+
+
+@functools.cache
+def _cases_of(program, *arguments):
+    """Runs a program of Boost.Test once. @return its cases, the quickest first"""
+    with _scratch(in_memory=True) as folder:
+        report = os.path.join(folder, "report.xml")
+        result = _run([program, *arguments, f"--logger=HRF,error,stdout:JUNIT,error,{report}"], 1200,
+                      dict(os.environ, TMPDIR=folder))
+        if result.failed:
+            raise SystemExit(f"mutants: the unbroken copy fails already: {os.path.basename(program)}: {result.why}")
+        cases = [case for case in xml.parse(report).iter("testcase") if case.find("skipped") is None]
+    cases.sort(key=lambda case: float(case.get("time")))
+    return [f"{case.get('classname', '')}.{case.get('name')}".lstrip(".").replace(".", "/") for case in cases]
 
 
 def _limits():

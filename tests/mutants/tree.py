@@ -8,7 +8,7 @@ import subprocess
 from catalogue import applied
 
 PARTS = ["CMakeLists.txt", "CMakePresets.json", "common", "ring", "client", "tests"]
-PRESET = "release"
+PRESET = "dev"  # file by file, so a mutant costs one file
 
 
 class BuildFailed(Exception):
@@ -41,6 +41,7 @@ def _write_if_different(path, content):
 class Tree:
     def __init__(self, root, folder):
         self.source = os.path.join(folder, "tree")
+        self._unbroken = os.path.join(folder, "unbroken")
         self.binaries = os.path.join(self.source, "build", PRESET, "bin")
         for part in PARTS:
             self._copy(os.path.join(root, part), os.path.join(self.source, part))
@@ -55,23 +56,23 @@ class Tree:
         for name in set(_files(copy)) - wanted:
             os.remove(os.path.join(copy, name))
 
-    def configure(self):
-        """Once; after that the build itself sees when it has to be done again."""
-        if os.path.exists(os.path.join(self.source, "build", PRESET, "build.ninja")):
-            return
-        # File by file, and with ccache: a mutant then costs one file, and putting it right again costs nothing.
-        configure = ["cmake", "--preset", PRESET, "-DANEL_WERROR=ON", "-DANEL_PACKAGING=OFF", "-DCMAKE_UNITY_BUILD=OFF",
-                     f"-DCMAKE_CXX_COMPILER_LAUNCHER=env;CCACHE_DIR={self.source}/build/ccache;ccache"]
-        done = subprocess.run(configure, cwd=self.source, text=True,
-                              capture_output=True, check=False)
-        if done.returncode != 0:
-            raise SystemExit(f"mutants: the copy cannot be configured:\n{done.stdout}{done.stderr}")
+    def prepare(self, targets):
+        """Builds the unbroken copy, and keeps all its files. So nothing has to be built to take a mutant out again."""
+        header = os.path.join(self.source, "build", "precompiled.hpp")
+        _write_if_different(header, _read(os.path.join(self.source, "tests", "mutants", "precompiled.hpp")))
+        self._run("c++", "-std=c++20", "-Og", "-DFMT_SHARED", header)
+        self._run("cmake", "--preset", PRESET, "-DANEL_WERROR=OFF", "-DANEL_PACKAGING=OFF",
+                  f'-DCMAKE_CXX_FLAGS_DEBUG=-Og -include "{header}"', "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold")
+        self.build(targets)
+        shutil.rmtree(self._unbroken, ignore_errors=True)
+        shutil.copytree(self.source, self._unbroken)
 
     def build(self, targets):
-        if not targets:
-            return
-        done = subprocess.run(["cmake", "--build", "--preset", PRESET, "--parallel", str(os.cpu_count() or 2), "--target",
-                               *targets], cwd=self.source, text=True, capture_output=True, check=False)
+        if targets:
+            self._run("cmake", "--build", "--preset", PRESET, "--parallel", str(os.cpu_count() or 2), "--target", *targets)
+
+    def _run(self, *command):
+        done = subprocess.run(command, cwd=self.source, text=True, capture_output=True, check=False)
         if done.returncode != 0:
             errors = [line for line in done.stdout.splitlines() if "error:" in line]
             raise BuildFailed(errors[0] if errors else done.stdout[-300:] + done.stderr[-300:])
@@ -79,17 +80,21 @@ class Tree:
     @contextlib.contextmanager
     def broken(self, mutant):
         """The copy with this mutant in it; whole again afterwards."""
-        before = {}
         try:
             for edit in mutant.edits:
                 path = os.path.join(self.source, edit.file)
-                text = _read(path).decode()
-                before.setdefault(path, text)
-                changed = applied(text, edit)
+                changed = applied(_read(path).decode(), edit)
                 if changed is None:
                     raise SystemExit(f"mutants: two edits of {mutant.name} meet in {edit.file}")
                 _write_if_different(path, changed.encode())
             yield
         finally:
-            for path, text in before.items():
-                _write_if_different(path, text.encode())
+            self._put_back()
+
+    def _put_back(self):
+        # Sources come last: if this is cut short, the next run finds them changed, and builds them again.
+        for name in sorted(_files(self._unbroken), key=lambda one: not one.startswith("build/")):
+            kept, path = os.path.join(self._unbroken, name), os.path.join(self.source, name)
+            if not os.path.exists(path) or os.stat(path).st_mtime_ns != os.stat(kept).st_mtime_ns:
+                shutil.copy2(kept, path + ".part")
+                os.replace(path + ".part", path)
