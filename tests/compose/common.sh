@@ -84,12 +84,19 @@ wait_until() {
     done
 }
 
+# containers SERVICE...: their ids (all, if none is named). Not `ring ps`: docker-compose 1.29 needs a second to start.
+containers() {
+    local service
+    for service in "${@:-}"; do
+        docker ps -a -q -f "label=com.docker.compose.project=$project" -f "label=com.docker.compose.service${service:+=$service}"
+    done
+}
+
 # state FORMAT SERVICE...: one line for each container of the services (of all, if none is named).
 state() {
     local format=$1 ids
     shift
-    ids=$(ring ps -a -q "$@" 2>/dev/null || true)
-    # Docker-compose 1.29 prints nothing for services that have no container yet.
+    ids=$(containers "$@")
     # shellcheck disable=SC2086  # a list of ids
     [ -z "$ids" ] || docker inspect -f "$format" $ids
 }
@@ -97,11 +104,9 @@ state() {
 # healthy SERVICE...: all of them are; one that ended by itself fails the test.
 healthy() {
     local found
-    found=$(state '{{.State.Health.Status}}' "$@" | grep -cx healthy || true)
-    if [ -n "$(state '{{if not .State.Running}}stopped{{end}}' "$@" | grep . || true)" ]; then
-        fail "a node stopped by itself"
-    fi
-    [ "$found" -eq $# ]
+    found=$(state '{{if .State.Running}}{{.State.Health.Status}}{{else}}stopped{{end}}' "$@")
+    if grep -qx stopped <<<"$found"; then fail "a node stopped by itself"; fi
+    [ "$(grep -cx healthy <<<"$found")" -eq $# ]
 }
 
 # build_image FOLDER_OF_PROGRAMS | --from-sources: the image, in a context of our own: the repository's files beside the

@@ -14,7 +14,7 @@ set -euo pipefail
 read_within=60
 
 # What a service has said so far, byte for byte.
-said() { docker logs "$(ring ps -q "$1")" 2>/dev/null; }
+said() { docker logs "$(containers "$1")" 2>/dev/null; }
 
 # ---- readers of a named volume, and one without it ------------------------------------------------------------
 
@@ -109,7 +109,7 @@ has_exported() { # COUNT: at least so many messages, and all that are finished
 push_each() { # SERVICE FIRST LAST PORT: each in a round of its own
     local number
     for number in $(seq "$2" "$3"); do
-        ring exec -T "$1" anel send --nodes 127.0.0.1:"$4" "order $number" >/dev/null || fail "anel send"
+        docker exec "$(containers "$1")" anel send --nodes 127.0.0.1:"$4" "order $number" >/dev/null || fail "anel send"
     done
 }
 

@@ -24,8 +24,8 @@ wait_until "$healthy_within" "the sidecars do not start" have_looked
 up shop billing
 wait_until "$healthy_within" "no line of the shop arrives" has_lines shop 1
 
-shop=$(ring ps -q shop) sidecar=$(ring ps -q shop_sidecar)
-docker kill "$sidecar" "$(ring ps -q cluster_sync_1)" >/dev/null
+shop=$(containers shop) sidecar=$(containers shop_sidecar)
+docker kill "$sidecar" "$(containers cluster_sync_1)" >/dev/null
 rotated=$(docker exec "$shop" ls /logs | grep -c 'log\.' || true)
 wait_until "$healthy_within" "the shop does not rotate its log" has_rotated_twice
 docker start "$sidecar" >/dev/null
