@@ -75,16 +75,23 @@ scale_to() {
     wait_until "$healthy_within" "the ring does not have $1 nodes" has_members "$1"
 }
 
+count_until_scaled() {
+    local number=0
+    while [ -f "$stage/scaling" ]; do echo $((++number)); sleep 0.01; done
+}
+
 grows_and_shrinks() {
-    local count=3000 sender
+    local sender
     files=(-f "$stage/compose/elastic.yml")
     scale_to 1
+    touch "$stage/scaling"
     # Its first node stays, but not the nodes that it may go to meanwhile.
-    for number in $(seq $count); do echo "$number"; sleep 0.01; done | anel_in_node send --quiet - &
+    count_until_scaled | tee "$stage/sent" | anel_in_node send --quiet - &
     sender=$!
     for nodes in 3 7 2; do scale_to "$nodes"; done
+    rm "$stage/scaling"
     wait "$sender" || fail "anel send ends with $?"
-    cmp <(seq $count) <(the_text node | sed -n 's/^Mensagem: //p') || fail "the output is not what was sent"
+    cmp "$stage/sent" <(the_text node | sed -n 's/^Mensagem: //p') || fail "the output is not what was sent"
     down
     say "a ring of 1 node grew to 7 and went back to 2 under load"
 }
