@@ -49,7 +49,8 @@ class Compose(unittest.TestCase):
             self.assertTrue(command[command.index("--nodes") + 1].startswith(f"cluster_sync_{number}:"), command)
 
     def test_the_settings_of_retention_reach_the_nodes(self):
-        for name, node in (("docker-compose.yml", "cluster_sync_5"), ("elastic.yml", "node"), ("three-machines.yml", "node_3")):
+        for name, node in (("docker-compose.yml", "cluster_sync_5"), ("podman.yml", "cluster_sync_5"),
+                           ("elastic.yml", "node"), ("three-machines.yml", "node_3")):
             passed = documents(name)[0]["services"][node]["environment"]
             self.assertLessEqual({"ANEL_KEEP_BYTES", "ANEL_KEEP_DAYS", "ANEL_COMPRESS"}, set(passed), name)
 
