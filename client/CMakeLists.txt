@@ -13,7 +13,7 @@ add_library(anel_command STATIC
   command/listening.cpp
   command/export/export_folder.cpp
   command/read/client_filter.cpp command/read/cursor_file.cpp command/read/rows.cpp command/read/time_text.cpp
-  command/send/state.cpp command/send/state_file.cpp
+  command/send/log_folder.cpp command/send/state.cpp command/send/state_file.cpp
   command/status/status_view.cpp)
 target_link_libraries(anel_command PUBLIC anel_flags common ring_inspect fmt::fmt nlohmann_json::nlohmann_json PkgConfig::xxhash)
 
@@ -38,7 +38,7 @@ add_executable(anel
   command/prune.cpp command/reader_names.cpp
   command/doctor/command.cpp
   command/export/export.cpp
-  command/send/command.cpp command/send/follower.cpp command/send/line_reader.cpp command/send/log_folder.cpp
+  command/send/command.cpp command/send/follower.cpp command/send/line_reader.cpp
   command/send/one_source.cpp command/send/plain.cpp command/send/resuming.cpp command/send/rotation.cpp
   command/send/summary.cpp command/send/takeover.cpp
   command/status/status.cpp

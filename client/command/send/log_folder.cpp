@@ -60,16 +60,11 @@ LogFile log_file_of(const struct statx& status) {
     return {{}, Kinship::none, {status.stx_ino, born_ns}, nanoseconds_of(status.stx_mtime), status.stx_size};
 }
 
-/// The clock of a file system may be too coarse to tell. Then `app.log.2` is older than `app.log.1`, and a date says it.
-bool is_older(const LogFile& one, const LogFile& other) {
-    const auto age = [](const LogFile& file) {
-        return std::tuple{file.kinship == Kinship::live, file.identity.born_ns, file.written_ns};
-    };
-    if (age(one) != age(other)) return age(one) < age(other);
-    if (one.name.size() != other.name.size()) return one.name.size() > other.name.size();
-    constexpr std::ptrdiff_t digits_of_a_date = 8;
-    const auto digits = std::ranges::count_if(one.name, [](char sign) { return sign >= '0' && sign <= '9'; });
-    return digits >= digits_of_a_date ? one.name < other.name : one.name > other.name;
+/// The digits of the log's own name do not count: Docker's have dozens.
+bool has_date(std::string_view name, std::string_view live) {
+    constexpr std::ptrdiff_t digits_of_a_month = 6;
+    const auto is_digit = [](char sign) { return sign >= '0' && sign <= '9'; };
+    return std::ranges::count_if(name, is_digit) - std::ranges::count_if(live, is_digit) >= digits_of_a_month;
 }
 
 bool has_same_names(const std::vector<LogFile>& one, const std::vector<LogFile>& other) {
@@ -85,6 +80,18 @@ bool has_same_names(const std::vector<LogFile>& one, const std::vector<LogFile>&
 }
 
 }  // namespace
+
+void sort_by_age(std::vector<LogFile>& files, std::string_view live) {
+    const auto age = [&](const LogFile& file) {
+        return std::tuple{file.kinship == Kinship::live, file.identity.born_ns, file.written_ns,
+                          has_date(file.name, live)};
+    };
+    std::ranges::sort(files, [&](const LogFile& one, const LogFile& other) {
+        if (age(one) != age(other)) return age(one) < age(other);
+        const int order = ::strverscmp(one.name.c_str(), other.name.c_str());  // 9 before 10
+        return has_date(one.name, live) ? order < 0 : order > 0;
+    });
+}
 
 Result<FileIdentity> mark_of(int file, std::string_view what) {
     struct statx status {};
@@ -183,7 +190,7 @@ Result<LogListing> LogFolder::list(const std::function<bool(const LogFile&)>& wa
         }
         read_events();
         if (!names_changed_ && has_same_names(before, *files)) {
-            std::ranges::sort(*files, is_older);
+            sort_by_age(*files, live_name_);
             // The log may come back in a new folder: the kernel does not report the end of one that has an open file.
             names_changed_ = files->empty() || files->back().kinship != Kinship::live;
             const auto told = is_told_ ? std::optional<std::uint64_t>{0} : std::nullopt;

@@ -49,6 +49,10 @@ struct LogListing {
     [[nodiscard]] const LogFile* find(const FileIdentity& identity) const;
 };
 
+/// The oldest first, and the one called `live` last. Where the clock of the file system is too coarse to tell, the names
+/// decide: `app.log.2` is older than `app.log.1`, and a lower date is older than a higher one.
+void sort_by_age(std::vector<LogFile>& files, std::string_view live);
+
 /// LogFile::mark() of an open file.
 [[nodiscard]] Result<FileIdentity> mark_of(int file, std::string_view what);
 
