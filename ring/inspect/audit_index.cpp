@@ -43,6 +43,10 @@ Result<std::vector<IndexDamage>> check_index(const LedgerView& view, const Outpu
         return Result<void>{};
     };
     ANEL_TRY(for_each_entry(view.files, view.folders, output, from, to, note));
+    if (found.empty() || found.back().file != output.newest().number) return found;
+    // What `output` knows as output.txt may have been finished since, and removed with its index.
+    const auto now = ANEL_TRY(Output::open(view.files, view.folders, false));
+    if (now && ANEL_TRY(now->is_removed(output.newest()))) found.pop_back();
     return found;
 }
 

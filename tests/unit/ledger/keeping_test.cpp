@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "ring/inspect/audit.hpp"
+#include "ring/inspect/audit_index.hpp"
 #include "ring/inspect/backup.hpp"
 #include "ring/inspect/repair.hpp"
 #include "ring/keeping/prune.hpp"
@@ -280,6 +281,16 @@ BOOST_FIXTURE_TEST_CASE(a_backup_is_sound_if_even_its_newest_file_is_finished_an
     BOOST_TEST(indexed() == Numbers{7});
     BOOST_TEST(report->sound());
     BOOST_TEST(read_from(target.path()).sequences == (Numbers{9, 10}));
+}
+
+BOOST_FIXTURE_TEST_CASE(an_audit_is_clean_if_its_newest_file_is_finished_and_pruned_meanwhile, KeptFolder) {
+    auto opened = open_to_look(files, folder.path()).value();
+    const auto damaged_files = [&] { return check_index(opened.view(files), opened.output, {1}, {10}).value().size(); };
+    add_up_to(14);
+    std::filesystem::remove(folder.path() / index_name(5));
+    BOOST_TEST(damaged_files() == 1U);
+    pruned();
+    BOOST_TEST(damaged_files() == 0U);
 }
 
 BOOST_FIXTURE_TEST_CASE(an_adoption_leaves_an_empty_output_empty_if_the_file_before_it_is_gone, KeptFolder) {
