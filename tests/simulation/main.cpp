@@ -27,6 +27,7 @@ struct Options {
     std::string faults = "all";
     unsigned jobs = std::thread::hardware_concurrency();
     std::uint64_t months = 0;
+    std::string with;
     std::string story;
     std::string calls;
     bool kinds = false;
@@ -114,8 +115,8 @@ private:
                 fmt::print("too little happened: {} is {}, at least {} is wanted\n", name, count, wanted);
             return count >= wanted;
         };
-        bool active =
-            at_least("acked messages", seeds * 5) && at_least("rounds", seeds * 3) && at_least("grants", seeds);
+        bool active = at_least("worlds", 1) && at_least("acked messages", seeds * 5) && at_least("rounds", seeds * 3) &&
+                      at_least("grants", seeds);
         if (!options_.every_kind) return active;
         for (std::size_t kind = 0; kind < fault_kinds; ++kind) {
             if (struck_[kind] > 0) continue;
@@ -155,6 +156,7 @@ int run_many(const Options& options) {
         while (tally.broken < broken_max && !is_told_to_stop()) {
             const auto index = tally.taken++;
             if (options.seconds > 0 ? std::chrono::steady_clock::now() >= until : index >= options.seeds) break;
+            if (describe(plan_of(options.from + index, range)).find(options.with) == std::string::npos) continue;
             const auto verdict = run_one(options.from + index, range, options);
             if (!verdict.ok()) ++tally.broken;
             report.add(verdict);
@@ -222,6 +224,7 @@ int main(int argc, char** argv) {
     app.add_option("--seed", options.seed, "this seed alone");
     app.add_option("--nodes", options.nodes, "A..B nodes");
     app.add_option("--faults", options.faults, "none, links, crash or all");
+    app.add_option("--with", options.with, "only the seeds whose line of --verbose has this word: named_reader");
     app.add_option("--jobs", options.jobs, "processes");
     app.add_option("--months", options.months, "one epoch of so many rounds: is all that is kept bounded?");
     app.add_option("--story", options.story, "the trace of one thing that happens at an exact moment");

@@ -133,6 +133,19 @@ void work_the_ledger(Plan& plan, Random& random) {
     plan.config.rotation.bytes *= 200;
 }
 
+/// Files go moments after they are finished, and commands are frozen for longer than that.
+void keep_little(Plan& plan, Random& random) {
+    plan.config.rotation.bytes = random.between(200, 1000) + 10 * plan.padding;
+    plan.config.checkpoint_rounds = random.between(2, 4);
+    plan.keep_bytes = random.between(1, 40'000);
+    plan.prune_mean = random.between(10ms, 50ms);
+    plan.compress_mean /= 4;
+    plan.remove_mean = {};
+    plan.verify_mean = random.between(30ms, 200ms);
+    plan.backup_mean = random.between(100ms, 400ms);
+    plan.freeze_tool = 0.003;
+}
+
 /// A segment is begun and not finished, and the power goes while the next node takes over. Chance alone seldom gets there.
 void stop_at_links(Plan& plan) {
     plan.stop_at_link = 0.1;
@@ -208,6 +221,7 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     if (range.level == FaultLevel::all) draw_keeping(plan, random);
     plan.readers = random.between(1, 2);
     plan.client_rotates = plan.clients > 1 && random.chance(0.2);
+    if (is_about_ledger && plan.prune_mean > Duration{0} && random.chance(0.5)) keep_little(plan, random);
     return plan;
 }
 
@@ -266,6 +280,7 @@ std::string describe(const Plan& plan) {
     part("pause_at_action", plan.pause_at_action);
     part("crash_at_action", plan.crash_at_action);
     part("freeze_in_call", plan.freeze_in_call);
+    part("freeze_tool", plan.freeze_tool);
     part("slow", plan.slow_message);
     part("control_loss", plan.control_loss);
     part("control_repeat", plan.control_repeat);

@@ -78,6 +78,7 @@ struct Plan {
     bool is_disk_even = false;
     Duration power_cut_mean{0};
     double power_cut_at_name = 0;  ///< soon after a name has changed
+    double freeze_tool = 0;        ///< a reader or a command beside the nodes is frozen before a call
     double stop_at_link = 0;       ///< a process is killed or frozen just before or after a file gets its name
     Duration disk_full_mean{0};
     double sync_failure = 0;

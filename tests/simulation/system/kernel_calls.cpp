@@ -77,6 +77,9 @@ bool Kernel::reach_call(bool changes, Duration takes) {
             takes += dice.between(1ms, dice.chance(0.3) ? 1500ms : 50ms);
         }
     }
+    if (program_->role == Program::Role::tool && world_.fault(plan.freeze_tool, Fault::frozen_in_call)) {
+        freeze(*program_, dice.between(1ms, 400ms));
+    }
     pass(takes);
     return !program_->is_dead;
 }
