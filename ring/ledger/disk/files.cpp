@@ -188,8 +188,9 @@ Result<std::size_t> read_at(int fd, std::span<std::byte> into, std::uint64_t off
 }
 
 Result<BytesView> ReadAhead::get(const ReadAt& read, std::uint64_t offset, std::uint64_t bytes) {
-    constexpr std::uint64_t piece_bytes = 1024 * 1024;
     if (offset < begin_ || offset + bytes > begin_ + filled_) {
+        // Most walks end after a few records, so the pieces begin small.
+        const auto piece_bytes = std::clamp<std::uint64_t>(2 * buffer_.size(), 16 * 1024, 1024 * 1024);
         buffer_.resize(std::max(bytes, piece_bytes));
         begin_ = offset;
         filled_ = 0;
