@@ -84,13 +84,19 @@ wait_until() {
     done
 }
 
-# containers SERVICE...: their ids (all, if none is named). Not `ring ps`: docker-compose 1.29 needs a second to start.
+# The next functions ask the engine and not compose, because docker-compose 1.29 needs a second to start.
+
+# containers SERVICE...: their ids, the oldest first (all, if none is named).
 containers() {
-    local service
-    for service in "${@:-}"; do
-        docker ps -a -q -f "label=com.docker.compose.project=$project" -f "label=com.docker.compose.service${service:+=$service}"
-    done
+    docker ps -a -f "label=com.docker.compose.project=$project" --format '{{.Label "com.docker.compose.service"}} {{.ID}}' |
+        tac | awk -v wanted=" $* " 'wanted == "  " || index(wanted, " " $1 " ") { print $2 }'
 }
+
+# inside SERVICE COMMAND...: in the oldest container of the service.
+inside() { docker exec -i "$(containers "$1" | sed -n 1p)" "${@:2}"; }
+
+# host_address SERVICE PORT: where the host reaches that port.
+host_address() { docker port "$(containers "$1")" "$2"; }
 
 # state FORMAT SERVICE...: one line for each container of the services (of all, if none is named).
 state() {
@@ -126,7 +132,8 @@ build_image() {
         cp "$1/aneld" "$1/anel" "$stage/build/release/bin/"
     fi
     engine_start
-    ring build >"$stage/build.log" 2>&1 || { tail -n 40 "$stage/build.log"; fail "build of the image"; }
+    # All services have this image, and the classic builder would make it once for each.
+    ring build cluster_sync_1 >"$stage/build.log" 2>&1 || { tail -n 40 "$stage/build.log"; fail "build of the image"; }
     docker run --rm "$ANEL_IMAGE" aneld --version || fail "aneld does not run in the image"
     say "image of $(docker image inspect -f '{{.Size}}' "$ANEL_IMAGE" | numfmt --to=iec) built"
 }

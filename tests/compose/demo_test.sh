@@ -60,8 +60,8 @@ owner() {
 # For a node in a container, a browser on the host is one from elsewhere: it needs the token, which the link has.
 page() {
     local link address
-    link=$(ring exec -T cluster_sync_1 anel status --page) || fail "anel status --page"
-    address=http://$(ring port cluster_sync_1 8080)
+    link=$(inside cluster_sync_1 anel status --page) || fail "anel status --page"
+    address=http://$(host_address cluster_sync_1 8080)
     /usr/bin/python3 - "$address/" "$address/${link##*/}" <<'END' || fail "the status page is not as told: $link"
 import sys, urllib.error, urllib.request
 page, link = sys.argv[1:]

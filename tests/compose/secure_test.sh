@@ -86,7 +86,7 @@ print(urllib.request.urlopen(urllib.request.Request(sys.argv[1], headers={"Autho
 END
     )
     grep -qE "^anel_$2_total(\{.*\})? [1-9]" <<<"$metrics" || fail "anel_$2_total counts nobody"
-    grep -qF "$3" <(ring logs --no-color "cluster_sync_$1" 2>&1) || fail "the log does not say '$3'"
+    grep -qF "$3" <(docker logs "$(containers "cluster_sync_$1")" 2>&1) || fail "the log does not say '$3'"
 }
 noticed 1 client_unknown_key "the key is unknown"
 noticed 2 bad_handshakes "this ring needs a key"
@@ -100,11 +100,11 @@ wait_until 1 "a node is not healthy any more" healthy cluster_sync_{1,2,3,4,5}
 # ---- what the containers may do ---------------------------------------------------------------------------------
 
 for service in cluster_sync_1 client_1; do
-    limits=$(ring exec -T "$service" cat /proc/1/status)
+    limits=$(inside "$service" cat /proc/1/status)
     for limit in "CapBnd:[[:space:]]*0+$" "NoNewPrivs:[[:space:]]*1$" "Seccomp:[[:space:]]*2$"; do
         grep -qE "^$limit" <<<"$limits" || fail "$service may do more than it needs: no $limit"
     done
-    if ring exec -T "$service" sh -c ': >/opt/anel/new' 2>/dev/null; then fail "$service can write to its image"; fi
+    if inside "$service" sh -c ': >/opt/anel/new' 2>/dev/null; then fail "$service can write to its image"; fi
 done
 down
 say "passed"

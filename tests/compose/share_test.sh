@@ -18,7 +18,7 @@ said() { docker logs "$(containers "$1")" 2>/dev/null; }
 
 # ---- readers of a named volume, and one without it ------------------------------------------------------------
 
-the_text() { ring exec -T "$1" cat /shared_data/output.txt; }
+the_text() { inside "$1" cat /shared_data/output.txt; }
 the_file() { the_text cluster_sync_1; }
 has_read_all() { cmp -s <(the_file) <(said "$1"); }
 rows_said() { [ "$(said log_sidecar | grep -c '"message":"shared')" -eq "$1" ]; }
@@ -30,16 +30,16 @@ readers() {
     # Three nodes of five are enough, and quicker to start.
     up "${nodes[@]}" reader_tail log_sidecar feed_reader
     wait_until "$healthy_within" "not all nodes are healthy" healthy "${nodes[@]}"
-    ring exec -T cluster_sync_2 anel send --nodes 127.0.0.1:5001 "shared one" "shared, \"two\"" "shared three" >/dev/null ||
+    inside cluster_sync_2 anel send --nodes 127.0.0.1:5001 "shared one" "shared, \"two\"" "shared three" >/dev/null ||
         fail "anel send"
     wait_until "$read_within" "the sidecar does not have three messages" rows_said 3
     for reader in reader_tail feed_reader; do
         wait_until "$read_within" "$reader has not read the whole file" has_read_all "$reader"
     done
-    if ring exec -T reader_tail sh -c 'echo forged >>/shared_data/output.txt' 2>/dev/null; then
+    if inside reader_tail sh -c 'echo forged >>/shared_data/output.txt' 2>/dev/null; then
         fail "a reader may write"
     fi
-    port=$(ring port cluster_sync_1 7000)
+    port=$(host_address cluster_sync_1 7000)
     "$programs/anel" read "$port" >"$stage/from-outside" || fail "the feed does not answer the host"
     cmp "$stage/from-outside" <(the_file) || fail "the feed gave other bytes to the host"
     down
@@ -67,7 +67,7 @@ two_rings() {
 
 # ---- a ring that grows and shrinks --------------------------------------------------------------------------------
 
-anel_in_node() { ring exec -T node anel "$@" --nodes 127.0.0.1:5000; }
+anel_in_node() { inside node anel "$@" --nodes 127.0.0.1:5000; }
 members='import json, sys; print(len(json.load(sys.stdin)["nodes"][0]["status"]["members"]))'
 has_members() { [ "$(anel_in_node status --json 2>/dev/null | /usr/bin/python3 -c "$members" 2>/dev/null)" = "$1" ]; }
 scale_to() {
@@ -116,7 +116,7 @@ has_exported() { # COUNT: at least so many messages, and all that are finished
 push_each() { # SERVICE FIRST LAST PORT: each in a round of its own
     local number
     for number in $(seq "$2" "$3"); do
-        docker exec "$(containers "$1")" anel send --nodes 127.0.0.1:"$4" "order $number" >/dev/null || fail "anel send"
+        inside "$1" anel send --nodes 127.0.0.1:"$4" "order $number" >/dev/null || fail "anel send"
     done
 }
 

@@ -12,7 +12,7 @@ set -euo pipefail
 
 numbers_of() { "$programs/anel" read "$ANEL_SHARED_DATA" --raw 2>/dev/null | sed -n "s/^$1 line //p"; }
 has_lines() { [ "$(numbers_of "$1" | wc -l)" -ge "$2" ]; }
-have_looked() { ring exec -T shop_sidecar ls /state/shop.state /state/billing.state >/dev/null 2>&1; }
+have_looked() { inside shop_sidecar ls /state/shop.state /state/billing.state >/dev/null 2>&1; }
 has_rotated_twice() { docker exec "$shop" test -f /logs/app.log.$((rotated + 2)); }
 
 programs=$1

@@ -22,9 +22,9 @@ cp "$server" "$stage/nats/nats-server"
 printf 'FROM debian:%s-slim\nCOPY nats-server /\nENTRYPOINT ["/nats-server"]\n' "$ANEL_DEBIAN" >"$stage/nats/Dockerfile"
 docker build -q -t "$ANEL_NATS_IMAGE" "$stage/nats" >"$stage/nats.log" 2>&1 || { cat "$stage/nats.log"; fail "image of NATS"; }
 
-text_of() { ring exec -T "$1" cat /shared_data/output.txt; }
+text_of() { inside "$1" cat /shared_data/output.txt; }
 same() { local first; first=$(text_of node_1) && [ "$first" = "$(text_of node_2)" ] && [ "$first" = "$(text_of node_3)" ]; }
-send() { ring exec -T "$1" anel send --nodes "node_1:5000,node_2:5000,node_3:5000" "${@:2}" >/dev/null || fail "anel send"; }
+send() { inside "$1" anel send --nodes "node_1:5000,node_2:5000,node_3:5000" "${@:2}" >/dev/null || fail "anel send"; }
 
 up
 wait_until "$healthy_within" "not all nodes are healthy" healthy node_1 node_2 node_3
