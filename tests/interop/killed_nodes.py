@@ -10,21 +10,23 @@ KILLS = 2
 
 
 class Lines(threading.Thread):
-    """Writes lines to a program until it is told to stop."""
+    """Writes lines to a program until it is told to stop, and no faster than the test can read them back."""
 
     def __init__(self, program):
         super().__init__(daemon=True)
         self.program = program
         self.lines = ["", "0", "ol\u00e1 \u2615"]  # empty, false in some languages, beyond ASCII
-        self.ending = False
+        self.ending = threading.Event()
 
     def run(self):
         try:
             with self.program.stdin as pipe:
                 pipe.writelines(f"{line}\n".encode() for line in self.lines)
-                while not self.ending:
-                    self.lines.append(f"line {len(self.lines)}")
-                    pipe.write(f"{self.lines[-1]}\n".encode())
+                while not self.ending.wait(0.01):
+                    for _ in range(100):
+                        self.lines.append(f"line {len(self.lines)}")
+                        pipe.write(f"{self.lines[-1]}\n".encode())
+                    pipe.flush()
         except BrokenPipeError:
             pass  # the program has ended; its exit code tells
 
@@ -55,7 +57,7 @@ def push_while_nodes_die(test, binaries, command, **options):
                     wait_until(lambda: newest() != killed, "another node serves the program", step=0.1)
                     ring.nodes[killed].start()
                     ring.wait_healthy()
-                writer.ending = True
+                writer.ending.set()
                 test.assertEqual(program.wait(PATIENCE), 0)
             finally:
                 program.kill()
