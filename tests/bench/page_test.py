@@ -1,9 +1,7 @@
 """The figures' way into the page, from made-up results: verdicts, ratios, tables, plots."""
 
-import itertools
 import os
 import re
-import tempfile
 import unittest
 import xml.dom.minidom
 
@@ -15,14 +13,12 @@ import rows
 import tables
 from results import Results
 
-FOLDER = tempfile.TemporaryDirectory()
-NUMBERS = itertools.count()
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 
 
 def made_up(rate):
     """Every row measured, each at the same rate."""
-    results = Results(os.path.join(FOLDER.name, f"{next(NUMBERS)}.json"))
+    results = Results()
     latency = {"p50_us": 300, "p99_us": 900, "max_us": 2000, "distribution": [[0.5, 300], [0.99, 900], [1.0, 2000]]}
     figures = {"messages_per_second": rate, "megabytes_per_second": rate / 1e4, "client_at_node_0": latency,
                "client_at_another_node": latency, "client_where_the_token_never_rests": latency, "latency": latency,
@@ -84,7 +80,7 @@ class Musts(unittest.TestCase):
         self.assertIn("FAIL", line(0.7, 0.71, 9))
 
     def test_a_target_that_was_not_measured_neither_passes_nor_fails(self):
-        empty = Results(os.path.join(FOLDER.name, f"{next(NUMBERS)}.json"))
+        empty = Results()
         self.assertEqual(set(self.verdicts(empty).values()), {"not measured"})
 
 
@@ -121,7 +117,7 @@ class Page(unittest.TestCase):
             self.assertIn(f"(plots/{name}.svg)", text)
 
     def test_nothing_measured_makes_no_plot_and_no_error(self):
-        empty = Results(os.path.join(FOLDER.name, f"{next(NUMBERS)}.json"))
+        empty = Results()
         self.assertEqual(set(pictures.all_pictures(empty).values()), {None})
         page.rewritten(text_of_page(), page.split(tables.all_tables(empty))[0])
 

@@ -6,10 +6,11 @@ import statistics
 
 
 class Results:
-    def __init__(self, path):
+    def __init__(self, path=None):
+        """Without a path the figures are only in memory."""
         self.path = path
         self.all = {}
-        if os.path.exists(path):
+        if path and os.path.exists(path):
             with open(path, encoding="utf-8") as file:
                 self.all = json.load(file)
 
@@ -22,6 +23,8 @@ class Results:
         self.save()
 
     def save(self):
+        if not self.path:
+            return
         with open(self.path + ".new", "w", encoding="utf-8") as file:
             json.dump(self.all, file, indent=1)
         os.replace(self.path + ".new", self.path)

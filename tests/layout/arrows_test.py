@@ -2,6 +2,7 @@
 say what the core calls."""
 
 import fnmatch
+import functools
 import pathlib
 import subprocess
 import sys
@@ -50,6 +51,7 @@ def matching(names, patterns):
     return [name for name in names if any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)]
 
 
+@functools.cache
 def includes(root):
     """{source file: what it includes}. Headers of the system are named and not read."""
     files = sorted(str(path.relative_to(root)) for folder in ("common", "ring", "client")

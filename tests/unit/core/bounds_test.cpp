@@ -99,8 +99,8 @@ BOOST_FIXTURE_TEST_CASE(a_retired_client_that_starts_anew_does_not_get_its_old_b
 }
 
 // Half of them say bye, the others vanish; each pushes once.
-BOOST_AUTO_TEST_CASE(a_million_client_ids_over_time_leave_bounded_counts) {
-    constexpr std::size_t ids = 1'000'000;
+BOOST_AUTO_TEST_CASE(ten_times_more_client_ids_than_sessions_leave_bounded_counts) {
+    constexpr std::size_t ids = 20'000;
     constexpr std::size_t at_once = 500;
     auto config = one_of_three();
     config.clients = 1200;

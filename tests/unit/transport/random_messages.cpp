@@ -23,6 +23,13 @@ std::string RandomMessages::text(std::size_t least, std::size_t most) {
     return made;
 }
 
+void RandomMessages::add_bytes(Bytes& bytes, std::size_t count) {
+    std::vector<std::uint64_t> words(count / 8 + 1);
+    for (auto& word : words) word = random_();
+    const auto made = std::as_bytes(std::span{words}).first(count);
+    bytes.insert(bytes.end(), made.begin(), made.end());
+}
+
 /// Fills every field of a message, as far as it may be anything.
 struct Filler {
     RandomMessages& random;
@@ -70,9 +77,7 @@ struct Filler {
             const bool large = random.below(10) == 0;
             for (auto entries = 1 + random.below(4); entries > 0; --entries) {
                 const auto length = 1 + random.below(large ? 30'000 : 300);
-                for (std::size_t index = 0; index < length; ++index) {
-                    bytes.push_back(static_cast<std::byte>(random.random_()));
-                }
+                random.add_bytes(bytes, length);
                 bid.entries.push_back({Round{random.number()}, static_cast<std::uint32_t>(length)});
             }
             bid.chunks.push_back(Blob::of(std::move(bytes)));

@@ -24,6 +24,7 @@ private:
     // An archive as in ring/transport/wire/wire.hpp, so that no field is forgotten.
     friend struct Filler;
     std::string text(std::size_t least, std::size_t most);
+    void add_bytes(Bytes& bytes, std::size_t count);
     std::mt19937_64 random_;
 };
 
