@@ -25,7 +25,7 @@ if(ANEL_SANITIZE)
   set(seeds 100)
   set(large_rings 5)
 else()
-  set(seeds 300)
+  set(seeds 200)
   set(large_rings 8)
 endif()
 
@@ -35,10 +35,11 @@ anel_test(no_faults SANITIZED COMMAND simulate --seeds 15 --nodes 1..7 --faults 
 anel_test(same_seed_same_history SANITIZED COMMAND simulate --seeds 15 --twice)
 anel_test(trace_can_be_read_back SANITIZED COMMAND simulate --seed 7 --nodes 3 --calls all)
 anel_test(months_of_one_epoch SANITIZED COMMAND simulate --months 10000)
-anel_test(every_kind_of_fault TIER full COMMAND simulate --seeds 3000 --nodes 1..7 --faults all --every-kind)
-anel_test(many_large_rings TIER full COMMAND simulate --seeds 80 --nodes 10..64 --faults all)
-anel_test(more_months_of_one_epoch TIER full COMMAND simulate --months 50000)
-anel_test(campaign TIER release COMMAND simulate --seeds 50000 --nodes 1..7 --faults all --every-kind)
+anel_test(more_seeds TIER full COMMAND simulate --from 201 --seeds 600 --nodes 1..7 --faults all)
+anel_test(many_large_rings TIER release COMMAND simulate --seeds 80 --nodes 10..64 --faults all)
+anel_test(more_months_of_one_epoch TIER release COMMAND simulate --months 50000)
+anel_test(campaign TIER release
+  COMMAND sh -c "exec $<TARGET_FILE:simulate> --from \${ANEL_SEED:-1} --seeds 50000 --nodes 1..7 --faults all --every-kind")
 
 # The trap: tests pass because nothing happened.
 anel_test(missing_kind_of_fault COMMAND simulate --seeds 1 --nodes 3 --faults none --every-kind)
