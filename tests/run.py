@@ -109,8 +109,10 @@ def environment_for(tier, folder):
     environment = {name: value for name, value in os.environ.items()
                    if name in FOR_TESTS or not name.startswith("ANEL_") and name not in ("ID", "PORT", "CLUSTER_PORT")}
     environment["no_proxy"] = ",".join(filter(None, [os.environ.get("no_proxy"), "127.0.0.1,localhost,::1"]))
+    # Undefined behaviour is a trap, and the address sanitizer says where it was.
     environment.update(TMPDIR=folder, BOOST_TEST_COLOR_OUTPUT="no",
-                       TSAN_OPTIONS=f"suppressions={ROOT}/tests/tsan.supp:log_path={folder}/race:atexit_sleep_ms=0")
+                       ASAN_OPTIONS=f"log_path={folder}/asan:handle_sigill=1:handle_sigtrap=1",
+                       TSAN_OPTIONS=f"log_path={folder}/tsan:suppressions={ROOT}/tests/tsan.supp:atexit_sleep_ms=0")
     if tier == "limits":
         environment["ANEL_LIMITS"] = "1"
     return environment
@@ -235,10 +237,11 @@ def main():
         environment = environment_for(options.tier, folder)
         results = [result for preset, tests in chosen.items() if tests
                    for result in run_ctest(preset, tests, options.tier, environment)]
-        # A node that a test kills in the end cannot tell by its exit code that it had a race.
-        if races := [path.read_text(errors="replace") for path in pathlib.Path(folder).glob("race.*")]:
-            print(*races, sep="\n")
-            results.append(Result("tsan:", "failed", 0, ""))
+        # Exit codes do not show all that a sanitizer finds: a test may kill a node, or expect a command to fail.
+        for preset in "asan", "tsan":
+            if reports := [path.read_text(errors="replace") for path in pathlib.Path(folder).glob(f"{preset}.*")]:
+                print(*reports, sep="\n")
+                results.append(Result(prefix_of(preset), "failed", 0, ""))
         has_failed = any(result.verdict == "failed" for result in results)
         if has_failed:
             subprocess.run(["cp", "-a", "--one-file-system", folder, LEFT_BEHIND], check=False)
