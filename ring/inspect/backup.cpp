@@ -22,17 +22,19 @@ struct Moment {
     KeptJournal kept;
     Descriptor checkpoint;
     std::vector<std::unique_ptr<Segment>> segments;
-    Descriptor index;  ///< of the newest file of the output
+    Descriptor index;  ///< of the file that is output.txt
     Position end;      ///< of the last decided round
 };
 
-/// Opens the text and the index of the moment's newest file. @return false: the ring may have finished that file since,
-/// so retention may have been there first.
+/// Opens the text and the index of output.txt. That is the moment's newest file, or the one before while the newest waits
+/// for its name. @return false: the ring may have finished that file since, so retention may have been there first.
 Result<bool> hold_newest_file(const LedgerView& view, Output& output, Moment& moment) {
     const auto& file = moment.segments.back()->header().output;
     ANEL_TRY(output.open_up_to(file));
-    moment.index = ANEL_TRY(hold_index(view.files, view.folders, file));
-    return ANEL_TRY(find_kept_journal(view)).newest == moment.segments.back()->number();
+    const OutputFile held = output.newest();
+    moment.index = ANEL_TRY(hold_index(view.files, view.folders, held));
+    ANEL_TRY(output.open_up_to(file));
+    return output.newest() == held && ANEL_TRY(find_kept_journal(view)).newest == moment.segments.back()->number();
 }
 
 Result<Moment> hold_moment(const LedgerView& view, Output& output) {
@@ -87,14 +89,12 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders&
     const OutputFile newest = moment.segments.empty() ? OutputFile{} : moment.segments.back()->header().output;
     auto series = output.series();
     series.resize(std::min<std::size_t>(series.size(), newest.number));
-    if (series.back().number < newest.number) {
-        series.push_back(newest);
-    }
     const std::uint64_t total = moment.end.output_end - std::min(ANEL_TRY(output.begin()), moment.end.output_end);
     std::uint64_t done = 0;
     progress("copying", done, total);
     // Retention removes an index after its text. So any text that is still there afterwards has its index in the copy.
     ANEL_TRY(copy_index(files, from, to, series, moment.index));
+    if (series.back().number < newest.number) series.push_back(newest);
     std::vector<SeriesEntry> entries;
     // The newest first: if the oldest files are removed meanwhile, the copy begins later, and has no gap.
     for (auto number = series.size(); number > 0; --number) {

@@ -283,6 +283,28 @@ BOOST_FIXTURE_TEST_CASE(a_backup_is_sound_if_even_its_newest_file_is_finished_an
     BOOST_TEST(read_from(target.path()).sequences == (Numbers{9, 10}));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_backup_is_sound_if_it_begins_while_a_new_file_waits_and_the_old_one_is_pruned, KeptFolder) {
+    // The folder as it is just before the new file gets its name.
+    segment = ledger->rotate(segment, {rounds}, one_day).value();
+    const auto newest = folder.path() / Output::name;
+    const auto waiting = folder.path() / waiting_name(read_series(files, ledger->folders().anel.get()).value().back());
+    std::filesystem::rename(newest, waiting);
+    std::filesystem::create_hard_link(folder.path() / finished_name(5), newest);
+
+    const Folder target;
+    const auto report = backup(folder.path(), target.path(), [&](std::string_view, std::uint64_t, std::uint64_t) {
+        if (rounds > 10) return;
+        std::filesystem::rename(waiting, newest);
+        must_append(*ledger, segment, make_round(++rounds));
+        add_up_to(11);
+        pruned();
+    });
+    BOOST_REQUIRE_MESSAGE(report, why(report));
+    BOOST_TEST(indexed() == Numbers{6});
+    BOOST_TEST(report->sound());
+    BOOST_TEST(read_from(target.path()).sequences == (Numbers{9, 10}));
+}
+
 BOOST_FIXTURE_TEST_CASE(an_audit_is_clean_if_its_newest_file_is_finished_and_pruned_meanwhile, KeptFolder) {
     auto opened = open_to_look(files, folder.path()).value();
     const auto damaged_files = [&] { return check_index(opened.view(files), opened.output, {1}, {10}).value().size(); };
