@@ -203,14 +203,21 @@ class Feeds(unittest.TestCase):
                     reader.read_greeting()
                     reader.send(request)
                     return msgpack.unpackb(reader.read_frame())
-            crowd = [sockets.enter_context(Raw(port, receive_buffer=4096, address="127.0.0.9")) for _ in range(150)]
-            for reader in crowd:
+
+            def one_of_the_crowd():
+                reader = sockets.enter_context(Raw(port, receive_buffer=4096, address="127.0.0.9"))
                 reader.read_greeting()
+                return reader
+            crowd = [one_of_the_crowd() for _ in range(150)]
 
             def crowd_has_all_it_can_get():
-                for reader in crowd:
-                    for number in range(6):  # each envelope counts as another reader
-                        reader.socket.sendall(frame(bytes([number]), MORE) + frame(b"", MORE) + frame(request))
+                for place, reader in enumerate(crowd):
+                    try:
+                        for number in range(6):  # each envelope counts as another reader
+                            reader.socket.sendall(frame(bytes([number]), MORE) + frame(b"", MORE) + frame(request))
+                    except ConnectionError:  # the node closes a connection that reads nothing for 20 s
+                        reader.socket.close()
+                        crowd[place] = one_of_the_crowd()
                 return answer_to("127.0.0.9")[1:3] == ["reject", "too_many_readers"]
             wait_until(crowd_has_all_it_can_get, "the crowd's address is sent to another node")
             self.assertEqual(answer_to("127.0.0.1")[1], "portion")
