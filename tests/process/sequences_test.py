@@ -64,7 +64,10 @@ def by_asyncio(ring, node, end):
 
 class Sequences(unittest.TestCase):
     def check(self, ring, meanwhile):
-        """On a busy machine a client may leave a silent node, so even without a fault some sequences may be unknown."""
+        """On a busy machine a client may leave a silent node, so even without a fault some sequences may be unknown.
+
+        @return for each client, how many sequences it knows and how many messages it has sent
+        """
         end = threading.Event()
         clients = [(kind, node) for kind in (by_command, by_threads, by_asyncio) for node in (0, 1)]
         with ThreadPoolExecutor(len(clients)) as pool:
@@ -81,20 +84,23 @@ class Sequences(unittest.TestCase):
             finally:
                 end.set()
         places = {text.decode(): sequence for sequence, text in enumerate(ring.output().messages, 1)}
+        counts = []
         for told in (one.result() for one in running):
             self.assertEqual([text for text, sequence in told.items() if sequence not in (places[text], None)], [])
-            known = sum(sequence is not None for sequence in told.values())
-            self.assertGreater(known, len(told) // BURST)  # more than the last one of each burst
+            counts.append((sum(sequence is not None for sequence in told.values()), len(told)))
+        return counts
 
     def test_messages_of_clients_that_alternate_in_a_round_know_their_places_in_the_output(self):
         with Ring(BINARIES, nodes=3, settings={"ANEL_LINGER_MS": "20"}) as ring:  # so that rounds have several clients
             ring.wait_healthy()
-            self.check(ring, lambda: None)
+            for known, sent in self.check(ring, lambda: None):
+                self.assertGreater(known, sent // BURST)  # more than the last one of each burst
 
     def test_after_a_kill_a_sequence_may_be_unknown_but_is_never_wrong(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
-            self.check(ring, ring.nodes[0].kill)
+            for known, _ in self.check(ring, ring.nodes[0].kill):
+                self.assertGreater(known, 0)  # the slower the machine, the more were under way at the kill
 
 
 if __name__ == "__main__":
