@@ -10,7 +10,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from engine import EngineRing  # noqa: E402
-from common import BINARIES, PATIENCE, PATIENCE_MS, Ring, main, wait_until  # noqa: E402
+from common import BINARIES, PATIENCE, PATIENCE_MS, Ring, main, try_until, wait_until  # noqa: E402
 from parts.zmtp import speaks_curve  # noqa: E402
 
 
@@ -35,7 +35,7 @@ class Machines(EngineRing):
         return done.returncode == 0
 
     def wait_serves(self, node, name):
-        wait_until(lambda: self.send(node, name, 5), f"node {node} serves {name}")
+        try_until(lambda seconds: self.send(node, name, seconds), f"node {node} serves {name}", seconds=5)
 
     def close_with(self, *names):
         self.wait_healthy()

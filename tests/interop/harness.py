@@ -1,5 +1,6 @@
 """What all tests in Python share: where the programs are, how a test waits, and how it says that it cannot run."""
 
+import itertools
 import os
 import pathlib
 import subprocess
@@ -27,6 +28,13 @@ def wait_until(condition, what, step=0.01):
         if time.monotonic() > deadline:
             raise TimedOut(f"not within {PATIENCE} s: {what}")
         time.sleep(step)
+
+
+def try_until(attempt, what, seconds=1):
+    """As wait_until(), for attempt(seconds) that gives up by itself. Each gets twice the time of the one before, because
+    on a busy machine a short one may never get an answer."""
+    times = (min(seconds * 2**number, PATIENCE // 2) for number in itertools.count())
+    return wait_until(lambda: attempt(next(times)), what)
 
 
 def report_figure(what, value, limit):

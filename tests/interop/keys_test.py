@@ -25,7 +25,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "client" / 
 import anel  # noqa: E402
 import anel.aio  # noqa: E402
 
-from harness import BINARIES, PATIENCE, wait_until  # noqa: E402
+from harness import BINARIES, PATIENCE, try_until, wait_until  # noqa: E402
 from library_readers import READERS  # noqa: E402
 from ports import free_ports  # noqa: E402
 
@@ -111,9 +111,9 @@ class Keys(unittest.TestCase):
         self.assertEqual(done.returncode, code, done)
         return done.stdout if code == 0 else done.stderr
 
-    def send(self, node, key, code=0):
-        seconds = str(PATIENCE if code == 0 else 1)
-        return self.anel("send", "--nodes", f"127.0.0.1:{node.port}", "--key", key, "--retry-for", seconds, "hello", code=code)
+    def send(self, node, key, code=0, seconds=PATIENCE):
+        return self.anel("send", "--nodes", f"127.0.0.1:{node.port}", "--key", key, "--retry-for", str(seconds), "hello",
+                         code=code)
 
     def test_one_file_and_one_setting_are_enough(self):
         self.anel("key", "new", "alice")
@@ -141,7 +141,7 @@ class Keys(unittest.TestCase):
 
     def assert_is_told(self, why, node, key):
         """The command and the library say why this key does not work there."""
-        wait_until(lambda: why in self.send(node, key, code=1), "the command says why")
+        try_until(lambda seconds: why in self.send(node, key, code=1, seconds=seconds), "the command says why")
         with self.assertRaisesRegex(anel.Closed, why):
             with anel.Client(f"127.0.0.1:{node.port}", key=key) as client:
                 client.push("hello")

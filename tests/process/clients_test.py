@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import unittest
 
-from common import BINARIES, IMPATIENT, Dealer, Ring, TimedOut, end_session, is_stopped, main, open_bytes, wait_until
+from common import BINARIES, IMPATIENT, Dealer, Ring, TimedOut, end_session, is_stopped, main, open_bytes, try_until, wait_until
 from parts.load import numbers_in, verify
 
 
@@ -277,12 +277,11 @@ class Clients(unittest.TestCase):
                 client.push(1, [[1, "d"]])
                 self.assertEqual(client.receive()[3], "hello_first")
 
-            def is_refused():
-                """On a busy machine the sender may give up before it has any answer."""
-                sent = ring.anel("send", "--id", "e", "--retry-for", "1", "e")
+            def is_refused(seconds):
+                sent = ring.anel("send", "--id", "e", "--retry-for", str(seconds), "e")
                 self.assertEqual(sent.returncode, 1, sent.stderr)
                 return "refused: message 1: 'e': too_many_sessions: " in sent.stderr and sent.stderr
-            self.assertIn("what to do: wait, or raise ANEL_SESSIONS on all nodes", wait_until(is_refused, "it is told why"))
+            self.assertIn("what to do: wait, or raise ANEL_SESSIONS on all nodes", try_until(is_refused, "it is told why"))
             wait_until(lambda: all(ring.status(node)["connections"] == 1 for node in range(3)), "its hellos are over")
             # The place of "a" goes to "d".
             end_session(ring, "a")

@@ -9,7 +9,7 @@ import zmq
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
 
 from harness import (BINARIES, PATIENCE, REPOSITORY, SEED, TimedOut, enter_namespaces,  # noqa: E402,F401
-                     report_figure, skip_file, wait_until)
+                     report_figure, skip_file, try_until, wait_until)
 from ports import free_ports, free_rows  # noqa: E402,F401
 from ring import (IMPATIENT, Dealer, HttpRing, Output, Ring, end_session, is_stopped, open_bytes,  # noqa: E402,F401
                   output_bytes)

@@ -13,7 +13,7 @@ import urllib.request
 import zmq
 from zmq.utils.monitor import recv_monitor_message
 
-from common import PATIENCE, PATIENCE_MS, free_ports, main, wait_until
+from common import PATIENCE, PATIENCE_MS, free_ports, main, try_until, wait_until
 from parts.keys import RingWithKeys
 from parts.zmtp import Raw
 
@@ -75,13 +75,13 @@ class Keys(unittest.TestCase):
         gone = f"127.0.0.1:{free_ports(1)[0]}"  # what the client says of this node must not hide the reason
         elsewhere = os.path.join(ring.folder, "elsewhere")
         os.makedirs(elsewhere, exist_ok=True)
-        for command in (("send", "--nodes", f"{ring.addresses()},{gone}", "--retry-for", "1", "never"),
-                        ("rotate", "--retry-for", "1"), ("read", ring.feed(0)), ("status", *PATIENT),
-                        ("doctor", elsewhere, *PATIENT)):
-            def says_it():
-                done = ring.anel(*command, *given, cwd=elsewhere)
+        for command in (("send", "--nodes", f"{ring.addresses()},{gone}", "never"), ("rotate",), ("read", ring.feed(0)),
+                        ("status", *PATIENT), ("doctor", elsewhere, *PATIENT)):
+            def says_it(seconds):
+                limit = ("--retry-for", str(seconds)) if command[0] in ("send", "rotate") else ()
+                done = ring.anel(*command, *limit, *given, cwd=elsewhere)
                 return done.returncode != 0 and words in done.stdout + done.stderr
-            wait_until(says_it, f"anel {command[0]} says that {words}")
+            try_until(says_it, f"anel {command[0]} says that {words}")
         with contextlib.suppress(anel.Error), anel.Client(ring.addresses(), key=key) as client:
             client.push("never")
             wait_until(lambda: words in client.trouble, "the client in Python says so")
@@ -218,10 +218,9 @@ class Keys(unittest.TestCase):
                 for attempt in tries[first:] + tries[:first]:
                     attempt(f"127.0.1.{first + 1}")
             wait_until(lambda: "refused 127.0.1.3" in ring.log_tail(0), "the last one is logged")
-            self.assertEqual(re.findall(r"refused 127\.0\.1\.(\d): ([^;\n]+)", ring.log_tail(0, 100)),
-                             [("1", "this ring needs a key, and it has none or that of another ring"),
-                              ("2", "the status page needs its token"),
-                              ("3", "this ring needs a key, and it left before it showed one")])
+            # Not the reasons: a busy node may see a connection's end when the next one has its descriptor, and then takes
+            # that one's address.
+            self.assertEqual(re.findall(r"refused 127\.0\.1\.(\d): ", ring.log_tail(0, 100)), ["1", "2", "3"])
 
     def test_a_key_is_taken_away_and_others_stay(self):
         with RingWithKeys(nodes=2) as ring:

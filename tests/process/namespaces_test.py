@@ -71,7 +71,7 @@ class Namespaces(unittest.TestCase):
                                                      stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
             ring.wait_needs_keys(1)
             alice = ("--nodes", f"127.0.0.1:{ring.nodes[0].port}", "--key", ring.key("alice"), "hello")
-            wait_until(lambda: '"durable":1' in ring.send(*alice), "alice is served")
+            ring.wait_told('"durable":1', *alice)
 
             def inside(*arguments):
                 done = subprocess.run([*with_secret, os.path.join(ring.binaries, "anel"), *arguments], cwd=ring.folder,
@@ -84,7 +84,7 @@ class Namespaces(unittest.TestCase):
             pathlib.Path(public).write_bytes(b"")
             self.assertIn("only 0 of 1 can be used", inside("doctor"))
             self.assertIn("alice has no key", inside("key", "remove", "alice"))
-            wait_until(lambda: "does not let this key in" in ring.send(*alice), "alice is out")
+            ring.wait_told("does not let this key in", *alice)
             ring.wait_needs_keys(0)
 
     def test_the_rings_key_can_be_a_secret_that_is_mounted(self):

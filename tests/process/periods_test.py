@@ -4,7 +4,7 @@ import glob
 import os
 import unittest
 
-from common import BINARIES, Output, Ring, main, open_bytes, wait_until
+from common import BINARIES, Output, Ring, main, open_bytes, try_until, wait_until
 from parts.keys import RingWithKeys
 
 
@@ -62,8 +62,9 @@ class Files(unittest.TestCase):
             for name in "rotate", "alice":
                 ring.anel_key("new", name)
             ring.wait_served("alice")
-            for key in ["--retry-for", "1"], ["--key", ring.key("alice")]:
-                wait_until(lambda: "anel key new rotate" in ring.anel("rotate", *key).stderr, "it is refused")
+            for key in [], ["--key", ring.key("alice")]:
+                try_until(lambda seconds: "anel key new rotate" in ring.anel("rotate", "--retry-for", str(seconds), *key).stderr,
+                          "it is refused")
             self.assertEqual(len(files(ring)), 1)
             self.must(ring, "rotate", "--key", ring.key("rotate"))
             self.assertEqual(len(files(ring)), 2)

@@ -5,7 +5,7 @@ import os
 import re
 import shutil
 
-from common import end_session, main, wait_until
+from common import end_session, main, try_until, wait_until
 from parts.resuming import Sending, numbered, text_of
 
 STREAM = ("--resume",)
@@ -194,7 +194,8 @@ class Resume(Sending):
         os.mkdir(self.ring.data)
         self.ring.start()
         self.write(2)
-        wait_until(lambda: "is a node of another ring" in self.send("--retry-for", "0.2", code=1), "the node has answered")
+        try_until(lambda seconds: "is a node of another ring" in self.send("--retry-for", str(seconds), code=1),
+                  "the node has answered", seconds=0.2)
         self.restart_at("acked", self.said())
         self.assert_all()
 

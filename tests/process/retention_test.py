@@ -5,7 +5,7 @@ import os
 import re
 import subprocess
 
-from common import BINARIES, PATIENCE, Ring, enter_namespaces, main, wait_until
+from common import BINARIES, PATIENCE, Ring, enter_namespaces, main, try_until, wait_until
 from full_disk_test import SmallDisk
 from parts.load import Load, verify
 from parts.readers import RingWithFeeds
@@ -73,10 +73,10 @@ class Retention(ReadingTest):
                 for pusher in load.pushers:
                     pusher.limit = 0
 
-                def is_named():
-                    said = run("send", "--nodes", ring.addresses(), "--retry-for", 0.3, "-", input=b"x" * 900_000)[2]
+                def is_named(seconds):
+                    said = run("send", "--nodes", ring.addresses(), "--retry-for", seconds, "-", input=b"x" * 900_000)[2]
                     return "disk_full" in said and "anel reader remove forgotten" in said
-                wait_until(is_named, "the refusal names the reader")
+                try_until(is_named, "the refusal names the reader", seconds=0.3)
                 self.must("read", ring.data, "--reader", "forgotten", "--count", 1)  # a place needs no room
                 self.must("reader", "remove", "forgotten", "--data", ring.data)
                 load.wait_acks()

@@ -2,7 +2,7 @@
 
 import os
 
-from common import push_text, wait_until
+from common import push_text, try_until, wait_until
 from parts.readers import RingWithFeeds
 from parts.zmtp import speaks_curve
 
@@ -20,8 +20,12 @@ class RingWithKeys(RingWithFeeds):
         done = self.anel("send", "--retry-for", str(seconds), "--json", *arguments)
         return done.stdout + done.stderr
 
+    def wait_told(self, words, *arguments):
+        """Until `anel send` with these arguments prints these words."""
+        try_until(lambda seconds: words in self.send(*arguments, seconds=seconds), f"anel send says {words}")
+
     def wait_served(self, name):
-        wait_until(lambda: '"durable":1' in self.send("--key", self.key(name), "in"), "keys are known")
+        self.wait_told('"durable":1', "--key", self.key(name), "in")
 
     def wait_needs_keys(self, node):
         wait_until(lambda: speaks_curve(self.nodes[node].port), f"node {node} needs keys")
