@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # in_memory.sh COMMAND...: runs it with its temporary files in /dev/shm.
 #
-# It is for tests that keep their own account of what a disk would have. They make and remove some 100,000 files, and a real
+# It is for tests that keep their own account of what a disk would have. They make and remove thousands of files, and a real
 # disk would only make them, and all tests beside them, wait.
 set -euo pipefail
 TMPDIR=$(mktemp -d /dev/shm/anel-test-XXXXXX)
