@@ -35,7 +35,8 @@ anel_test(no_faults SANITIZED COMMAND simulate --seeds 15 --nodes 1..7 --faults 
 anel_test(same_seed_same_history SANITIZED COMMAND simulate --seeds 15 --twice)
 anel_test(trace_can_be_read_back SANITIZED COMMAND simulate --seed 7 --nodes 3 --calls all)
 anel_test(months_of_one_epoch SANITIZED COMMAND simulate --months 10000)
-anel_test(more_seeds TIER full COMMAND simulate --from 201 --seeds 600 --nodes 1..7 --faults all)
+math(EXPR next_seed "${seeds} + 1")
+anel_test(more_seeds TIER full COMMAND simulate --from ${next_seed} --seeds 600 --nodes 1..7 --faults all)
 anel_test(many_large_rings TIER release COMMAND simulate --seeds 80 --nodes 10..64 --faults all)
 anel_test(more_months_of_one_epoch TIER release COMMAND simulate --months 50000)
 anel_test(campaign TIER release
