@@ -133,13 +133,12 @@ private:
 
     void receive() {
         while (const auto message = port_.receive()) {
-            const auto& [request, client, descriptor] = *message;
+            const auto& [request, client, address] = *message;
             if (!request) {
                 ++options_.figures.malformed;
                 continue;
             }
-            const auto reader =
-                client != nullptr ? Sender::with_key(client->name) : Sender::at(peer_address(descriptor));
+            const auto reader = client != nullptr ? Sender::with_key(client->name) : Sender::at(address);
             if (auto refused =
                     readers_.add_request(request->connection, reader, request->frame.bytes(), options_.now())) {
                 refuse({*refused});

@@ -10,7 +10,7 @@ bool ClientPort::admits(const Message& message) {
     if (message.client == nullptr) return true;
     const auto refusal = refusal_of_name(*message.client, message.request->frame.bytes());
     if (!refusal) return true;
-    refusals().add(&RefusalCounters::wrong_name, peer_address(message.descriptor),
+    refusals().add(&RefusalCounters::wrong_name, message.address,
                    "the key of " + message.client->name + " is for other client ids");
     reply(message.request->connection, *refusal);
     return false;
@@ -18,7 +18,7 @@ bool ClientPort::admits(const Message& message) {
 
 std::optional<ClientArrived> ClientPort::next() {
     while (auto message = receive()) {
-        auto& [request, client, descriptor] = *message;
+        auto& [request, client, address] = *message;
         if (!request) ++counters_.malformed;
         if (!request || !admits(*message)) continue;
         request->sender = client ? Sender::with_key(client->name) : Sender::at(request->connection.routing_id);

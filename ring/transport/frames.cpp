@@ -16,16 +16,10 @@ constexpr int frames_per_call = 64;
 
 void drop_owner(void*, void* hint) { delete static_cast<Blob*>(hint); }
 
-int descriptor_of(const zmq::message_t& message) {
-    // This is ZMQ_SRCFD. It is read by name, because the function that gets it as a number is marked deprecated.
-    const char* text = zmq_msg_gets(message.handle(), "__fd");
-    return text == nullptr ? -1 : parse_number<int>(text).value_or(-1);
-}
-
-/// The sender's key, as the ZAP handler attached it.
-std::string key_of(const zmq::message_t& message) {
-    const char* text = zmq_msg_gets(message.handle(), "User-Id");
-    return text == nullptr ? "" : text;
+/// What libzmq has noted about the connection of a message.
+const char* property_of(const zmq::message_t& message, const char* name, const char* if_absent = "") {
+    const char* text = zmq_msg_gets(message.handle(), name);
+    return text == nullptr ? if_absent : text;
 }
 
 /// The blob keeps the message alive, or has a copy of its bytes.
@@ -64,8 +58,10 @@ std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, s
         // The last frame always comes from the peer. The first one of a ROUTER is its name, and if the socket was asked
         // for its events just before, libzmq 4.3.4 gives that frame neither a connection nor a key.
         if (!more) {
-            received.descriptor = descriptor_of(message);
-            if (with_key) received.key = key_of(message);
+            // ZMQ_SRCFD is read by name, because the function that gets it as a number is marked deprecated.
+            received.descriptor = parse_number<int>(property_of(message, "__fd")).value_or(-1);
+            received.address = property_of(message, "Peer-Address", unknown_address);
+            if (with_key) received.key = property_of(message, "User-Id");  // as the ZAP handler attached it
         }
         bytes += message.size();
         received.overlong = received.overlong || received.frames.size() == frames_max || bytes > bytes_max;

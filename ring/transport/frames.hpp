@@ -20,6 +20,7 @@ struct Received {
     Frames frames;
     bool overlong = false;  ///< it had more frames or bytes than are allowed, and was dropped
     int descriptor = -1;    ///< of the TCP connection that it came over; -1: not known
+    std::string address;    ///< the numeric host that it came from, also if the connection has ended since
     std::string key;        ///< of the client that sent it; empty: it came over a port without keys
 };
 /// Receives without waiting. A message of very many frames comes in pieces, one for each call, and each is `overlong`;

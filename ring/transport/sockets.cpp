@@ -199,7 +199,7 @@ std::string peer_address(int descriptor) {
     sockaddr_storage at{};
     socklen_t length = sizeof at;
     auto* address = reinterpret_cast<sockaddr*>(&at);
-    return getpeername(descriptor, address, &length) == 0 ? numeric_host_of(address) : "-";
+    return getpeername(descriptor, address, &length) == 0 ? numeric_host_of(address) : unknown_address;
 }
 
 std::uint16_t bound_port(const zmq::socket_t& socket) {

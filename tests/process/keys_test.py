@@ -218,9 +218,10 @@ class Keys(unittest.TestCase):
                 for attempt in tries[first:] + tries[:first]:
                     attempt(f"127.0.1.{first + 1}")
             wait_until(lambda: "refused 127.0.1.3" in ring.log_tail(0), "the last one is logged")
-            # Not the reasons: a busy node may see a connection's end when the next one has its descriptor, and then takes
-            # that one's address.
-            self.assertEqual(re.findall(r"refused 127\.0\.1\.(\d): ", ring.log_tail(0, 100)), ["1", "2", "3"])
+            self.assertEqual(re.findall(r"refused 127\.0\.1\.(\d): ([^;\n]+)", ring.log_tail(0, 100)),
+                             [("1", "this ring needs a key, and it has none or that of another ring"),
+                              ("2", "the status page needs its token"),
+                              ("3", "this ring needs a key, and it left before it showed one")])
 
     def test_a_key_is_taken_away_and_others_stay(self):
         with RingWithKeys(nodes=2) as ring:

@@ -45,6 +45,7 @@ void GuardedPort::note_events() {
             case ConnectionEvent::failed: break;
         }
     }
+    confirmed_serial_ = last_serial_;
 }
 
 const char* GuardedPort::why_refused() const {
@@ -71,8 +72,9 @@ void GuardedPort::closed(int descriptor) {
     const auto gone = connections_.extract(descriptor);
     if (gone.empty()) return;
     if (descriptor == followed_) followed_ended_();
+    const auto address = gone.mapped().serial <= confirmed_serial_ ? gone.mapped().address : unknown_address;
     if (refusal != nullptr && !gone.mapped().cut)
-        guard_.refusals().add(&RefusalCounters::bad_handshakes, gone.mapped().address, refusal);
+        guard_.refusals().add(&RefusalCounters::bad_handshakes, address, refusal);
     if (!gone.mapped().cut) give_up(gone.mapped());
     guard_.has_spoken(descriptor) = false;
     if (open_ != nullptr) --*open_;

@@ -62,6 +62,9 @@ private:
     std::map<int, Known> connections_;
     std::size_t uncut_ = 0;
     std::uint64_t last_serial_ = 0;
+    /// Connections up to this one were still open after their address was read, for libzmq reports an end before it
+    /// closes the descriptor. The address of a later one may be that of the next connection with its descriptor.
+    std::uint64_t confirmed_serial_ = 0;
     std::map<std::uint64_t, int> silent_;  ///< uncut connections that may not have sent anything yet, by their serial
     const char* refusal_ = nullptr;        ///< why the handshake failed of the connection that closes next
     int followed_ = -1;

@@ -77,23 +77,23 @@ std::optional<PublicPort::Message> PublicPort::receive() {
         auto received = receive_from_peer(bound_->socket, options_.frame_bytes_max, keys_.needed);
         if (!received) break;
         const int descriptor = received->descriptor;
+        auto address = std::move(received->address);
         options_.guard.heard(descriptor);
         const auto* client = client_of(received->key);
         if (keys_.needed && client == nullptr) {  // its key was removed since it connected
-            refusals().add(&RefusalCounters::unknown_key, peer_address(descriptor), "the key was removed or changed");
+            refusals().add(&RefusalCounters::unknown_key, address, "the key was removed or changed");
             cut_connection(descriptor, port());
             continue;
         }
         // Answers go to whoever has the routing id, whatever its key. So none go to an id that others could know.
         if (keys_.needed && has_chosen_routing_id(*received)) {
-            refusals().add(&RefusalCounters::wrong_name, peer_address(descriptor),
-                           "a client with a key must not set a routing id");
+            refusals().add(&RefusalCounters::wrong_name, address, "a client with a key must not set a routing id");
             cut_connection(descriptor, port());
             continue;
         }
         if (keys_.needed) speakers_[descriptor] = received->key;
         if (is_probe(*received) || bound_->socket.in_message()) continue;
-        return Message{request_of(std::move(*received)), client, descriptor};
+        return Message{request_of(std::move(*received)), client, std::move(address)};
     }
     readable_ = false;
     return std::nullopt;

@@ -24,7 +24,7 @@ public:
     struct Message {
         std::optional<ClientArrived> request;  ///< none: the message has the wrong shape
         const KnownClient* client;             ///< null without keys; valid until the next clients_are()
-        int descriptor;
+        std::string address;                   ///< the sender's numeric host
     };
 
     /// Throws zmq::error_t if the address cannot be bound.

@@ -1,4 +1,7 @@
-// Which connections the guard cuts.
+// Which connections the guard cuts, and whose address it logs.
+#include <fmt/format.h>
+#include <netinet/in.h>
+
 #include <boost/test/unit_test.hpp>
 #include <thread>
 
@@ -29,6 +32,32 @@ zmq::socket_t peer_of(zmq::context_t& context, std::uint16_t port) {
     socket.connect(tcp_address("127.0.0.1", port));
     return socket;
 }
+
+/// A plain TCP socket at 127.0.0.`host`.
+struct Stranger {
+    explicit Stranger(std::uint32_t host) {
+        const sockaddr_in own{AF_INET, 0, {htonl(INADDR_LOOPBACK - 1 + host)}, {}};
+        BOOST_REQUIRE(bind(tcp.get(), reinterpret_cast<const sockaddr*>(&own), sizeof own) == 0);
+    }
+    /// Returns when the port has accepted it.
+    void connect(std::uint16_t port) const {
+        const sockaddr_in at{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
+        BOOST_REQUIRE(::connect(tcp.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0);
+        BOOST_REQUIRE(is_sent_more());
+    }
+    /// Greets as a client with a key does. Returns when the port, which has no keys, has closed the connection.
+    void offer_a_key() const {
+        std::string greeting{"\xff\0\0\0\0\0\0\0\0\x7f\3\0CURVE", 17};
+        greeting.resize(64);
+        BOOST_REQUIRE(write(tcp.get(), greeting.data(), greeting.size()) == 64);
+        testing::wait_until([&] { return !is_sent_more(); });
+    }
+    [[nodiscard]] bool is_sent_more() const {
+        char byte = 0;
+        return read(tcp.get(), &byte, 1) == 1;
+    }
+    Descriptor tcp{::socket(AF_INET, SOCK_STREAM, 0)};
+};
 
 }  // namespace
 
@@ -145,6 +174,43 @@ BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_heard_of_yet_is_not_tak
     BOOST_TEST(!ended);
     link.peer.close();
     testing::wait_until([&] { return ended.load(); });
+}
+
+BOOST_AUTO_TEST_CASE(a_refusal_is_not_logged_under_the_address_of_the_next_connection) {
+    zmq::context_t context;
+    Guard guard{{}};
+    std::atomic<std::uint64_t> connections{0};
+    auto socket = open_socket(context, SocketKind::client_port, 1000);
+    GuardedPort port{guard, context, socket, {"127.0.0.1", 0}, 10, &connections};
+    const Stranger refused{2};
+    const Stranger next{3};
+    // No connection has this descriptor, so the function is called at once, while the guard's thread stands still.
+    port.when_ended(-1, [&] {
+        refused.connect(port.port());
+        refused.offer_a_key();
+        next.connect(port.port());
+    });
+    testing::wait_until([&] { return guard.refusals().counters().bad_handshakes == 1 && connections == 1; });
+    BOOST_TEST(guard.refusals().take_lines().at(0).substr(0, 10) == "refused -:");
+}
+
+BOOST_AUTO_TEST_CASE(a_message_names_its_address_when_its_connection_has_ended) {
+    zmq::context_t context;
+    Guard guard{{}};
+    std::atomic<std::uint64_t> connections{0};
+    PublicPort port{context, {"127.0.0.1", 0}, {SocketKind::feed_port, 1000, guard, 10, connections}, {}};
+    {
+        zmq::context_t of_reader;  // its end waits until the message is sent
+        zmq::socket_t reader{of_reader, zmq::socket_type::dealer};
+        reader.connect(fmt::format("tcp://127.0.0.2:0;127.0.0.1:{}", port.port()));
+        reader.send(zmq::str_buffer("x"), zmq::send_flags::none);
+        testing::wait_until([&] { return connections == 1; });
+    }
+    testing::wait_until([&] { return connections == 0; });
+    PollSet set;
+    port.watch(set);
+    set.wait(testing::patience);
+    BOOST_TEST(without_ipv4_mapping(port.receive().value().address) == "127.0.0.2");
 }
 
 BOOST_AUTO_TEST_SUITE_END()
