@@ -1,6 +1,7 @@
 """Busy clients of both libraries follow the holder, and only clients that listen for `nodes` are told of it."""
 
 import collections
+import itertools
 import os
 import subprocess
 import sys
@@ -61,13 +62,18 @@ class Following(unittest.TestCase):
                 client.send("nodes")
                 living = client.receive()[2]
             self.assertEqual(client.hello()[0], "welcome")
-        named = set()
-        for (node, asks), client in clients.items():
-            client.push(1, [[0, "x"]])
-            holder = client.receive_ack(1)[7:]
-            self.assertIn(holder, [[]] + [[address] for address in living if asks and address != living[node]])
-            named.update(holder)
-        self.assertTrue(named)
+        sequences = itertools.count(1)
+
+        def a_holder_is_named():
+            """A node names nobody if the token has just come to it, and it may come to each in turn."""
+            sequence, named = next(sequences), []
+            for (node, asks), client in clients.items():
+                client.push(sequence, [[0, "x"]])
+                holder = client.receive_ack(sequence)[7:]
+                self.assertIn(holder, [[]] + [[address] for address in living if asks and address != living[node]])
+                named += holder
+            return named
+        wait_until(a_holder_is_named, "an ack names the holder")
 
 
 if __name__ == "__main__":
