@@ -139,7 +139,7 @@ bool Calling::trusts_another(NodeId candidate) const {
 }
 
 void Calling::call_arrived(NodeId from, const Call& call) {
-    disk_full_ = call.disk_full;
+    if (call.disk_full) disk_full_ = true;  // a candidate that does not say so may not have tried yet
     if (phase_ == Phase::granting) return;
     if (phase_ == Phase::calling) {
         if (from > context_.config.self) return;  // the lower id wins: that candidate will answer this node's call

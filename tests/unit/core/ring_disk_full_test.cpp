@@ -122,4 +122,24 @@ BOOST_AUTO_TEST_CASE(where_no_epoch_can_be_granted_for_want_of_space_every_node_
     BOOST_TEST(ring.running() == 2U);
 }
 
+// The trap: nodes ask for an epoch in turn, and each call takes back what the one before has found. In a large ring the
+// first node's turn comes again before the last one has had its own.
+BOOST_AUTO_TEST_CASE(every_node_of_a_large_ring_learns_that_there_is_no_space_for_an_epoch_and_none_forgets_it) {
+    constexpr std::uint64_t nodes = 24;
+    SmallRing ring{nodes};
+    ring.boot_all();
+    ring.run(2s);
+    ring.ledger.disk_full = true;
+    ring.kill(0);
+    std::uint64_t knew = 0;
+    for (int step = 0; step < 100; ++step) {
+        ring.run(100ms);
+        std::uint64_t know = 0;
+        for (std::uint64_t node = 1; node < nodes; ++node) know += ring.status(node).readiness == Readiness::no_room;
+        BOOST_REQUIRE_GE(know, knew);
+        knew = know;
+    }
+    BOOST_TEST(knew == nodes - 1);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
