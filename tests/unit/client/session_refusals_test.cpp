@@ -138,6 +138,18 @@ BOOST_AUTO_TEST_CASE(messages_from_before_the_welcome_get_no_number_if_the_node_
     BOOST_TEST(is_refused(world, 5));
 }
 
+BOOST_AUTO_TEST_CASE(an_ack_that_names_no_sequences_does_not_cover_a_refused_message_between_its_own) {
+    World world;
+    for (const auto* payload : {"a", "12345", "b", "c"}) world.push(payload);
+    world.tick();
+    world.step(Connected{});
+    world.welcome(0, {.message_bytes = 4});
+    world.reply(Ack{"tea", {3}, {103}, {9}});
+    for (const std::uint64_t ordinal : {1U, 3U, 4U}) BOOST_TEST(is_durable(world, ordinal));
+    BOOST_TEST(is_refused(world, 2));
+    BOOST_TEST(world.runs == 4U);
+}
+
 BOOST_AUTO_TEST_CASE(a_batch_refused_as_a_whole_is_halved_until_the_bad_one_is_found) {
     World world;
     world.begin();
