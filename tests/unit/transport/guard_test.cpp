@@ -176,6 +176,7 @@ BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_heard_of_yet_is_not_tak
     testing::wait_until([&] { return ended.load(); });
 }
 
+// The monitor of libzmq 4.3.4 names the descriptor and our own address. Only its draft API has the peer's.
 BOOST_AUTO_TEST_CASE(a_refusal_is_not_logged_under_the_address_of_the_next_connection) {
     zmq::context_t context;
     Guard guard{{}};
