@@ -1,8 +1,6 @@
 // What clients say to a node, one request after the other, and who may say what.
 #include <fmt/format.h>
 
-#include <numeric>
-
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/token/round_builder.hpp"
 #include "ring/feed/waiting_readers.hpp"
@@ -152,7 +150,13 @@ void read_readers(BytesView bytes) {
     constexpr std::uint64_t room_max = 1000;
     WaitingReaders readers{4};
     std::map<std::string, FeedRead> asked;
-    PerGroup<std::uint64_t> in_flight{};
+    WaitingReaders::BytesOf in_flight;
+    const auto used = [&] {
+        std::uint64_t sum = 0;
+        for (const auto& [sender, its] : in_flight) sum += its;
+        return sum;
+    };
+    const auto sender_of = [](int reader) { return Sender::at(std::to_string(reader % 3)); };
     Sequence end{};
     Instant now{};
     const auto serve = [&](const WaitingReaders::Waiting& one) {
@@ -161,29 +165,26 @@ void read_readers(BytesView bytes) {
         const auto& read = std::get<FeedRead>(one.request);
         require(read.cursor == request.mapped().cursor && (read.bytes == 0 || read.cursor.sequence < end),
                 "a reader gets what it asked for, if there is any");
-        in_flight[one.group] += read.bytes;
+        in_flight[one.sender] += read.bytes;
         return read.bytes;
     };
     const auto answer_all = [&] {
-        const auto used = std::accumulate(in_flight.begin(), in_flight.end(), std::uint64_t{0});
-        for (const auto& refusal : readers.serve_due(end, room_max - used, in_flight, now, serve)) {
+        for (const auto& refusal : readers.serve_due(end, room_max - used(), in_flight, now, serve)) {
             require(asked.erase(refusal.to.routing_id) == 1, "a request has one answer");
         }
-        require(std::accumulate(in_flight.begin(), in_flight.end(), std::uint64_t{0}) <= room_max,
-                "answers fit their room");
+        require(used() <= room_max, "answers fit their room");
     };
     for (ByteReader input{bytes}; input.ok() && input.left() > 0;) {
         const auto next = [&] { return input.number<std::uint8_t>(); };
         const auto reader = next() % 8;
         const FeedRead read{{.sequence = {std::uint64_t{next()} * 8}}, next()};
         asked[std::to_string(reader)] = read;
-        const auto refusal =
-            readers.add_request({std::to_string(reader), {}}, static_cast<Group>(reader % 3), encode(read), now);
+        const auto refusal = readers.add_request({std::to_string(reader), {}}, sender_of(reader), encode(read), now);
         require(!refusal || asked.erase(refusal->to.routing_id) == 1, "a refusal goes to a waiting reader");
         require(readers.waiting() == asked.size() && asked.size() <= 4, "places stay within their limit");
         end.value += next() % 32U;
         now += std::chrono::milliseconds{next()};
-        in_flight[next() % 8U] = 0;
+        if (const auto delivered = next() % 8; delivered < 3) in_flight.erase(sender_of(delivered));
         if (next() % 2 == 0) answer_all();
     }
     now += feed_heartbeat;

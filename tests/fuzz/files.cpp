@@ -84,7 +84,7 @@ void read_record(BytesView input) {
 std::vector<Bytes> records() {
     Bytes packed;
     const auto header =
-        encode_record({.changes = {{"alice", Session{}, {{3}, {4}}}, {"bob", std::nullopt, {}}}}, {}, packed);
+        encode_record({.changes = {{"alice", Session{}, {{{3}, 4}}}, {"bob", std::nullopt, {}}}}, {}, packed);
     const auto begin = packed.begin() + record_header_bytes;
     return {Bytes{begin, begin + header.changes_bytes}};
 }
