@@ -219,7 +219,7 @@ BOOST_AUTO_TEST_CASE(nodes_that_write_in_turn_make_one_checkpoint_when_it_is_tim
     const auto made = ring.checkpoints;
     const auto before = ring.ledger.rounds.size();
     for (std::uint64_t number = 2; number <= 42; ++number) {
-        const auto id = number % 5;
+        const auto id = number / 5 % 5;  // several in a row, so that the token follows them
         ring.say(id, "one",
                  push("one" + std::to_string(id), 7, ring.told<Ack>(id, "one").back().last.value + 1, {"x"}));
         ring.run(50ms);

@@ -100,6 +100,16 @@ BOOST_AUTO_TEST_CASE(a_record_is_decoded_as_it_was_encoded) {
     BOOST_TEST(after.file_offset == 9000 + header.length);
 }
 
+// The trap: after a power cut a whole record of a lost history lies behind another round of the same number and length.
+BOOST_AUTO_TEST_CASE(a_record_counts_only_behind_the_very_record_that_it_followed) {
+    Position before{
+        .slots = 2, .file_offset = 9000, .round = {6}, .sequence = {6}, .wall_us = 4, .output_end = 50, .hash = 99};
+    Bytes bytes;
+    const auto header = encode_record(make_round(7), before, bytes);
+    ++before.hash;
+    BOOST_TEST(fault_of(header, before).value_or("none") == "it does not continue the record before it (hash)");
+}
+
 BOOST_AUTO_TEST_CASE(no_changed_bit_of_a_record_goes_unnoticed) {
     const Position before{
         .slots = 0, .file_offset = 8192, .round = {6}, .sequence = {6}, .wall_us = 4, .output_end = 50, .hash = 99};
