@@ -89,9 +89,10 @@ class Editor(SigningTest):
         text, archive = ring.file(1).read_bytes(), pathlib.Path(f"{ring.file(1)}.zst")
         ring.file(1).unlink()
 
-        def pack(hidden):
+        def pack(hidden, shift=0):
             front, back = packed(text[:-1]) + hidden, packed(b"\n")
-            table = struct.pack("<7IBI", 0x184D2A5E, 25, len(front), len(text) - 1, len(back), 1, 2, 0, 0x8F92EAB1)
+            table = struct.pack("<7IBI", 0x184D2A5E, 25, len(front), len(text) - 1 - shift, len(back), 1 + shift, 2, 0,
+                                0x8F92EAB1)
             archive.write_bytes(front + back + table)
         pack(b"")
         self.assert_passes(ring.data, vouched=[(1, 3)])
@@ -99,6 +100,8 @@ class Editor(SigningTest):
         self.assertEqual(subprocess.check_output(["zstdcat", archive]), text + FORGED + b"\n")
         self.assert_caught(ring.data, "output.000001.txt.zst")
         pack(packed(b"\n") + packed(FORGED))
+        self.assert_caught(ring.data, "output.000001.txt.zst")
+        pack(b"", shift=1)  # zstdcat prints the right text, but a reader that jumps to the second frame does not
         self.assert_caught(ring.data, "output.000001.txt.zst")
 
     def test_a_file_that_cat_prints_and_readers_pass_over_is_found(self):
