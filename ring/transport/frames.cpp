@@ -46,7 +46,7 @@ zmq::message_t sharing_message(const Blob& blob) {
 
 zmq::message_t to_message(BytesView bytes) { return zmq::message_t{bytes.data(), bytes.size()}; }
 
-std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, std::size_t bytes_max, bool with_key) {
+std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, std::size_t bytes_max, Lookup lookup) {
     Received received;
     received.overlong = socket.in_message();
     std::size_t bytes = 0;
@@ -60,8 +60,9 @@ std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, s
         if (!more) {
             // ZMQ_SRCFD is read by name, because the function that gets it as a number is marked deprecated.
             received.descriptor = parse_number<int>(property_of(message, "__fd")).value_or(-1);
-            received.address = property_of(message, "Peer-Address", unknown_address);
-            if (with_key) received.key = property_of(message, "User-Id");  // as the ZAP handler attached it
+            if (lookup != Lookup::nothing) received.address = property_of(message, "Peer-Address", unknown_address);
+            // The ZAP handler has attached the key under this name.
+            if (lookup == Lookup::address_and_key) received.key = property_of(message, "User-Id");
         }
         bytes += message.size();
         received.overlong = received.overlong || received.frames.size() == frames_max || bytes > bytes_max;

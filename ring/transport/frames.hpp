@@ -15,19 +15,21 @@ namespace anel {
 
 using Frames = std::vector<Blob>;
 
+/// What is looked up about the sender of a message, beside its descriptor. Only an encrypted port knows its key.
+enum class Lookup { nothing, address, address_and_key };
+
 /// One received message, of one or more frames.
 struct Received {
     Frames frames;
     bool overlong = false;  ///< it had more frames or bytes than are allowed, and was dropped
     int descriptor = -1;    ///< of the TCP connection that it came over; -1: not known
-    std::string address;    ///< the numeric host that it came from, also if the connection has ended since
-    std::string key;        ///< of the client that sent it; empty: it came over a port without keys
+    std::string address;    ///< if looked up: the numeric host that it came from, also if the connection has ended
+    std::string key;        ///< if looked up: that of the client that sent it
 };
 /// Receives without waiting. A message of very many frames comes in pieces, one for each call, and each is `overlong`;
 /// Socket::in_message() says whether more follow. @return none if no message waits.
-/// @param with_key  whether the socket is an encrypted port for clients. Other sockets skip the search for a key
 [[nodiscard]] std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, std::size_t bytes_max,
-                                                     bool with_key = false);
+                                                     Lookup lookup = Lookup::nothing);
 
 /// The longest routing id of a ROUTER's peer.
 inline constexpr std::size_t routing_id_bytes_max = 255;
@@ -37,9 +39,9 @@ inline constexpr std::size_t envelope_frames_max = 9;
 inline constexpr std::size_t envelope_bytes_max = 512;
 /// The next message of a ROUTER's peer; none: no message waits.
 [[nodiscard]] inline std::optional<Received> receive_from_peer(Socket& router, std::size_t frame_bytes_max,
-                                                               bool with_key = false) {
+                                                               Lookup lookup = Lookup::nothing) {
     return receive_frames(router, 1 + envelope_frames_max + 1,
-                          routing_id_bytes_max + envelope_bytes_max + frame_bytes_max, with_key);
+                          routing_id_bytes_max + envelope_bytes_max + frame_bytes_max, lookup);
 }
 /// Whether this is the empty message that a peer with ZMQ_PROBE_ROUTER sends as soon as it is connected. It asks for
 /// nothing.

@@ -74,7 +74,8 @@ void PublicPort::watch(PollSet& set) {
 
 std::optional<PublicPort::Message> PublicPort::receive() {
     while (readable_ && reads_left_-- > 0) {
-        auto received = receive_from_peer(bound_->socket, options_.frame_bytes_max, keys_.needed);
+        auto received = receive_from_peer(bound_->socket, options_.frame_bytes_max,
+                                          keys_.needed ? Lookup::address_and_key : Lookup::address);
         if (!received) break;
         const int descriptor = received->descriptor;
         auto address = std::move(received->address);

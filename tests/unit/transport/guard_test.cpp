@@ -147,7 +147,7 @@ BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_heard_of_yet_is_not_tak
             peer.connect(tcp_address("127.0.0.1", port.port()));
             peer.send(zmq::str_buffer("x"), zmq::send_flags::none);
             std::optional<Received> received;
-            testing::wait_until([&] { return (received = receive_from_peer(socket, 1000, false)).has_value(); });
+            testing::wait_until([&] { return (received = receive_from_peer(socket, 1000)).has_value(); });
             return received->descriptor;
         }
         Socket socket;
