@@ -15,10 +15,10 @@
 namespace anel {
 
 std::string numeric_host_of(const sockaddr* address) {
-    std::array<char, NI_MAXHOST> text{"-"};
+    std::array<char, NI_MAXHOST> text{};
     const socklen_t length = address->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
-    getnameinfo(address, length, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
-    return text.data();
+    const int error = getnameinfo(address, length, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
+    return error == 0 ? text.data() : unknown_address;
 }
 
 std::optional<Endpoint> parse_endpoint(std::string_view text) {

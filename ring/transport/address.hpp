@@ -15,7 +15,8 @@ namespace anel {
 /// `host:port`, or `[numeric IPv6]:port`. The port is from 1 to 65535.
 [[nodiscard]] std::optional<Endpoint> parse_endpoint(std::string_view text);
 
-/// An IPv4 or IPv6 address as text, without its port.
+inline constexpr auto unknown_address = "-";
+/// An IPv4 or IPv6 address as text, without its port; `unknown_address` for any other.
 [[nodiscard]] std::string numeric_host_of(const sockaddr* address);
 /// A socket for both IPv4 and IPv6 sees the peer 192.0.2.1 as ::ffff:192.0.2.1. This gives 192.0.2.1 for both.
 [[nodiscard]] inline std::string_view without_ipv4_mapping(std::string_view numeric_host) {

@@ -120,7 +120,6 @@ std::uint16_t listen_at(Socket& socket, const Endpoint& at);
 void cut_connection(int descriptor, std::uint16_t port);
 /// The same, but libzmq does not get what the kernel has received already, which may be megabytes for each connection.
 void reset_connection(int descriptor, std::uint16_t port);
-inline constexpr auto unknown_address = "-";
 /// The numeric host at the other end of a TCP connection; `unknown_address` if it has just ended.
 [[nodiscard]] std::string peer_address(int descriptor);
 
