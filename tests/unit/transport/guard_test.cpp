@@ -7,6 +7,7 @@
 
 #include "ring/transport/client_port.hpp"
 #include "ring/transport/frames.hpp"
+#include "tests/unit/transport/connects.hpp"
 #include "tests/unit/wait_until.hpp"
 
 using namespace anel;
@@ -41,8 +42,7 @@ struct Stranger {
     }
     /// Returns when the port has accepted it.
     void connect(std::uint16_t port) const {
-        const sockaddr_in at{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
-        BOOST_REQUIRE(::connect(tcp.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0);
+        BOOST_REQUIRE(testing::connects(tcp.get(), port));
         BOOST_REQUIRE(is_sent_more());
     }
     /// Greets as a client with a key does. Returns when the port, which has no keys, has closed the connection.

@@ -15,6 +15,7 @@
 #include "ring/transport/links.hpp"
 #include "ring/transport/wire/codec.hpp"
 #include "ring/transport/zap_handler.hpp"
+#include "tests/unit/transport/connects.hpp"
 #include "tests/unit/transport/no_handshake_limit.hpp"
 #include "tests/unit/transport/random_messages.hpp"
 #include "tests/unit/wait_until.hpp"
@@ -96,19 +97,10 @@ std::uint16_t port_of(const std::string& address) {
     return parse_endpoint(address.substr(6, address.find(' ') - 6))->port;
 }
 
-/// Connects the socket to this port of 127.0.0.1. @return whether somebody accepts that
-bool connects(int socket, std::uint16_t port) {
-    sockaddr_in to{};
-    to.sin_family = AF_INET;
-    to.sin_port = htons(port);
-    to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    return connect(socket, reinterpret_cast<sockaddr*>(&to), sizeof to) == 0;
-}
-
 /// A TCP connection that does not speak ZeroMQ, until the end of its scope.
 struct Stranger {
     int number = socket(AF_INET, SOCK_STREAM, 0);
-    explicit Stranger(std::uint16_t port) { BOOST_REQUIRE(connects(number, port)); }
+    explicit Stranger(std::uint16_t port) { BOOST_REQUIRE(testing::connects(number, port)); }
     Stranger(const Stranger&) = delete;
     Stranger& operator=(const Stranger&) = delete;
     ~Stranger() { close(number); }
@@ -212,7 +204,7 @@ BOOST_AUTO_TEST_CASE(connecting_to_nobody_or_to_no_number_is_a_drop) {
     const auto address = there.bind(LinkId{1}, "127.0.0.1");
     there.close(LinkId{1});
     BOOST_REQUIRE(
-        until([&] { return !connects(Descriptor{socket(AF_INET, SOCK_STREAM, 0)}.get(), port_of(address)); }));
+        until([&] { return !testing::connects(Descriptor{socket(AF_INET, SOCK_STREAM, 0)}.get(), port_of(address)); }));
     no_limit.reset();  // another process may listen at that port by now
     here.connect(LinkId{2}, address);
     BOOST_REQUIRE(until([&] { return !at_here.empty(); }));
@@ -272,7 +264,7 @@ BOOST_AUTO_TEST_CASE(the_peer_stays_when_a_crowd_has_its_address_and_lower_descr
     low.resize(1);
     const sockaddr_in elsewhere{AF_INET, 0, {htonl(INADDR_LOOPBACK + 1)}, {}};
     BOOST_REQUIRE(bind(low[0].get(), reinterpret_cast<const sockaddr*>(&elsewhere), sizeof elsewhere) == 0);
-    BOOST_REQUIRE(connects(low[0].get(), port_of(address)));
+    BOOST_REQUIRE(testing::connects(low[0].get(), port_of(address)));
     std::list<Stranger> crowd;
     for (int count = 0; count < 30; ++count) crowd.emplace_back(port_of(address));
     BOOST_REQUIRE(until([&] { return guard.counters().refused > 0; }));
