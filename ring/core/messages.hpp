@@ -65,7 +65,7 @@ struct BidEntry {
 struct Call {
     CallId call;             ///< a random number; each answer repeats it
     Epoch highest;           ///< the highest epoch the candidate knows
-    bool disk_full = false;  ///< its last grant found no space
+    bool disk_full = false;  ///< a grant found no space: its own, or that of a candidate that said so
     friend bool operator==(const Call&, const Call&) = default;
 };
 /// To the candidate: I am here, and this is the address of my new link, for my predecessor.
