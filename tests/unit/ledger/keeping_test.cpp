@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <functional>
+#include <thread>
 
 #include "ring/inspect/audit.hpp"
 #include "ring/inspect/audit_index.hpp"
@@ -81,6 +82,48 @@ private:
     int left_;
     std::function<void()> action_;
 };
+
+/// Calls `action` whenever this thread is about to open a file.
+struct BeforeOpen : Env {
+    BeforeOpen() { set_env(this); }
+    ~BeforeOpen() override { set_env(nullptr); }
+    std::int64_t call(const FileCall& what, const std::function<std::int64_t()>& make) override {
+        if (what.kind == FileCall::open && std::this_thread::get_id() == thread && action) action();
+        return make();
+    }
+    std::thread::id thread = std::this_thread::get_id();
+    std::function<void()> action;
+};
+
+/// Makes a backup again and again, and demands that it is sound. The ring goes on during each: before its first open,
+/// before its second, and so on, until it begins to copy the output.
+/// @param prepare  gets a new folder, and returns what the ring does in it
+void check_backups(const std::function<std::function<void()>(KeptFolder&)>& prepare) {
+    BeforeOpen before_open;
+    bool copies = false;
+    for (int open = 1; !copies; ++open) {
+        BOOST_TEST_INFO_SCOPE("before open " << open);
+        KeptFolder kept;
+        const Folder target;
+        const auto go_on = prepare(kept);
+        int left = open;
+        before_open.action = [&] {
+            if (--left == 0) go_on();
+        };
+        const auto report = backup(kept.folder.path(), target.path(), [&](auto...) {
+            if (std::exchange(left, 0) <= 0) return;
+            copies = true;
+            go_on();
+        });
+        before_open.action = {};
+        BOOST_REQUIRE_MESSAGE(report, why(report));
+        BOOST_TEST(report->sound());
+        const auto given = read_from(target.path());
+        BOOST_REQUIRE(!given.error && !given.sequences.empty());
+        BOOST_TEST(given.sequences.back() == report->last_sequence.value);
+        if (copies) BOOST_TEST(given.sequences == (Numbers{9, 10}));
+    }
+}
 
 std::uint64_t old_files(const std::vector<WallTime>& begun_on_days, WallTime today) {
     std::vector<OutputFile> series{OutputFile{}};
@@ -270,39 +313,35 @@ BOOST_FIXTURE_TEST_CASE(a_backup_is_sound_if_its_files_are_pruned_while_it_copie
     BOOST_TEST(read_from(target.path()).sequences == (Numbers{5, 6, 7, 8, 9, 10}));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_backup_is_sound_if_even_its_newest_file_is_finished_and_pruned_meanwhile, KeptFolder) {
-    const Folder target;
-    const auto report = backup(folder.path(), target.path(), [&](std::string_view, std::uint64_t, std::uint64_t) {
-        if (rounds > 10) return;
-        add_up_to(14);
-        pruned();
+BOOST_AUTO_TEST_CASE(a_backup_is_sound_whenever_even_its_newest_file_is_finished_and_pruned,
+                     *boost::unit_test::label("backups")) {
+    check_backups([](KeptFolder& kept) {
+        return [&] {
+            kept.add_up_to(14);
+            kept.pruned();
+            BOOST_TEST(kept.indexed() == Numbers{7});
+        };
     });
-    BOOST_REQUIRE_MESSAGE(report, why(report));
-    BOOST_TEST(indexed() == Numbers{7});
-    BOOST_TEST(report->sound());
-    BOOST_TEST(read_from(target.path()).sequences == (Numbers{9, 10}));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_backup_is_sound_if_it_begins_while_a_new_file_waits_and_the_old_one_is_pruned, KeptFolder) {
-    // The folder as it is just before the new file gets its name.
-    segment = ledger->rotate(segment, {rounds}, one_day).value();
-    const auto newest = folder.path() / Output::name;
-    const auto waiting = folder.path() / waiting_name(read_series(files, ledger->folders().anel.get()).value().back());
-    std::filesystem::rename(newest, waiting);
-    std::filesystem::create_hard_link(folder.path() / finished_name(5), newest);
-
-    const Folder target;
-    const auto report = backup(folder.path(), target.path(), [&](std::string_view, std::uint64_t, std::uint64_t) {
-        if (rounds > 10) return;
-        std::filesystem::rename(waiting, newest);
-        must_append(*ledger, segment, make_round(++rounds));
-        add_up_to(11);
-        pruned();
+BOOST_AUTO_TEST_CASE(a_backup_is_sound_whenever_a_new_file_gets_its_name_and_the_old_one_is_pruned,
+                     *boost::unit_test::label("backups")) {
+    check_backups([](KeptFolder& kept) {
+        // The folder as it is just before the new file gets its name.
+        kept.segment = kept.ledger->rotate(kept.segment, {kept.rounds}, one_day).value();
+        const auto series = read_series(kept.files, kept.ledger->folders().anel.get()).value();
+        const auto newest = kept.folder.path() / Output::name;
+        const auto waiting = kept.folder.path() / waiting_name(series.back());
+        std::filesystem::rename(newest, waiting);
+        std::filesystem::create_hard_link(kept.folder.path() / finished_name(5), newest);
+        return [&kept, waiting, newest] {
+            std::filesystem::rename(waiting, newest);
+            must_append(*kept.ledger, kept.segment, make_round(++kept.rounds));
+            kept.add_up_to(11);
+            kept.pruned();
+            BOOST_TEST(kept.indexed() == Numbers{6});
+        };
     });
-    BOOST_REQUIRE_MESSAGE(report, why(report));
-    BOOST_TEST(indexed() == Numbers{6});
-    BOOST_TEST(report->sound());
-    BOOST_TEST(read_from(target.path()).sequences == (Numbers{9, 10}));
 }
 
 BOOST_FIXTURE_TEST_CASE(an_audit_is_clean_if_its_newest_file_is_finished_and_pruned_meanwhile, KeptFolder) {
