@@ -131,7 +131,7 @@ class Page(unittest.TestCase):
         self.look("gone")
         self.ring.nodes[2].start()
         self.until(f"!{gone} && document.querySelectorAll('#arcs path').length === 5", "node 2 is back")
-        self.until("/joins/.test(document.querySelector('#views li').innerText)", "the reason is told")
+        self.until("/node 2: it joins/.test(document.getElementById('views').innerText)", "the reason is told")
 
     def test_a_node_that_served_the_page_is_missed_and_heard_again(self):
         self.ring.nodes[1].kill()

@@ -193,10 +193,12 @@ class Http(unittest.TestCase):
             until(lambda one: "Mensagem: for the viewer" in one["output"]["lines"], "the line is shown")
             ring.nodes[1].kill()
             seen = until(lambda one: not one["nodes"][1]["answers"], "the killed node is silent")
+            before = seen["views"][-1]["epoch"]
             ring.nodes[1].start()
             seen = until(lambda one: all(node["answers"] and node["status"]["members"] == [0, 1, 2]
                                          for node in one["nodes"]), "it is back")
-            self.assertIn("joins", seen["views"][-1]["why"])
+            # On a busy machine it may take several views.
+            self.assertIn("node 1: it joins", str([view["why"] for view in seen["views"] if view["epoch"] > before]))
 
     def test_the_picture_shows_the_open_round_with_its_votes_and_bids(self):
         """With linger the message is gathered by a lap, whose last node is frozen."""
