@@ -57,7 +57,7 @@ void RingPicture::draw_node(NodeId id, const Json& document, Basis& basis, Json&
         basis.hop = hop;
         picture["token"] = token;
     }
-    keep_views(document.at("views"));
+    keep_views(id, document.at("views"));
     picture["nodes"].push_back({{"id", id.value},
                                 {"answers", true},
                                 {"status", status},
@@ -66,12 +66,11 @@ void RingPicture::draw_node(NodeId id, const Json& document, Basis& basis, Json&
                                 {"busys", document.at("busys")}});
 }
 
-void RingPicture::keep_views(const Json& views) {
+void RingPicture::keep_views(NodeId of, const Json& views) {
     for (const auto& view : views) {
         const auto epoch = view.at("epoch").get<std::uint64_t>();
-        // Keep the reason of the node that noticed first. Others only heard of it, or joined later.
-        const auto [known, is_new] = views_.try_emplace(epoch, view);
-        if (!is_new && view.at("wall_ms") < known->second.at("wall_ms")) known->second = view;
+        // The coordinator knows why it made the view. A node that joins knows only of its own start.
+        if (view.at("coordinator") == of.value || !views_.contains(epoch)) views_[epoch] = view;
     }
     while (views_.size() > views_shown) views_.erase(views_.begin());
 }

@@ -41,7 +41,7 @@ private:
         std::uint64_t hop = 0;
     };
     void draw_node(NodeId id, const Json& document, Basis& basis, Json& picture);
-    void keep_views(const Json& views);
+    void keep_views(NodeId of, const Json& views);
     /// While the ring has fewer nodes than expected, adds those as silent that were members last.
     void add_missing(Json& nodes) const;
     /// What was added to a histogram in the last seconds, on all nodes together.

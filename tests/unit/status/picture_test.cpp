@@ -105,21 +105,23 @@ BOOST_AUTO_TEST_CASE(a_new_life_of_a_node_does_not_count_as_growth) {
     BOOST_TEST(draw()["point"]["ack_p50"].is_null());
 }
 
-BOOST_AUTO_TEST_CASE(views_are_gathered_and_the_first_to_notice_tells_why) {
-    const auto view = [](std::uint64_t epoch, std::int64_t wall, const char* why) {
-        return Json{{"epoch", epoch}, {"coordinator", 0}, {"members", {0, 1}}, {"why", why}, {"wall_ms", wall}};
+BOOST_AUTO_TEST_CASE(views_are_gathered_and_their_coordinator_tells_why_whatever_the_clocks_say) {
+    const auto view = [](std::uint64_t epoch, int coordinator, std::int64_t wall, const char* why) {
+        return Json{
+            {"epoch", epoch}, {"coordinator", coordinator}, {"members", {0, 1}}, {"why", why}, {"wall_ms", wall}};
     };
-    zero["views"] = Json{view(4, 20, "heard"), view(5, 30, "saw")};
-    one["views"] = Json{view(4, 10, "saw"), view(5, 31, "heard")};
+    zero["views"] = Json{view(4, 1, 10, "start"), view(5, 0, 31, "saw")};
+    one["views"] = Json{view(3, 2, 5, "heard"), view(4, 1, 10, "saw"), view(5, 0, 30, "start")};
     const auto views = draw()["views"];
-    BOOST_REQUIRE(views.size() == 2U);
-    BOOST_TEST(views[0]["why"] == "saw");
+    BOOST_REQUIRE(views.size() == 3U);
+    BOOST_TEST(views[0]["why"] == "heard");
     BOOST_TEST(views[1]["why"] == "saw");
+    BOOST_TEST(views[2]["why"] == "saw");
 }
 
 BOOST_AUTO_TEST_CASE(a_ring_with_too_few_nodes_shows_those_that_were_members_last_as_silent) {
     const auto view = [](std::uint64_t epoch, std::vector<int> members) {
-        return Json{{"epoch", epoch}, {"members", members}, {"wall_ms", 0}};
+        return Json{{"epoch", epoch}, {"coordinator", 0}, {"members", members}};
     };
     zero["views"] = Json{view(1, {0, 5, 9}), view(2, {0, 7, 9}), view(3, {0, 9})};
     const auto shown = [&](std::size_t expected) {
