@@ -1,13 +1,16 @@
 // output.txt's name goes to each new file once, whoever sleeps, dies or is late anywhere on the way.
 #include <fcntl.h>
 #include <sys/inotify.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
 #include <boost/test/unit_test.hpp>
+#include <csignal>
 #include <fstream>
 #include <functional>
+#include <mutex>
 
 #include "ring/inspect/audit.hpp"
 #include "ring/inspect/repair.hpp"
@@ -103,26 +106,26 @@ void begin_in(const Folder& folder) {
     must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
 }
 
-/// Watches a file, whatever it is named, as many followers do; and looks in front of the first write to output.txt.
+/// Watches a file, whatever it is named, as many followers do; and looks in front of the first write to output.txt. The
+/// ledger's checkpoint thread writes, too.
 class Watcher : public FileSystem {
 public:
     explicit Watcher(const Folder& folder) : newest_{folder.path() / "output.txt"} { watch(); }
     void watch() {
+        const std::lock_guard lock{mutex_};
         events_ = Descriptor{::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)};
         BOOST_REQUIRE(::inotify_add_watch(events_.get(), newest_.c_str(), IN_MOVE_SELF) > 0);
     }
     ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
         struct stat written {};
         struct stat named {};
-        BOOST_REQUIRE(::fstat(fd, &written) == 0);
-        BOOST_REQUIRE(::stat(newest_.c_str(), &named) == 0);
-        if (written.st_ino == named.st_ino && named.st_size == 0) {
-            ++first_bytes;
-            BOOST_TEST(heard(), "a byte came before the move");
-        }
+        const std::lock_guard lock{mutex_};
+        const bool is_newest =
+            ::fstat(fd, &written) == 0 && ::stat(newest_.c_str(), &named) == 0 && written.st_ino == named.st_ino;
+        if (is_newest && named.st_size == 0 && heard()) ++moves_before_first_byte;
         return FileSystem::write(fd, pieces, count, offset);
     }
-    int first_bytes = 0;
+    std::atomic<int> moves_before_first_byte = 0;
 
 private:
     [[nodiscard]] bool heard() const {
@@ -130,8 +133,20 @@ private:
         return ::read(events_.get(), &event, sizeof event) > 0 && event.mask == IN_MOVE_SELF;
     }
     fs::path newest_;
+    std::mutex mutex_;
     Descriptor events_;
 };
+
+/// Prepares a process for `work`. A process with threads cannot fork safely, so this comes before a ledger is opened.
+/// @return what runs it, and returns its exit code
+std::function<int()> prepare_process(const std::function<int()>& work) {
+    const int pid = start_process([&] { return ::raise(SIGSTOP) == 0 ? work() : 1; });
+    BOOST_REQUIRE(::waitpid(pid, nullptr, WUNTRACED) == pid);
+    return [pid] {
+        ::kill(pid, SIGCONT);
+        return wait_process(pid);
+    };
+}
 
 std::vector<std::string> names_in(const Folder& folder) {
     std::vector<std::string> names;
@@ -312,7 +327,7 @@ BOOST_AUTO_TEST_CASE(a_watcher_of_the_old_file_sees_it_move_before_the_new_one_h
         must_append(*ledger, segment, make_round(round));
         files.watch();
     }
-    BOOST_TEST(files.first_bytes == 3);
+    BOOST_TEST(files.moves_before_first_byte == 3);
 }
 
 BOOST_AUTO_TEST_CASE(a_watcher_of_the_old_file_sees_it_move_even_if_the_node_that_renamed_it_died) {
@@ -322,17 +337,17 @@ BOOST_AUTO_TEST_CASE(a_watcher_of_the_old_file_sees_it_move_even_if_the_node_tha
         Watcher files{folder};
         auto options = options_for(folder);
         options.files = &files;
-        auto member = starts_later ? nullptr : must_open(options);
-        const int code = in_process([&] {
+        const auto holder = prepare_process([&] {
             static_cast<void>(fail_points::arm("output.renamed=exit"));
             auto ledger = must_open(options_for(folder));
             static_cast<void>(ledger->rotate(must_grant(*ledger, 1).segment, {1}, 1));
             return 0;
         });
-        BOOST_TEST(code == died);
+        auto member = starts_later ? nullptr : must_open(options);
+        BOOST_TEST(holder() == died);
         member = starts_later ? must_open(options) : std::move(member);
         must_append(*member, must_grant(*member, member->read({0})->tip.epoch.value).segment, make_round(2));
-        BOOST_TEST(files.first_bytes == 1);
+        BOOST_TEST(files.moves_before_first_byte == 1);
     }
 }
 
@@ -386,9 +401,7 @@ BOOST_AUTO_TEST_CASE(a_series_that_is_gone_is_missed_and_nothing_is_accepted_in_
 
 BOOST_AUTO_TEST_CASE(a_member_goes_on_in_the_file_that_a_holder_made_and_did_not_name) {
     const Folder folder;
-    auto member = must_open(options_for(folder));
-    SegmentNumber segment;
-    const int code = in_process([&] {
+    const auto holder = prepare_process([&] {
         static_cast<void>(fail_points::arm("output.before_rename=exit"));
         auto ledger = must_open(options_for(folder));
         const auto grant = must_grant(*ledger, 0);
@@ -396,7 +409,8 @@ BOOST_AUTO_TEST_CASE(a_member_goes_on_in_the_file_that_a_holder_made_and_did_not
         static_cast<void>(ledger->rotate(grant.segment, {1}, 1));
         return 0;
     });
-    BOOST_TEST(code == died);
+    auto member = must_open(options_for(folder));
+    BOOST_TEST(holder() == died);
     BOOST_TEST(member->read({0})->tip.round.value == 1U);
     const auto grant = must_grant(*member, 1);
     must_append(*member, grant.segment, make_round(2));
