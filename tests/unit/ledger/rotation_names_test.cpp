@@ -120,12 +120,19 @@ public:
         struct stat written {};
         struct stat named {};
         const std::lock_guard lock{mutex_};
-        const bool is_newest =
-            ::fstat(fd, &written) == 0 && ::stat(newest_.c_str(), &named) == 0 && written.st_ino == named.st_ino;
-        if (is_newest && named.st_size == 0 && heard()) ++moves_before_first_byte;
+        if (::fstat(fd, &written) != 0 || ::stat(newest_.c_str(), &named) != 0) {
+            ++failed_looks_;
+        } else if (written.st_ino == named.st_ino && named.st_size == 0) {
+            ++(heard() ? moves_before_first_byte_ : bytes_before_the_move_);
+        }
         return FileSystem::write(fd, pieces, count, offset);
     }
-    std::atomic<int> moves_before_first_byte = 0;
+    /// Only the test's own thread may call Boost.Test, so write() counts and this judges.
+    void check(int new_files) const {
+        BOOST_TEST(moves_before_first_byte_ == new_files);
+        BOOST_TEST(bytes_before_the_move_ == 0);
+        BOOST_TEST(failed_looks_ == 0);
+    }
 
 private:
     [[nodiscard]] bool heard() const {
@@ -135,6 +142,9 @@ private:
     fs::path newest_;
     std::mutex mutex_;
     Descriptor events_;
+    std::atomic<int> moves_before_first_byte_ = 0;
+    std::atomic<int> bytes_before_the_move_ = 0;
+    std::atomic<int> failed_looks_ = 0;
 };
 
 /// Prepares a process for `work`. A process with threads cannot fork safely, so this comes before a ledger is opened.
@@ -327,7 +337,7 @@ BOOST_AUTO_TEST_CASE(a_watcher_of_the_old_file_sees_it_move_before_the_new_one_h
         must_append(*ledger, segment, make_round(round));
         files.watch();
     }
-    BOOST_TEST(files.moves_before_first_byte == 3);
+    files.check(3);
 }
 
 BOOST_AUTO_TEST_CASE(a_watcher_of_the_old_file_sees_it_move_even_if_the_node_that_renamed_it_died) {
@@ -347,7 +357,7 @@ BOOST_AUTO_TEST_CASE(a_watcher_of_the_old_file_sees_it_move_even_if_the_node_tha
         BOOST_TEST(holder() == died);
         member = starts_later ? must_open(options) : std::move(member);
         must_append(*member, must_grant(*member, member->read({0})->tip.epoch.value).segment, make_round(2));
-        BOOST_TEST(files.moves_before_first_byte == 1);
+        files.check(1);
     }
 }
 
