@@ -1,6 +1,7 @@
 """The status page in a real browser, on a ring of five: what it shows, by keyboard, in the dark, on a phone."""
 
 import importlib.util
+import json
 import os
 import shutil
 import sys
@@ -129,9 +130,12 @@ class Page(unittest.TestCase):
         self.until("document.getElementById('health').innerText === '4 of 5 nodes'", "the ring lacks a node")
         self.until("document.querySelectorAll('#arcs path').length === 4", "the ring goes on without it")
         self.look("gone")
+        without = json.dumps(self.browser.ask("document.querySelector('#views li').innerText"))
         self.ring.nodes[2].start()
         self.until(f"!{gone} && document.querySelectorAll('#arcs path').length === 5", "node 2 is back")
-        self.until("/node 2: it joins/.test(document.getElementById('views').innerText)", "the reason is told")
+        # The newest view is the first, and on a busy machine it may take several.
+        since = f"[...document.querySelectorAll('#views li')].map(view => view.innerText).join().split({without})[0]"
+        self.until(f"/node 2: it joins/.test({since})", "the reason is told")
 
     def test_a_node_that_served_the_page_is_missed_and_heard_again(self):
         self.ring.nodes[1].kill()
