@@ -15,6 +15,16 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # presets but `dev` compile neighbours as one (CMAKE_UNITY_BUILD).
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
 
+# A compiler takes up to 1.2 GiB, and Ninja would start more of them than there are processors. So only as many run at once
+# as fit into the memory of the machine, with 1 GiB left for everything else.
+cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+math(EXPR compilers "(${memory_mib} - 1024) / 1229")
+if(compilers LESS 1)
+  set(compilers 1)
+endif()
+set_property(GLOBAL PROPERTY JOB_POOLS compilers=${compilers})
+set(CMAKE_JOB_POOL_COMPILE compilers)
+
 # Files that are compiled as one are included by their whole paths, which must not get into __FILE__.
 add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 
