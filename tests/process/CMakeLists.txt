@@ -6,6 +6,7 @@ endforeach()
 anel_test(following SANITIZED)
 anel_test(named SANITIZED)
 anel_test(resume SANITIZED)
+anel_test(pages)  # a sanitizer has an mmap of its own
 foreach(name admission feed hostile http)
   anel_test(${name} SANITIZED FIGURES)
 endforeach()
@@ -33,3 +34,6 @@ endforeach()
 
 add_executable(senders parts/senders.cpp)
 target_link_libraries(senders PRIVATE anel_client)
+
+add_library(large_pages MODULE parts/large_pages.c)
+set_target_properties(large_pages PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

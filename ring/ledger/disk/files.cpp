@@ -34,6 +34,7 @@ std::optional<FileStatus> status_at(int fd, const char* name) {
 }
 
 Result<MappedTail> MappedTail::map(int fd, off_t begin, off_t end, std::string_view what) {
+    begin -= begin % ::sysconf(_SC_PAGESIZE);
     const auto bytes = static_cast<std::size_t>(end - begin);
     void* at = ::mmap(nullptr, bytes, PROT_READ, MAP_SHARED, fd, begin);
     if (at == MAP_FAILED) return io_failure(fmt::format("map {} to make it durable", what), errno);

@@ -38,7 +38,7 @@ struct Unmap {
 /// systems limit.
 class MappedTail {
 public:
-    /// `begin` must be a multiple of 4096. Fails with `io_failed`.
+    /// The part begins with the page that has `begin`; a page may have 4, 16 or 64 KiB. Fails with `io_failed`.
     [[nodiscard]] static Result<MappedTail> map(int fd, off_t begin, off_t end, std::string_view what);
     [[nodiscard]] off_t begin() const { return begin_; }
     [[nodiscard]] off_t end() const { return begin_ + static_cast<off_t>(bytes()); }

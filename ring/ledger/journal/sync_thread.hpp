@@ -7,7 +7,8 @@
 //
 // A sync leaves the segment's first page alone. Its two words change with each round, so an fdatasync would write them
 // each time, which made a sync of one small round a third longer. Nothing needs them after a power cut: then the valid
-// records count.
+// records count. (Where the pages of memory are larger than 8 KiB, the words share one with the first records, and are
+// written with each sync.)
 #pragma once
 
 #include <chrono>
