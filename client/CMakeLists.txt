@@ -38,6 +38,7 @@ add_executable(anel
   command/prune.cpp command/reader_names.cpp
   command/doctor/command.cpp
   command/export/export.cpp
+  command/mirror/command.cpp command/mirror/mirror.cpp
   command/send/command.cpp command/send/follower.cpp command/send/line_reader.cpp
   command/send/one_source.cpp command/send/plain.cpp command/send/resuming.cpp command/send/rotation.cpp
   command/send/summary.cpp command/send/takeover.cpp

@@ -25,6 +25,7 @@ Command up_command();
 Command demo_command();
 Command completion_command();
 Command export_command();
+Command mirror_command();
 Command verify_command();
 Command sign_command();
 Command prove_command();

@@ -2,6 +2,7 @@
 # files), journal (segments, records, checkpoints, index), and here what a node calls.
 add_library(ring_ledger STATIC
   disk/crc32c.cpp
+  disk/durable_file.cpp
   disk/env.cpp
   disk/files.cpp
   disk/folder.cpp

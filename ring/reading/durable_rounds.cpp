@@ -31,6 +31,18 @@ bool DurableRounds::is_stale() {
     return !header || position_after(*header, {}).hash != last_.hash;
 }
 
+std::optional<BootId> DurableRounds::remote_writer() const {
+    if (segments_.empty() || !(opened_.is_remote || segments_.back()->from_earlier_boot())) return std::nullopt;
+    const auto fresh = view_.open_segment(segments_.back()->number(), Access::read).value_or(nullptr);
+    if (!fresh || fresh->base_round().value + fresh->durable() <= last_.round.value) return std::nullopt;
+    return fresh->header().boot;
+}
+
+std::optional<std::uint64_t> DurableRounds::text_end() const {
+    if (segments_.empty() || segments_.back()->from_earlier_boot()) return std::nullopt;
+    return std::max(last_.output_end(), segments_.back()->header().gap_begin);
+}
+
 Result<void> DurableRounds::begin_at_checkpoint() {
     const auto kept = ANEL_TRY(find_kept_journal(view_));
     if (kept.newest.value == 0) return {};  // nothing was ever decided
@@ -48,11 +60,11 @@ Result<void> DurableRounds::follow_journal() {
     if (segments_.empty()) ANEL_TRY(begin_at_checkpoint());
     while (!segments_.empty()) {
         Segment& segment = *segments_.back();
-        const bool is_closed = segment.sealed() || segment.from_earlier_boot();
-        auto next = is_closed ? ANEL_TRY(view_.open_segment(segment.number().next(), Access::read)) : nullptr;
+        const bool may_be_closed = segment.sealed() || segment.from_earlier_boot() || opened_.is_remote;
+        auto next = may_be_closed ? ANEL_TRY(view_.open_segment(segment.number().next(), Access::read)) : nullptr;
         if (next) {
             segment.set_final_slots(next->header().previous_slots);
-        } else if (is_closed && ANEL_TRY(view_.is_trimmed(segment.number()))) {
+        } else if (may_be_closed && ANEL_TRY(view_.is_trimmed(segment.number()))) {
             return fenced("segment {} was trimmed meanwhile", segment.number().value);
         }
         // Read in this order, because a round is decided before it is durable.

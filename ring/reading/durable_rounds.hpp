@@ -3,6 +3,9 @@
 //
 // How far the journal is durable is in the words of its segments, which every process on the machine can map. After a
 // restart of the machine the words may be old. Then the valid records count, as they will for the next grant.
+//
+// A ring on the other side of a shared folder looks the same at first, because its boot is not ours. But its words go on
+// changing, and from then on they count.
 #pragma once
 
 #include <deque>
@@ -30,11 +33,17 @@ public:
     /// Whether what this object knows may be void, so that the folder has to be opened anew: it was restored or
     /// adopted, or the journal was trimmed beyond the last look.
     [[nodiscard]] bool is_stale();
+    /// The boot of a kernel that has made more rounds durable since the last look, without our maps and caches knowing.
+    /// The folder has to be opened anew then. None: there is no such kernel, or no news.
+    [[nodiscard]] std::optional<BootId> remote_writer() const;
 
     [[nodiscard]] const OpenedLedger& ledger() const { return opened_; }
     [[nodiscard]] const Output& output() const { return opened_.output; }
     [[nodiscard]] Round last_round() const { return last_.round; }
     [[nodiscard]] Sequence last_sequence() const { return last_.last(); }
+    /// The offset of the output up to which its bytes are final. The last round's may still be on their way. None: no
+    /// node has run since the machine started, so a power cut may have left anything there.
+    [[nodiscard]] std::optional<std::uint64_t> text_end() const;
     /// Whether no decided round was waiting for its sync at the last look.
     [[nodiscard]] bool is_settled() const { return is_settled_; }
 

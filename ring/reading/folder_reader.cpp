@@ -22,11 +22,16 @@ ReadError ends_before(const Cursor& cursor, Sequence end) {
 }
 
 ReadResult<void> FolderReader::look() {
-    if (!rounds_ || rounds_->is_stale()) {
+    const auto writer = rounds_ ? rounds_->remote_writer() : std::nullopt;
+    if (writer) remote_boot_ = writer;
+    if (!rounds_ || writer || rounds_->is_stale()) {
         rounds_.reset();
         loaded_.clear();
         latest_.reset();
-        rounds_.emplace(files_, ANEL_TRY(open_to_look(files_, folder_)), reach_);
+        auto opened = ANEL_TRY(open_to_look(files_, folder_));
+        opened.boot = remote_boot_.value_or(opened.boot);
+        opened.is_remote = is_remote();
+        rounds_.emplace(files_, std::move(opened), reach_);
     }
     auto looked = rounds_->look();
     if (!looked) {

@@ -36,11 +36,15 @@ public:
     [[nodiscard]] ReadResult<Kept> keep(const Keep& request, const NameUser& user = {});
     /// Closes all files, because removed ones take space while they are open. The next call opens the folder again.
     void close() { rounds_.reset(); }
+    /// Whether the ring may run under another kernel, which shares the folder with ours.
+    [[nodiscard]] bool is_remote() const { return remote_boot_ || is_on_share(folder_); }
 
     // As of the last look, which must have succeeded:
     [[nodiscard]] const LedgerIdentity& identity() const { return rounds_->ledger().file.identity(); }
     [[nodiscard]] Sequence end() const { return rounds_->last_sequence(); }
     [[nodiscard]] Round last_round() const { return rounds_->last_round(); }
+    /// As DurableRounds::text_end().
+    [[nodiscard]] std::optional<std::uint64_t> text_end() const { return rounds_->text_end(); }
     /// Whether no decided round was waiting for its sync. Then the next news is a write to output.txt.
     [[nodiscard]] bool is_settled() const { return rounds_->is_settled(); }
     /// All files of the output that were ever begun, the oldest first.
@@ -67,6 +71,7 @@ private:
     Reach reach_;
     FileSystem files_;
     std::optional<DurableRounds> rounds_;  ///< none: the folder is not open
+    std::optional<BootId> remote_boot_;    ///< of the kernel that was seen to write the folder through a share
     std::vector<IndexEntry> entries_;
     std::string text_;
     std::vector<RoundText> loaded_;     ///< their text is in `text_`

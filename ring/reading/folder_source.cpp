@@ -6,18 +6,42 @@
 
 namespace anel {
 
-ReadResult<std::optional<Extent>> FolderSource::find(const Search& search, std::chrono::milliseconds) {
-    return ANEL_TRY(reader_.find(search));
+template <class Answer>
+ReadResult<std::optional<Answer>> FolderSource::unless_cached(ReadResult<Answer> answer,
+                                                              std::chrono::milliseconds wait) {
+    // Shares keep sizes and names for about a second, and each file for itself.
+    constexpr std::chrono::seconds cache_timeout{3};
+    const auto since = std::exchange(failing_since_, std::nullopt);
+    if (answer) return std::move(*answer);
+    const auto now = std::chrono::steady_clock::now();
+    const auto fault = answer.error().fault;
+    const bool may_be_cached =
+        fault == ReadFault::unreadable || fault == ReadFault::damaged || fault == ReadFault::other_history;
+    if (!may_be_cached || !reader_.is_remote() || now > since.value_or(now) + cache_timeout)
+        return forward_error(answer);
+    failing_since_ = since.value_or(now);
+    reader_.close();
+    std::this_thread::sleep_for(wait);
+    return std::nullopt;
+}
+
+ReadResult<std::optional<Extent>> FolderSource::find(const Search& search, std::chrono::milliseconds wait) {
+    return unless_cached(reader_.find(search), wait);
 }
 
 ReadResult<std::optional<Portion>> FolderSource::read(const Cursor& cursor, std::size_t bytes,
                                                       std::chrono::milliseconds wait) {
+    return unless_cached(read_or_wait(cursor, bytes, wait), wait);
+}
+
+ReadResult<Portion> FolderSource::read_or_wait(const Cursor& cursor, std::size_t bytes,
+                                               std::chrono::milliseconds wait) {
     auto portion = ANEL_TRY(reader_.read(cursor, bytes));
     if (!portion.rounds.empty()) pause_ = look_every;
     if (!portion.rounds.empty() || bytes == 0) return portion;
     await_news(wait);
     ANEL_TRY(reader_.look());
-    return ANEL_TRY(reader_.read(cursor, bytes));
+    return reader_.read(cursor, bytes);
 }
 
 ReadResult<std::optional<Kept>> FolderSource::keep(const Keep& request, std::chrono::milliseconds) {

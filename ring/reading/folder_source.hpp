@@ -20,6 +20,13 @@ public:
     [[nodiscard]] const FolderReader& reader() const { return reader_; }
 
 private:
+    [[nodiscard]] ReadResult<Portion> read_or_wait(const Cursor& cursor, std::size_t bytes,
+                                                   std::chrono::milliseconds wait);
+    /// Through a share, a new file beside an old one from the cache looks like damage. So such an error counts only if
+    /// it lasts. Until then this closes the folder, waits, and gives no answer.
+    template <class Answer>
+    [[nodiscard]] ReadResult<std::optional<Answer>> unless_cached(ReadResult<Answer> answer,
+                                                                  std::chrono::milliseconds wait);
     /// Waits until more may be durable.
     void await_news(std::chrono::milliseconds wait);
 
@@ -27,6 +34,7 @@ private:
     FolderReader reader_;
     std::optional<FileWatch> writes_;  ///< made for the first wait: a user may have only few of these
     std::chrono::milliseconds pause_ = look_every;
+    std::optional<std::chrono::steady_clock::time_point> failing_since_;
 };
 
 }  // namespace anel

@@ -18,6 +18,13 @@ Result<OpenedLedger> open_to_look(FileSystem& files, const std::filesystem::path
                 (folder / Output::name).string(), folder.string()));
         }
         ANEL_TRY(check_no_remains(files, folders));
+        if (ANEL_TRY(is_named(folders.data.get(), mirror_state_name))) {
+            return unusable(
+                fmt::format("there is no ledger in {}, only the text that anel mirror has copied: name the data folder "
+                            "instead (with "
+                            "Compose: docker compose exec cluster_sync_1 anel ..., and no folder)",
+                            folder.string()));
+        }
         return unusable(fmt::format("there is no ledger in {}", folder.string()));
     }
     ANEL_TRY(check_inner_folders(folders));

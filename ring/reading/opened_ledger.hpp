@@ -11,7 +11,8 @@ struct OpenedLedger {
     LedgerFile file;
     std::optional<CheckpointMark> mark;  ///< of the newest checkpoint, from before the output was opened
     Output output;
-    BootId boot;
+    BootId boot;             ///< of the kernel whose mapped words count
+    bool is_remote = false;  ///< that may be another kernel than ours, whose writes we see only after an open
     [[nodiscard]] LedgerView view(FileSystem& files) const { return {files, folders, file, boot}; }
 };
 

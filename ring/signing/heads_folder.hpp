@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "ring/ledger/disk/files.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/signing/head.hpp"
 
 namespace anel::signing {
@@ -21,9 +21,6 @@ inline constexpr std::size_t small_file_bytes_max = 128 * 1024;
 /// All bytes of a file, or with "-" of standard input. `bad_configuration`: it cannot be read, or is larger than this.
 [[nodiscard]] Result<std::string> read_whole(const std::filesystem::path& path,
                                              std::size_t bytes_max = small_file_bytes_max);
-/// Gives this name to a durable file with this text. After a crash the name has the old text or the new one. Only one
-/// process at a time may do that in a folder.
-[[nodiscard]] Result<void> replace_file(FileSystem& files, const std::filesystem::path& path, std::string_view text);
 
 /// All files in and below a folder that have to be heads: those that are not hidden, no edges and not the signer's
 /// state. So an auditor's own copies count whatever they are called. A file stands for itself.

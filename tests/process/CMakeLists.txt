@@ -6,13 +6,14 @@ endforeach()
 anel_test(following SANITIZED)
 anel_test(named SANITIZED)
 anel_test(resume SANITIZED)
+anel_test(mirror SANITIZED)
 anel_test(pages)  # a sanitizer has an mmap of its own
 foreach(name admission feed hostile http)
   anel_test(${name} SANITIZED FIGURES)
 endforeach()
 
 # These take long, or need root.
-foreach(name disk full_disk namespaces no_ipv6 real_input removal rotation slow_reading)
+foreach(name disk full_disk namespaces no_ipv6 real_input removal rotation share slow_reading)
   anel_test(${name} TIER full SANITIZED)
 endforeach()
 anel_test(retention TIER full SANITIZED)

@@ -28,6 +28,9 @@ using Findings = std::vector<Finding>;
 /// file there and removes it at once.
 [[nodiscard]] Findings check_volume(const Settings& settings);
 
+/// Checks only that a ledger could be kept in this folder, whatever it has now.
+[[nodiscard]] Finding check_file_system(const std::string& folder);
+
 /// Checks that this machine has the ring's secret key, if it needs one, and that others cannot read it.
 [[nodiscard]] Findings check_secret_key(const std::string& data);
 

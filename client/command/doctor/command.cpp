@@ -21,6 +21,7 @@ struct DoctorOptions {
     std::string nodes;
     std::string key_file;
     int timeout_ms = 2000;
+    bool file_system = false;
     bool json = false;
 };
 
@@ -55,6 +56,7 @@ int run(const DoctorOptions& options) {
     if (options.timeout_ms <= 0) return fail("doctor", "--timeout-ms: the smallest allowed value is 1", exit_usage);
     const auto settings = settings_of(options);
     if (!settings) return fail("doctor", settings.error().text, exit_usage);
+    if (options.file_system) return report({doctor::check_file_system(settings->data)}, options);
     const auto clients = options.nodes.empty() ? std::vector<std::string>{} : client::parse_nodes(options.nodes);
     if (!clients) return fail("doctor", "--nodes: " + clients.error().text, exit_usage);
     const auto access = status_access(settings->data, options.key_file);
@@ -94,6 +96,7 @@ Command doctor_command() {
         .variable = "ANEL_NODES";
     add_key_option(command, options->key_file);
     command.add("--timeout-ms", &options->timeout_ms, "How long to wait for answers", "MS").show_default = true;
+    command.add("--file-system", &options->file_system, "Check only whether the folder can hold a ledger");
     command.add("--json", &options->json, "Print the findings as JSON");
     command.footer =
         "Reads the settings that aneld would use here, from flags, environment and file. It changes nothing:\n"

@@ -126,6 +126,12 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
 
 }  // namespace
 
+Finding check_file_system(const std::string& folder) {
+    FileSystem files;
+    const auto folders = open_data_folder(folder, std::nullopt);
+    return folders ? trial_in(folder, files, *folders) : Finding{Level::fail, "volume", folder, folders.error().text};
+}
+
 Findings check_volume(const Settings& settings) {
     FileSystem files;
     const auto& folder = settings.data;

@@ -8,6 +8,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 
 #include "ring/ledger/disk/errors.hpp"
@@ -22,14 +23,20 @@ struct Unfit {
     const char* name;
 };
 /// File systems that do not share mapped pages between all their mounts, or that lie about fsync. From linux/magic.h
-/// and the sources of those that are not listed there.
+/// and the sources of those that are not listed there. virtiofs says that it is fuse, and fakeowner is Docker Desktop's.
 constexpr Unfit unfit[] = {
-    {0x6969, "nfs"},          {0xff534d42, "cifs"},   {0xfe534d42, "smb2"},     {0x517b, "smb"},
-    {0x65735546, "fuse"},     {0x01021997, "9p"},     {0x6a656a63, "virtiofs"}, {0x00c36400, "ceph"},
-    {0x5346414f, "afs"},      {0x6b414653, "afs"},    {0x564c, "ncp"},          {0x73757245, "coda"},
-    {0x47504653, "gpfs"},     {0x0bd00bd0, "lustre"}, {0x7461636f, "ocfs2"},    {0x01161970, "gfs2"},
+    {0x6969, "nfs"},          {0xff534d42, "cifs"},   {0xfe534d42, "smb2"},      {0x517b, "smb"},
+    {0x65735546, "fuse"},     {0x01021997, "9p"},     {0x6a656a63, "fakeowner"}, {0x00c36400, "ceph"},
+    {0x5346414f, "afs"},      {0x6b414653, "afs"},    {0x564c, "ncp"},           {0x73757245, "coda"},
+    {0x47504653, "gpfs"},     {0x0bd00bd0, "lustre"}, {0x7461636f, "ocfs2"},     {0x01161970, "gfs2"},
     {0x20030528, "orangefs"}, {0x786f4256, "vboxsf"}, {0xbacbacbc, "vmhgfs"},
 };
+
+/// Null: the type is not on the list.
+const char* unfit_name(long magic) {
+    const auto* found = std::ranges::find(unfit, static_cast<long>(magic & 0xffffffffL), &Unfit::magic);
+    return found == std::end(unfit) ? nullptr : found->name;
+}
 
 Result<Descriptor> open_folder(int parent, const char* name) {
     const int fd = open_at(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -83,6 +90,11 @@ bool is_mount(int folder, const std::string& name) {
            (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
 }
 
+bool is_on_share(const std::filesystem::path& path) {
+    struct statfs system {};
+    return ::statfs(path.c_str(), &system) == 0 && unfit_name(static_cast<long>(system.f_type)) != nullptr;
+}
+
 Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic) {
     const std::string name = path.string();
     Folders folders{.path = path, .data = {}, .anel = {}, .journal = {}, .checkpoint = {}};
@@ -101,14 +113,17 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
     if (::fstatfs(fd, &system) != 0 || ::fstatvfs(fd, &mount) != 0) {
         return unusable(fmt::format("cannot stat the file system of {}: {}", name, std::strerror(errno)));
     }
-    const auto found = static_cast<std::uint64_t>(magic.value_or(static_cast<long>(system.f_type))) & 0xffffffffU;
-    for (const auto& [bad, bad_name] : unfit) {
-        if (found == static_cast<std::uint64_t>(bad)) {
-            return unusable(
-                fmt::format("data folder {} is on {}, where shared maps and fsync cannot be relied on: put it on a "
-                            "file system of this machine (with Docker: a named volume)",
-                            name, bad_name));
-        }
+    if (const char* kind = unfit_name(magic.value_or(static_cast<long>(system.f_type)))) {
+        return unusable(
+            fmt::format("data folder {} is on {}, where shared maps and fsync cannot be relied on: put it on a "
+                        "file system of this machine (with Docker: a named volume)",
+                        name, kind));
+    }
+    if (status_at(fd, mirror_state_name)) {
+        return unusable(
+            fmt::format("{0} is the copy that anel mirror keeps, and no data folder: name another, or stop the mirror "
+                        "and remove {0}/{1}",
+                        name, mirror_state_name));
     }
     if ((mount.f_flag & ST_RDONLY) != 0) return tl::unexpected<Error>{explain(folders, {}, EROFS)};
     if (::faccessat(fd, ".", W_OK | X_OK, AT_EACCESS) != 0) return tl::unexpected<Error>{explain(folders, {}, errno)};

@@ -13,6 +13,9 @@ inline constexpr const char* ledger_folder = ".anel";
 /// Where a repair builds the ledger that will replace it.
 inline constexpr const char* unfinished_ledger = ".anel.new";
 
+/// The file that marks a folder as the copy of `anel mirror`.
+inline constexpr const char* mirror_state_name = ".anel-mirror";
+
 /// Descriptors of the folders of one ledger.
 struct Folders {
     std::filesystem::path path;
@@ -27,6 +30,10 @@ struct Folders {
 
 /// Whether a file or folder is a mount point, even of a bind mount from the same disk. Always false before Linux 5.8.
 [[nodiscard]] bool is_mount(int folder, const std::string& name);
+
+/// Whether this is on a file system that another kernel may write to, so that ours may show it as it was a moment ago.
+/// 9p is not found, because it reports the type of its host.
+[[nodiscard]] bool is_on_share(const std::filesystem::path& path);
 
 /// Opens the data folder. `folder_unusable` with one line about what is wrong and what to do.
 /// @param magic  for tests: the file system type to assume instead of what statfs reports

@@ -1,0 +1,151 @@
+"""`anel mirror`: the copy has the files of the output byte for byte, whatever happens to the mirror, the copy or the ledger."""
+
+import contextlib
+import os
+import pathlib
+import random
+import re
+import shutil
+import signal
+import subprocess
+
+from common import ANELD, PATIENCE, SEED, main, wait_until
+from parts.reading import KnownRing, ReadingTest, change, numbered, run
+
+
+def texts(folder):
+    """{name: bytes} of the plain files of an output; None: one of them went while it was read."""
+    with contextlib.suppress(FileNotFoundError):
+        return {path.name: path.read_bytes() for path in pathlib.Path(folder).glob("output*.txt")}
+    return None
+
+
+def catches_sigterm(process):
+    status = pathlib.Path(f"/proc/{process.pid}/status").read_text(encoding="ascii")
+    return int(re.search(r"SigCgt:\s(\w+)", status)[1], 16) >> (signal.SIGTERM - 1) & 1
+
+
+class Mirror(ReadingTest):
+    def mirror(self, ring, target=None):
+        return self.start("mirror", ring.data, target or ring.rows)
+
+    def wait_for_copy(self, ring, target=None):
+        wait_until(lambda: texts(target or ring.rows) == (texts(ring.data) or False), "the copy has the ledger's files")
+
+    def stop(self, mirror):
+        """@return what it has said"""
+        mirror.terminate()
+        said = mirror.communicate(timeout=PATIENCE)[1].decode()
+        self.assertEqual(mirror.returncode, 0, said)
+        return said
+
+    def copy_once(self, ring, target=None):
+        mirror = self.mirror(ring, target)
+        self.wait_for_copy(ring, target)
+        wait_until(lambda: catches_sigterm(mirror), "it has started")  # the copy may have been right before
+        return self.stop(mirror)
+
+    def test_it_follows_text_new_files_and_retention_and_has_the_last_message_when_it_ends(self):
+        ring = self.filled(2)
+        mirror = self.mirror(ring)
+        self.wait_for_copy(ring)
+        ring.rotate()
+        self.wait_for_copy(ring)
+        ring.file(1).unlink()
+        self.wait_for_copy(ring)
+        mirror.send_signal(signal.SIGSTOP)
+        ring.write([b"the last"])
+        mirror.terminate()
+        mirror.send_signal(signal.SIGCONT)
+        self.assertEqual(self.stop(mirror), "")
+        self.assertEqual(texts(ring.rows), texts(ring.data))
+
+    def test_kills_under_load_leave_the_same_files_and_nothing_is_set_aside(self):
+        ring = self.enterContext(KnownRing(ANEL_OUTPUT_BYTES="20000", ANEL_OUTPUT_SECONDS_MIN="0"))
+        chance = random.Random(SEED)
+        for turn in range(25):
+            for _ in range(4):
+                ring.write([b"%d %s" % (turn, b"x" * chance.randrange(15000))])
+            before = texts(ring.rows)
+            mirror = self.mirror(ring)
+            wait_until(lambda: texts(ring.rows) != before, "it is at work", step=chance.random() / 500)
+            mirror.kill()
+            self.assertEqual(mirror.communicate()[1], b"")
+        self.assertEqual(self.copy_once(ring), "")
+        self.assertEqual(list(ring.rows.glob("earlier*")), [])
+
+    def test_it_goes_on_after_a_kill_between_a_rename_and_its_state(self):
+        ring = self.filled(0)
+        self.copy_once(ring)
+        ring.rotate()
+        ring.write([b"next"])
+        (ring.rows / "output.txt").rename(ring.rows / "output.000001.txt")
+        self.assertEqual(self.copy_once(ring), "")
+
+    def test_archives_are_unpacked_and_what_went_while_it_was_away_goes(self):
+        ring = self.enterContext(KnownRing(ANEL_COMPRESS="zstd"))
+        ring.write([b"first"])
+        self.copy_once(ring)
+        for number in 1, 2, 3:
+            ring.rotate()
+            ring.write(numbered(number, number))
+            wait_until(lambda: not ring.file(number).exists(), "the file is an archive")
+        ring.file(1).with_suffix(".txt.zst").unlink()
+        mirror = self.mirror(ring)
+        names = ["output.000002.txt", "output.000003.txt", "output.txt"]
+        wait_until(lambda: sorted(texts(ring.rows) or []) == names, "the copy has the files that are left")
+        self.assertEqual(self.stop(mirror), "")
+        self.assertEqual(b"".join(texts(ring.rows)[name] for name in names), self.must("read", ring.data))
+
+    def test_files_that_were_removed_or_cut_come_back(self):
+        ring = self.filled(1)
+        mirror = self.mirror(ring)
+        self.wait_for_copy(ring)
+        (ring.rows / "output.txt").unlink()
+        self.wait_for_copy(ring)
+        os.truncate(ring.rows / "output.txt", 5)
+        self.wait_for_copy(ring)
+        self.assertEqual(self.stop(mirror), "")
+        (ring.rows / "output.000001.txt").unlink()
+        self.assertEqual(self.copy_once(ring), "")
+
+    def test_other_text_is_set_aside_and_never_overwritten(self):
+        ring, other = self.filled(1), self.filled(2)
+        self.copy_once(other, ring.rows)
+        self.assertRegex(self.copy_once(ring), r"\Aanel mirror: .* is not a copy of this ledger; it is in .*earlier.1 now.*\n\Z")
+        self.assertEqual(texts(ring.rows / "earlier.1"), texts(other.data))
+        change(ring.rows / "output.txt", b"message 7", b"massage 7")
+        self.assertIn("differs", self.copy_once(ring))
+        self.assertIn(b"massage 7", texts(ring.rows / "earlier.2")["output.txt"])
+
+    def test_a_restored_snapshot_is_noticed_also_if_it_has_grown_as_long_again(self):
+        ring = self.filled(0)
+        ring.stop()
+        snapshot = shutil.copytree(ring.data, ring.data + ".snapshot")
+        for turn, text in enumerate([b"lost", b"else"]):
+            ring.start()
+            ring.write([text])
+            ring.rotate()
+            self.assertEqual("earlier.1" in self.copy_once(ring), turn == 1)
+            ring.stop()
+            subprocess.run(f"rm -r {ring.data}/.anel/journal {ring.data}/.anel/checkpoint {ring.data}/.anel/index "
+                           f"{ring.data}/.anel/series {ring.data}/output.txt && mv {ring.file(1)} {ring.data}/output.txt && "
+                           f"cp -rT {snapshot} {ring.data}", shell=True, check=True)
+        self.assertIn(b"lost", texts(ring.rows / "earlier.1")["output.000001.txt"])
+
+    def test_the_copy_and_a_data_folder_are_not_taken_for_each_other(self):
+        ring, other = self.filled(0), self.filled(0)
+        self.assert_fails(run("mirror", ring.data, ring.data), 2, "the data folder itself")
+        self.assert_fails(run("mirror", ring.data, other.data), 2, "a ledger of its own")
+        self.mirror(ring)
+        self.wait_for_copy(ring)
+        self.assert_fails(run("mirror", other.data, ring.rows), 2, "another anel mirror")
+        self.assert_fails(run("read", ring.rows), 2, "only the text that anel mirror has copied")
+        self.assertEqual([run("doctor", "--file-system", folder)[0] for folder in (ring.data, ring.rows)], [0, 3])
+        node = subprocess.run([ANELD, "--data", ring.rows], capture_output=True, text=True, timeout=PATIENCE, check=False)
+        self.assertEqual(node.returncode, 12)
+        self.assertIn("the copy that anel mirror keeps", node.stderr)
+
+
+if __name__ == "__main__":
+    main()
