@@ -24,6 +24,12 @@ ARG GID=1000
 RUN groupadd -o -g "$GID" anel \
     && useradd -o -u "$UID" -g "$GID" -d / -M -s /usr/sbin/nologin anel \
     && install -d -o "$UID" -g "$GID" /shared_data
+# `as-owner PATH COMMAND...` lets root become the owner of PATH and drop all rights. It is for folders of the host, whose
+# owner some desktops let nobody change.
+RUN printf '%s\n' '#!/bin/sh -e' 'user=$(stat -c %u "$1") group=$(stat -c %g "$1"); shift' \
+        'exec setpriv --reuid "$user" --regid "$group" --clear-groups --inh-caps=-all --bounding-set=-all "$@"' \
+        >/usr/local/bin/as-owner \
+    && chmod 755 /usr/local/bin/as-owner
 USER anel
 ENV PATH=/opt/anel:$PATH PORT=5000 ANEL_BIND=* ANEL_DATA=/shared_data
 # A node is healthy when it accepts messages. The interval is short because clients wait for this at each start.

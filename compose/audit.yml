@@ -7,17 +7,8 @@
 # key, example.com/anel). If clients need keys, give the signer one, as share/readers.secure.yml does for its reader.
 
 x-audit: &audit
-  pull_policy: build
   image: ${ANEL_IMAGE:-anel:local}
-  build:
-    context: ..
-    dockerfile: compose/Dockerfile
-    target: ${ANEL_BUILD_TARGET:-runtime}
-    args:
-      UID: ${ANEL_UID:-1000}
-      GID: ${ANEL_GID:-1000}
-      ANEL_DEBIAN:
-  user: "${ANEL_SIGNER_UID:-2000}:${ANEL_SIGNER_UID:-2000}"
+  pull_policy: never
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -27,11 +18,14 @@ x-audit: &audit
   healthcheck:
     disable: true
   volumes:
-    - ${ANEL_AUDIT:-../audit}:/audit
+    - ${ANEL_AUDIT:-../audit}:/audit:z
   working_dir: /audit
+  depends_on:
+    setup: {condition: service_completed_successfully}
 
 services:
-  # Makes the key at the first start, and gives the folder to the signer. Only that user can read signing.key.
+  # Makes the key at the first start, and gives the folder to the signer. Only that user can read signing.key. Where a
+  # desktop refuses that, the signer runs as the owner that the key has.
   signing_key:
     <<: *audit
     user: "0:0"
@@ -43,12 +37,15 @@ services:
       - |
         [ -e signing.key ] || anel sign --new-key "${ANEL_SIGNER_NAME:-example.com/anel}" --signing-key signing.key
         mkdir -p heads
-        chown ${ANEL_SIGNER_UID:-2000}:${ANEL_SIGNER_UID:-2000} . heads signing.key
+        chown ${ANEL_SIGNER_UID:-2000}:${ANEL_SIGNER_UID:-2000} . heads signing.key 2>/dev/null || true
 
   # It has no access to the data folder, so it could as well run on another machine. It is not started again when it
   # ends by itself: then messages are missing or were taken back, and somebody has to read its last line.
   signer:
     <<: *audit
+    entrypoint: [as-owner, signing.key]
+    user: "0:0"
+    cap_add: [SETUID, SETGID, SETPCAP]
     command: [anel, sign, "cluster_sync_1:7000", "cluster_sync_2:7000", "cluster_sync_3:7000",
               --signing-key, signing.key, --heads, heads]
     depends_on:
@@ -61,7 +58,9 @@ services:
     profiles: [auditor]
     user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"
     network_mode: none
+    environment: {ANEL_DATA: /ring/shared_data}
     volumes:
-      - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:ro
-      - ${ANEL_AUDIT:-../audit}:/audit:ro
+      - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:ro,z
+      - ring:/ring:ro
+      - ${ANEL_AUDIT:-../audit}:/audit:ro,z
     command: [anel, verify, --heads, heads, --public-key, signing.key.pub]

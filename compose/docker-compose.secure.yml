@@ -14,8 +14,9 @@
 services:
   keys:
     image: ${ANEL_IMAGE:-anel:local}
-    pull_policy: build
-    build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
+    pull_policy: never
+    depends_on:
+      setup: {condition: service_completed_successfully}
     profiles: [keys]
     network_mode: none
     # Root, because the engine may have made the folders. What it writes belongs to the ring's user.
@@ -26,18 +27,21 @@ services:
     security_opt: ["no-new-privileges:true"]
     mem_limit: 2g
     pids_limit: 256
-    volumes: ["${ANEL_SHARED_DATA:-../shared_data}:/shared_data", "${ANEL_KEYS:-../keys}:/keys"]
+    environment: {ANEL_DATA: /ring/shared_data}
+    volumes: ["${ANEL_SHARED_DATA:-../shared_data}:/shared_data:z", "ring:/ring", "${ANEL_KEYS:-../keys}:/keys:z"]
     working_dir: /keys
+    # Where a desktop refuses chown, any user may read a key, but only the owner of the folder can get to it.
     command:
       - sh
       - -euc
       - |
-        chown ${ANEL_UID:-1000}:${ANEL_GID:-1000} . /shared_data
+        give() { chown ${ANEL_UID:-1000}:${ANEL_GID:-1000} "$$1" 2>/dev/null || chmod "$$2" "$$1"; }
+        give . 700
         for client in client_1 client_2 client_3 client_4 client_5 feed_reader; do
-          if ! [ -e $$client.key_secret ] || ! [ -e /shared_data/.anel/clients/$$client.key ]; then
+          if ! [ -e $$client.key_secret ] || ! [ -e $$ANEL_DATA/.anel/clients/$$client.key ]; then
             rm -f $$client.key_secret
             if [ $$client = feed_reader ]; then anel key new $$client --rights read; else anel key new $$client; fi
-            chown ${ANEL_UID:-1000}:${ANEL_GID:-1000} $$client.key_secret
+            give $$client.key_secret 644
           fi
         done
 

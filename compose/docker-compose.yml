@@ -5,8 +5,8 @@
 # Settings, from the environment: ANEL_UID and ANEL_GID (owner of the files, 1000), ANEL_SHARED_DATA (the folder),
 # ANEL_BUILD_TARGET (runtime: build in the image; prebuilt: take build/release/bin), ANEL_IMAGE,
 # ANEL_DEBIAN (the image's release of Debian; with prebuilt it must be the one on which the programs were built),
-# ANEL_HOST_PORT_1..5 (where the host reaches the nodes' client ports on 127.0.0.1; 0: any free port),
-# ANEL_HOST_HTTP_PORT (the status page of the first node, 8080), ANEL_HOST_FEED_PORT (its feed, 7000),
+# ANEL_HOST_PORT_1..5 (where the host reaches the nodes on 127.0.0.1: 5001 to 5005; 0: any free port),
+# ANEL_HOST_HTTP_PORT (the status page of the first node, 8080), ANEL_HOST_FEED_PORT (its feed, 7001),
 # ANEL_OUTPUT_BYTES and ANEL_OUTPUT_SECONDS (when output.txt goes on in a new file; by default never),
 # ANEL_OUTPUT_SECONDS_MIN (the least age at which ANEL_OUTPUT_BYTES ends a file, 10),
 # ANEL_KEEP_BYTES and ANEL_KEEP_DAYS (how much of the output is kept; by default all), ANEL_COMPRESS (zstd: archives).
@@ -16,18 +16,18 @@
 # With `--profile observe` Prometheus (ANEL_HOST_PROMETHEUS_PORT, 9090) and Grafana (ANEL_HOST_GRAFANA_PORT, 3000) run
 # beside the ring, with what compose/observe/ has for them.
 
+# Only the service `setup` builds this image, and all others depend on that one. If several services build one name at
+# once, they fail with today's image store.
 x-image: &image
-  # Never pull this image: anybody can publish one with this name in a public registry.
-  pull_policy: build
   image: ${ANEL_IMAGE:-anel:local}
-  build:
-    context: ..
-    dockerfile: compose/Dockerfile
-    target: ${ANEL_BUILD_TARGET:-runtime}
-    args:
-      UID: ${ANEL_UID:-1000}
-      GID: ${ANEL_GID:-1000}
-      ANEL_DEBIAN:
+  # Anybody can publish an image with this name in a public registry.
+  pull_policy: never
+
+# The data folder is /ring/shared_data in every container. That is a link, which `setup` makes: to the host's folder, or
+# to one on the volume.
+x-volumes: &volumes
+  - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:z
+  - ring:/ring
 
 # What a container of ours may do: write to its volumes, and no more. A node keeps itself below ANEL_MEMORY_BYTES,
 # by default 2 GiB, whatever its clients do. Change that and mem_limit together.
@@ -41,17 +41,17 @@ x-confined: &confined
 x-node: &node
   <<: [*image, *confined]
   user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"
-  volumes:
-    - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data
+  volumes: *volumes
   depends_on:
-    shared_data_owner:
-      condition: service_completed_successfully
+    setup: {condition: service_completed_successfully}
+    # So the mirror is stopped after the nodes, and has their last messages.
+    mirror: {condition: service_started}
   # A node that is told to stop writes what it has accepted and leaves the ring, usually within a second or two.
   stop_grace_period: 10s
 
 x-node-environment: &node_environment
   ANEL_NODES_EXPECTED: 5
-  ANEL_DATA: /shared_data
+  ANEL_DATA: /ring/shared_data
   # The ring waits this long after the first message. By then all five clients have sent theirs, so every round has a
   # line of each.
   ANEL_LINGER_MS: 800
@@ -73,68 +73,113 @@ x-client: &client
   # The health check of the image is for nodes.
   healthcheck:
     disable: true
+  # One healthy node is enough. Compose prints a line for each such condition that fails, after the node's own reason.
   depends_on:
     cluster_sync_1: {condition: service_healthy}
-    cluster_sync_2: {condition: service_healthy}
-    cluster_sync_3: {condition: service_healthy}
-    cluster_sync_4: {condition: service_healthy}
-    cluster_sync_5: {condition: service_healthy}
+    cluster_sync_2: {condition: service_started}
+    cluster_sync_3: {condition: service_started}
+    cluster_sync_4: {condition: service_started}
+    cluster_sync_5: {condition: service_started}
   stop_grace_period: 10s
 
 services:
-  # If the folder is missing, the engine creates it as root, and the nodes could not write to it. This service gives it
-  # to them.
-  shared_data_owner:
+  # Builds the image, and chooses where the ledger lies. A ledger that is in the host's folder stays there. It is root,
+  # because the engine makes missing folders as root.
+  setup:
     <<: [*image, *confined]
+    build:
+      context: ..
+      dockerfile: compose/Dockerfile
+      target: ${ANEL_BUILD_TARGET:-runtime}
+      args:
+        UID: ${ANEL_UID:-1000}
+        GID: ${ANEL_GID:-1000}
+        ANEL_DEBIAN:
     user: "0:0"
-    cap_add: [CHOWN]
+    cap_add: [CHOWN, DAC_OVERRIDE]
     network_mode: none
     healthcheck:
       disable: true
-    volumes:
-      - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data
-    command: ["chown", "${ANEL_UID:-1000}:${ANEL_GID:-1000}", "/shared_data"]
+    volumes: *volumes
+    command:
+      - sh
+      - -euc
+      - |
+        give() { chown ${ANEL_UID:-1000}:${ANEL_GID:-1000} "$$1"; }
+        can_hold_ledger() { anel doctor --file-system /shared_data && give /shared_data; } >/dev/null 2>&1
+        if [ -n "$$(ls -A /shared_data/.anel 2>/dev/null)" ] || can_hold_ledger; then
+          ln -sfn /shared_data /ring/shared_data
+        else
+          mkdir -p /ring/ledger
+          give /ring/ledger
+          ln -sfn ledger /ring/shared_data
+          echo "shared_data cannot hold a ledger here, so that lies on the volume 'ring', which 'down -v' removes; shared_data gets a live copy of output.txt"
+        fi
 
+  # Copies the output to the host's folder if the ledger is not there, and otherwise only waits.
+  mirror:
+    <<: [*image, *confined]
+    entrypoint: [as-owner, /shared_data]
+    user: "0:0"
+    cap_add: [SETUID, SETGID, SETPCAP]
+    network_mode: none
+    healthcheck:
+      disable: true
+    restart: on-failure:3
+    volumes:
+      - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:z
+      - ring:/ring:ro
+    depends_on:
+      setup: {condition: service_completed_successfully}
+    command:
+      - sh
+      - -euc
+      - |
+        [ /ring/shared_data -ef /shared_data ] || exec anel mirror /ring/shared_data /shared_data
+        trap 'exit 0' TERM INT
+        sleep infinity & wait
+
+  # The ports on the host begin with 5001 and 7001, because macOS uses 5000 and 7000.
   cluster_sync_1:
     <<: *node
-    environment: {<<: *node_environment, ID: 0, PORT: 5000, CLUSTER_PORT: 5100, ANEL_ADVERTISE: cluster_sync_1}
+    environment: {<<: *node_environment, ID: 0, PORT: 5001, CLUSTER_PORT: 5100, ANEL_ADVERTISE: cluster_sync_1}
     ports:
-      - "127.0.0.1:${ANEL_HOST_PORT_1:-5000}:5000"
+      - "127.0.0.1:${ANEL_HOST_PORT_1:-5001}:5001"
       - "127.0.0.1:${ANEL_HOST_HTTP_PORT:-8080}:8080"
-      - "127.0.0.1:${ANEL_HOST_FEED_PORT:-7000}:7000"
+      - "127.0.0.1:${ANEL_HOST_FEED_PORT:-7001}:7000"
   cluster_sync_2:
     <<: *node
-    environment: {<<: *node_environment, ID: 1, PORT: 5001, CLUSTER_PORT: 5101, ANEL_ADVERTISE: cluster_sync_2}
-    ports: ["127.0.0.1:${ANEL_HOST_PORT_2:-5001}:5001"]
+    environment: {<<: *node_environment, ID: 1, PORT: 5002, CLUSTER_PORT: 5101, ANEL_ADVERTISE: cluster_sync_2}
+    ports: ["127.0.0.1:${ANEL_HOST_PORT_2:-5002}:5002"]
   cluster_sync_3:
     <<: *node
-    environment: {<<: *node_environment, ID: 2, PORT: 5002, CLUSTER_PORT: 5102, ANEL_ADVERTISE: cluster_sync_3}
-    ports: ["127.0.0.1:${ANEL_HOST_PORT_3:-5002}:5002"]
+    environment: {<<: *node_environment, ID: 2, PORT: 5003, CLUSTER_PORT: 5102, ANEL_ADVERTISE: cluster_sync_3}
+    ports: ["127.0.0.1:${ANEL_HOST_PORT_3:-5003}:5003"]
   cluster_sync_4:
     <<: *node
-    environment: {<<: *node_environment, ID: 3, PORT: 5003, CLUSTER_PORT: 5103, ANEL_ADVERTISE: cluster_sync_4}
-    ports: ["127.0.0.1:${ANEL_HOST_PORT_4:-5003}:5003"]
+    environment: {<<: *node_environment, ID: 3, PORT: 5004, CLUSTER_PORT: 5103, ANEL_ADVERTISE: cluster_sync_4}
+    ports: ["127.0.0.1:${ANEL_HOST_PORT_4:-5004}:5004"]
   cluster_sync_5:
     <<: *node
-    environment: {<<: *node_environment, ID: 4, PORT: 5004, CLUSTER_PORT: 5104, ANEL_ADVERTISE: cluster_sync_5}
-    ports: ["127.0.0.1:${ANEL_HOST_PORT_5:-5004}:5004"]
+    environment: {<<: *node_environment, ID: 4, PORT: 5005, CLUSTER_PORT: 5104, ANEL_ADVERTISE: cluster_sync_5}
+    ports: ["127.0.0.1:${ANEL_HOST_PORT_5:-5005}:5005"]
 
   # Each client uses its own node first, and another one if that does not answer.
   client_1:
     <<: *client
-    command: [anel, demo, --together, "5", --client, "0", --nodes, "cluster_sync_1:5000,cluster_sync_2:5001,cluster_sync_3:5002,cluster_sync_4:5003,cluster_sync_5:5004"]
+    command: [anel, demo, --together, "5", --client, "0", --nodes, "cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005"]
   client_2:
     <<: *client
-    command: [anel, demo, --together, "5", --client, "1", --nodes, "cluster_sync_2:5001,cluster_sync_3:5002,cluster_sync_4:5003,cluster_sync_5:5004,cluster_sync_1:5000"]
+    command: [anel, demo, --together, "5", --client, "1", --nodes, "cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005,cluster_sync_1:5001"]
   client_3:
     <<: *client
-    command: [anel, demo, --together, "5", --client, "2", --nodes, "cluster_sync_3:5002,cluster_sync_4:5003,cluster_sync_5:5004,cluster_sync_1:5000,cluster_sync_2:5001"]
+    command: [anel, demo, --together, "5", --client, "2", --nodes, "cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002"]
   client_4:
     <<: *client
-    command: [anel, demo, --together, "5", --client, "3", --nodes, "cluster_sync_4:5003,cluster_sync_5:5004,cluster_sync_1:5000,cluster_sync_2:5001,cluster_sync_3:5002"]
+    command: [anel, demo, --together, "5", --client, "3", --nodes, "cluster_sync_4:5004,cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003"]
   client_5:
     <<: *client
-    command: [anel, demo, --together, "5", --client, "4", --nodes, "cluster_sync_5:5004,cluster_sync_1:5000,cluster_sync_2:5001,cluster_sync_3:5002,cluster_sync_4:5003"]
+    command: [anel, demo, --together, "5", --client, "4", --nodes, "cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004"]
 
   prometheus:
     image: prom/prometheus:v2.53.0
@@ -142,9 +187,10 @@ services:
     # Only the owner of the shared folder and root can read the token of the nodes' metrics.
     user: "0:0"
     volumes:
-      - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:ro
-      - ./observe/prometheus.yml:/etc/prometheus/prometheus.yml:ro
-      - ./observe/alarms.yml:/etc/prometheus/alarms.yml:ro
+      - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:ro,z
+      - ring:/ring:ro
+      - ./observe/prometheus.yml:/etc/prometheus/prometheus.yml:ro,z
+      - ./observe/alarms.yml:/etc/prometheus/alarms.yml:ro,z
     ports: ["127.0.0.1:${ANEL_HOST_PROMETHEUS_PORT:-9090}:9090"]
   # Anybody who can reach the port can look at it. The password of `admin` is Grafana's default until somebody changes
   # it.
@@ -158,6 +204,9 @@ services:
       GF_ANALYTICS_REPORTING_ENABLED: "false"
       GF_ANALYTICS_CHECK_FOR_UPDATES: "false"
     volumes:
-      - ./observe/grafana/provisioning:/etc/grafana/provisioning:ro
-      - ./observe/grafana/dashboards:/var/lib/grafana/dashboards:ro
+      - ./observe/grafana/provisioning:/etc/grafana/provisioning:ro,z
+      - ./observe/grafana/dashboards:/var/lib/grafana/dashboards:ro,z
     ports: ["127.0.0.1:${ANEL_HOST_GRAFANA_PORT:-3000}:3000"]
+
+volumes:
+  ring: {}

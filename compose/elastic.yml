@@ -8,7 +8,7 @@
 services:
   node:
     image: ${ANEL_IMAGE:-anel:local}
-    pull_policy: build
+    pull_policy: never
     build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
     # Taken from your environment, if they are set there (docs/KEEPING.md).
     environment: {ANEL_KEEP_BYTES: null, ANEL_KEEP_DAYS: null, ANEL_COMPRESS: null}

@@ -5,10 +5,12 @@
 #
 # README.md says more. ANEL_SHARED_DATA names another folder for the output.
 
+name: anel
+
 x-container: &container
   # The name of an image that was built here, so no registry is asked for it.
   image: localhost/anel:local
-  pull_policy: build
+  pull_policy: never
   # Root in the container is the user who runs Podman, so the files are that user's.
   user: "${ANEL_UID:-0}:${ANEL_GID:-0}"
   read_only: true
@@ -46,48 +48,48 @@ x-client: &client
 services:
   cluster_sync_1:
     <<: *node
-    environment: {<<: *node_environment, ID: 0, PORT: 5000, ANEL_ADVERTISE: cluster_sync_1}
-    ports: ["127.0.0.1:5000:5000", "127.0.0.1:8080:8080", "127.0.0.1:7000:7000"]
+    environment: {<<: *node_environment, ID: 0, PORT: 5001, ANEL_ADVERTISE: cluster_sync_1}
+    ports: ["127.0.0.1:5001:5001", "127.0.0.1:8080:8080", "127.0.0.1:7001:7000"]
   cluster_sync_2:
     <<: *node
-    environment: {<<: *node_environment, ID: 1, PORT: 5001, ANEL_ADVERTISE: cluster_sync_2}
-    ports: ["127.0.0.1:5001:5001"]
+    environment: {<<: *node_environment, ID: 1, PORT: 5002, ANEL_ADVERTISE: cluster_sync_2}
+    ports: ["127.0.0.1:5002:5002"]
   cluster_sync_3:
     <<: *node
-    environment: {<<: *node_environment, ID: 2, PORT: 5002, ANEL_ADVERTISE: cluster_sync_3}
-    ports: ["127.0.0.1:5002:5002"]
+    environment: {<<: *node_environment, ID: 2, PORT: 5003, ANEL_ADVERTISE: cluster_sync_3}
+    ports: ["127.0.0.1:5003:5003"]
   cluster_sync_4:
     <<: *node
-    environment: {<<: *node_environment, ID: 3, PORT: 5003, ANEL_ADVERTISE: cluster_sync_4}
-    ports: ["127.0.0.1:5003:5003"]
+    environment: {<<: *node_environment, ID: 3, PORT: 5004, ANEL_ADVERTISE: cluster_sync_4}
+    ports: ["127.0.0.1:5004:5004"]
   cluster_sync_5:
     <<: *node
-    environment: {<<: *node_environment, ID: 4, PORT: 5004, ANEL_ADVERTISE: cluster_sync_5}
-    ports: ["127.0.0.1:5004:5004"]
+    environment: {<<: *node_environment, ID: 4, PORT: 5005, ANEL_ADVERTISE: cluster_sync_5}
+    ports: ["127.0.0.1:5005:5005"]
 
   # Each client uses its own node first, and another one if that does not answer.
   client_1:
     <<: *client
     environment:
       CLIENT: 0
-      ANEL_NODES: cluster_sync_1:5000,cluster_sync_2:5001,cluster_sync_3:5002,cluster_sync_4:5003,cluster_sync_5:5004
+      ANEL_NODES: cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005
   client_2:
     <<: *client
     environment:
       CLIENT: 1
-      ANEL_NODES: cluster_sync_2:5001,cluster_sync_3:5002,cluster_sync_4:5003,cluster_sync_5:5004,cluster_sync_1:5000
+      ANEL_NODES: cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005,cluster_sync_1:5001
   client_3:
     <<: *client
     environment:
       CLIENT: 2
-      ANEL_NODES: cluster_sync_3:5002,cluster_sync_4:5003,cluster_sync_5:5004,cluster_sync_1:5000,cluster_sync_2:5001
+      ANEL_NODES: cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002
   client_4:
     <<: *client
     environment:
       CLIENT: 3
-      ANEL_NODES: cluster_sync_4:5003,cluster_sync_5:5004,cluster_sync_1:5000,cluster_sync_2:5001,cluster_sync_3:5002
+      ANEL_NODES: cluster_sync_4:5004,cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003
   client_5:
     <<: *client
     environment:
       CLIENT: 4
-      ANEL_NODES: cluster_sync_5:5004,cluster_sync_1:5000,cluster_sync_2:5001,cluster_sync_3:5002,cluster_sync_4:5003
+      ANEL_NODES: cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004

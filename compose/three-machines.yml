@@ -12,9 +12,8 @@ x-nats: &nats
 
 x-node: &node
   image: ${ANEL_IMAGE:-anel:local}
-  pull_policy: build
-  build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
-  depends_on: [nats_1, nats_2, nats_3]
+  pull_policy: never
+  depends_on: [node_1]  # which builds the image for all
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -34,19 +33,21 @@ services:
   nats_1:
     <<: *nats
     command: [--config, /etc/anel/nats.conf, --name, nats_1]
-    volumes: ["./nats.conf:/etc/anel/nats.conf:ro", "nats_1:/data"]
+    volumes: ["./nats.conf:/etc/anel/nats.conf:ro,z", "nats_1:/data"]
   nats_2:
     <<: *nats
     command: [--config, /etc/anel/nats.conf, --name, nats_2]
-    volumes: ["./nats.conf:/etc/anel/nats.conf:ro", "nats_2:/data"]
+    volumes: ["./nats.conf:/etc/anel/nats.conf:ro,z", "nats_2:/data"]
   nats_3:
     <<: *nats
     command: [--config, /etc/anel/nats.conf, --name, nats_3]
-    volumes: ["./nats.conf:/etc/anel/nats.conf:ro", "nats_3:/data"]
+    volumes: ["./nats.conf:/etc/anel/nats.conf:ro,z", "nats_3:/data"]
 
   # Each node names the server on its own machine first.
   node_1:
     <<: *node
+    build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
+    depends_on: [nats_1, nats_2, nats_3]
     environment: {<<: *node_environment, ANEL_LEDGER: "nats://nats_1:4222,nats_2:4222,nats_3:4222/orders"}
     volumes: ["machine_1:/shared_data"]
   node_2:

@@ -1,6 +1,6 @@
 """Counts how often each payload was sent. Each message counts exactly once, however often this program is killed.
 
-Usage: PYTHONPATH=../python python3 consume.py 127.0.0.1:7000,127.0.0.1:7001 counts.db
+Usage: PYTHONPATH=../python python3 consume.py 127.0.0.1:7001,127.0.0.1:7002 counts.db
 """
 
 import sqlite3

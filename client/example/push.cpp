@@ -1,5 +1,5 @@
 // Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
-// Usage: push 127.0.0.1:5000,127.0.0.1:5001 CLIENT_ID <lines
+// Usage: push 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 #include <anel/client.hpp>
 
 #include <chrono>

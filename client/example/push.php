@@ -1,6 +1,6 @@
 <?php
 // Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
-// Usage: php push.php 127.0.0.1:5000,127.0.0.1:5001 CLIENT_ID <lines
+// Usage: php push.php 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 
 const FINAL_CODES = ['too_large', 'malformed', 'conflict', 'session_retired']; // any other node would say the same
 

@@ -1,6 +1,6 @@
 #!/usr/bin/perl
 # Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
-# Usage: perl push.pl 127.0.0.1:5000,127.0.0.1:5001 CLIENT_ID <lines
+# Usage: perl push.pl 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 use strict;
 use warnings;
 use Data::MessagePack;

@@ -1,6 +1,6 @@
 """Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
 
-Usage: PYTHONPATH=../python python3 push.py 127.0.0.1:5000,127.0.0.1:5001 CLIENT_ID <lines
+Usage: PYTHONPATH=../python python3 push.py 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 """
 
 import sys

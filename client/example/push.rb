@@ -1,5 +1,5 @@
 # Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
-# Usage: ruby push.rb 127.0.0.1:5000,127.0.0.1:5001 CLIENT_ID <lines
+# Usage: ruby push.rb 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 require 'ffi-rzmq'
 require 'msgpack'
 require 'securerandom'

@@ -1,5 +1,5 @@
 //! Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
-//! Usage: cargo run -- 127.0.0.1:5000,127.0.0.1:5001 CLIENT_ID <lines
+//! Usage: cargo run -- 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 use serde::{de::IgnoredAny, Deserialize, Serialize};
 use std::io::{stdin, Read};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};

@@ -7,7 +7,7 @@ rule_files: [alarms.yml]
 
 scrape_configs:
   - job_name: anel
-    authorization: {credentials_file: /shared_data/.anel/page.token}
+    authorization: {credentials_file: /ring/shared_data/.anel/page.token}
     static_configs:
       - targets:
           - cluster_sync_1:8080

@@ -3,20 +3,11 @@
 #
 #   docker compose -f compose/docker-compose.yml -f compose/share/readers.yml up --build
 #
-# They work on a bind mount and, with named-volume.yml in between, on a named volume. ANEL_EXPORTS is the folder of the
-# host that gets the rows of `exporter` (../exports).
+# ANEL_EXPORTS is the folder of the host that gets the rows of `exporter` (../exports).
 
 x-reader: &reader
-  pull_policy: build
   image: ${ANEL_IMAGE:-anel:local}
-  build:
-    context: ..
-    dockerfile: compose/Dockerfile
-    target: ${ANEL_BUILD_TARGET:-runtime}
-    args:
-      UID: ${ANEL_UID:-1000}
-      GID: ${ANEL_GID:-1000}
-      ANEL_DEBIAN:
+  pull_policy: never
   # Any user that can read the files would do. The nodes' own user always can, whatever their umask.
   user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"
   read_only: true
@@ -28,16 +19,17 @@ x-reader: &reader
   healthcheck:
     disable: true
   volumes:
-    - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:ro
+    - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:ro,z
+    - ring:/ring:ro
+  environment: {ANEL_DATA: /ring/shared_data}
   depends_on:
-    shared_data_owner:
-      condition: service_completed_successfully
+    setup: {condition: service_completed_successfully}
 
 services:
   # The file as it grows. Text after the last line of # may belong to a round that is still being written.
   reader_tail:
     <<: *reader
-    command: [tail, -n, "+1", -F, /shared_data/output.txt]
+    command: [tail, -n, "+1", -F, /ring/shared_data/output.txt]
     # As process 1 of a container, tail ignores SIGTERM. Killing it does no harm.
     stop_signal: SIGKILL
     # Start tail only when the file exists, which is so once a node is healthy. A tail that starts earlier does not use
@@ -50,7 +42,7 @@ services:
   # at the start of the output, so no message is missing and some come twice.
   log_sidecar:
     <<: *reader
-    command: [anel, watch, /shared_data, --from, start, --json]
+    command: [anel, watch, --from, start, --json]
     logging:
       driver: json-file
       options: {max-size: 10m, max-file: "5"}
@@ -65,20 +57,25 @@ services:
   # loaded at once. A file of rows that is removed is made again, as long as its file of the output is there.
   exporter:
     <<: *reader
-    command: [anel, export, /shared_data, /exports, --format, csv, --follow]
+    entrypoint: [as-owner, /exports]
+    user: "0:0"
+    cap_add: [SETUID, SETGID, SETPCAP]
+    network_mode: none
+    command: [anel, export, /ring/shared_data, /exports, --format, csv, --follow]
     volumes:
-      - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:ro
-      - ${ANEL_EXPORTS:-../exports}:/exports
+      - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:ro,z
+      - ring:/ring:ro
+      - ${ANEL_EXPORTS:-../exports}:/exports:z
     depends_on:
       exports_owner:
         condition: service_completed_successfully
 
-  # Does for the exports what shared_data_owner does for the data folder.
+  # The engine makes a missing folder as root. This gives it to the ring's user, if the desktop allows that.
   exports_owner:
     <<: *reader
     user: "0:0"
     cap_add: [CHOWN]
     network_mode: none
     volumes:
-      - ${ANEL_EXPORTS:-../exports}:/exports
-    command: ["chown", "${ANEL_UID:-1000}:${ANEL_GID:-1000}", "/exports"]
+      - ${ANEL_EXPORTS:-../exports}:/exports:z
+    command: [sh, -c, "chown ${ANEL_UID:-1000}:${ANEL_GID:-1000} /exports 2>/dev/null || true"]

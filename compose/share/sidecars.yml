@@ -6,16 +6,8 @@
 # Kill a sidecar or a node, start it again, and look for "shop" and "billing" in output.txt.
 
 x-beside: &beside
-  pull_policy: build
   image: ${ANEL_IMAGE:-anel:local}
-  build:
-    context: ..
-    dockerfile: compose/Dockerfile
-    target: ${ANEL_BUILD_TARGET:-runtime}
-    args:
-      UID: ${ANEL_UID:-1000}
-      GID: ${ANEL_GID:-1000}
-      ANEL_DEBIAN:
+  pull_policy: never
   user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"
   read_only: true
   cap_drop: [ALL]
@@ -56,7 +48,7 @@ x-sidecar: &sidecar
   <<: *beside
   restart: unless-stopped
   environment:
-    ANEL_NODES: cluster_sync_1:5000,cluster_sync_2:5001,cluster_sync_3:5002
+    ANEL_NODES: cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003
 
 services:
   shop:
@@ -88,7 +80,8 @@ services:
     user: "0:0"
     cap_add: [CHOWN]
     network_mode: none
-    depends_on: {}
+    depends_on:
+      setup: {condition: service_completed_successfully}
     volumes: ["shop_logs:/shop", "billing_logs:/billing", "sidecar_state:/state"]
     command: ["chown", "${ANEL_UID:-1000}:${ANEL_GID:-1000}", /shop, /billing, /state]
 

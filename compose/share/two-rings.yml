@@ -5,16 +5,8 @@
 # To keep this short, each ring has one node. ../docker-compose.yml shows a ring of five.
 
 x-image: &image
-  pull_policy: build
   image: ${ANEL_IMAGE:-anel:local}
-  build:
-    context: ../..
-    dockerfile: compose/Dockerfile
-    target: ${ANEL_BUILD_TARGET:-runtime}
-    args:
-      UID: ${ANEL_UID:-1000}
-      GID: ${ANEL_GID:-1000}
-      ANEL_DEBIAN:
+  pull_policy: never
   user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"
   read_only: true
   cap_drop: [ALL]
@@ -31,9 +23,18 @@ x-client: &client
 services:
   ring_a:
     <<: *image
+    build:
+      context: ../..
+      dockerfile: compose/Dockerfile
+      target: ${ANEL_BUILD_TARGET:-runtime}
+      args:
+        UID: ${ANEL_UID:-1000}
+        GID: ${ANEL_GID:-1000}
+        ANEL_DEBIAN:
     volumes: ["data_a:/shared_data"]
   ring_b:
     <<: *image
+    depends_on: [ring_a]  # only because that builds the image
     volumes: ["data_b:/shared_data"]
 
   client_a:

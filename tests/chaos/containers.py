@@ -29,7 +29,7 @@ class ContainerNode:
         self.container = docker("ps", "-a", "-q", "--no-trunc", *labels)
         assert self.container, f"project {project} has no container of {self.service}"
         # The port that was asked for: which one is published may change with each start.
-        self.port = int(self.inspect(f'{{{{(index .HostConfig.PortBindings "{5000 + identity}/tcp" 0).HostPort}}}}'))
+        self.port = int(self.inspect(f'{{{{(index .HostConfig.PortBindings "{5001 + identity}/tcp" 0).HostPort}}}}'))
         self.network = self.inspect("{{range $name, $_ := .NetworkSettings.Networks}}{{$name}}{{end}}")
         self.environment = {}
 

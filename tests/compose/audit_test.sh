@@ -44,7 +44,7 @@ printed "^as signed: sequences? 1"
 printed "^clean"
 say "the message is proved, and the audit passes"
 
-"$programs/anel" reader list --data "$ANEL_SHARED_DATA" >"$stage/printed"
+inside cluster_sync_1 anel reader list >"$stage/printed"
 printed "^signer "
 if [ "$(id -u)" -eq 0 ]; then
     ! ring run --rm -T auditor sh -c 'cat signing.key' >"$stage/printed" 2>&1 || fail "the ring's user reads the secret key"

@@ -38,7 +38,6 @@ ring() { (cd "$stage" && compose -p "$project" "${files[@]}" "$@"); }
 # up SERVICE...: starts them (all, if none is named), and remembers to take them down.
 up() {
     touch "$stage/up"
-    # Builds once more, from the layers that are there: what people type does so as well.
     ring up -d "$@" >"$stage/up.log" 2>&1 || { cat "$stage/up.log"; fail "up"; }
 }
 down() {
@@ -65,7 +64,7 @@ clean_up() {
     # A container of the engine alone has this name.
     docker rm -f "$project" >/dev/null 2>&1 || true
     # --no-prune: the layer with the libraries stays, for the next time.
-    docker rmi --no-prune -f "$ANEL_IMAGE" >/dev/null 2>&1 || true
+    docker rmi --no-prune -f "anel:$project" >/dev/null 2>&1 || true
     engine_stop || true
     [ -f "$stage/keep" ] || rm -rf --one-file-system "$stage"
     exit "$result"
@@ -115,25 +114,26 @@ healthy() {
     [ "$(grep -cx healthy <<<"$found")" -eq $# ]
 }
 
-# build_image FOLDER_OF_PROGRAMS | --from-sources: the image, in a context of our own: the repository's files beside the
-# given programs, and nothing that a developer left there.
-build_image() {
-    mkdir "$stage/compose"
-    cp -r "$root/compose/Dockerfile" "$root"/compose/docker-compose*.yml "$root"/compose/{audit,elastic}.yml "$root/compose/share" "$stage/compose/"
-    cp "$root/.env" "$root/.dockerignore" "$root/LICENSE" "$stage/"
+# stage_clone FOLDER_OF_PROGRAMS | --from-sources: makes $stage what a clone is to compose: the repository's files beside
+# the given programs, and nothing that a developer left there.
+stage_clone() {
+    cp -r "$root"/{compose,.env,.dockerignore,LICENSE} "$stage/"
     if [ "$1" = --from-sources ]; then
-        export ANEL_BUILD_TARGET=runtime
-        local compose_limit=1800 # compilers take their time on a busy machine
-        cp -r "$root/CMakeLists.txt" "$root/CMakePresets.json" "$root/common" "$root/ring" "$root/client" "$stage/"
+        cp -r "$root"/{CMakeLists.txt,CMakePresets.json,common,ring,client} "$stage/"
     else
         export ANEL_BUILD_TARGET=prebuilt
         engine_own
         mkdir -p "$stage/build/release/bin"
         cp "$1/aneld" "$1/anel" "$stage/build/release/bin/"
     fi
+}
+
+# build_image FOLDER_OF_PROGRAMS | --from-sources: the stage, an engine, and the image.
+build_image() {
+    local compose_limit=1800 # compilers take their time on a busy machine
+    stage_clone "$1"
     engine_start
-    # All services have this image, and the classic builder would make it once for each.
-    ring build cluster_sync_1 >"$stage/build.log" 2>&1 || { tail -n 40 "$stage/build.log"; fail "build of the image"; }
+    ring build >"$stage/build.log" 2>&1 || { tail -n 40 "$stage/build.log"; fail "build of the image"; }
     docker run --rm "$ANEL_IMAGE" aneld --version || fail "aneld does not run in the image"
     say "image of $(docker image inspect -f '{{.Size}}' "$ANEL_IMAGE" | numfmt --to=iec) built"
 }

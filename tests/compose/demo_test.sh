@@ -42,7 +42,7 @@ stop() {
     ring stop >"$stage/stop.log" 2>&1 || { cat "$stage/stop.log"; fail "stop"; }
     spent=$(((${EPOCHREALTIME/[.,]/} - ${before/[.,]/}) / 1000))
     say "stopped in $spent ms"
-    wrong=$(state '{{.Name}} {{.State.ExitCode}} restarts={{.RestartCount}}' shared_data_owner "${nodes[@]}" "${clients[@]}" |
+    wrong=$(state '{{.Name}} {{.State.ExitCode}} restarts={{.RestartCount}}' setup mirror "${nodes[@]}" "${clients[@]}" |
         grep -v ' 0 restarts=0$' || true)
     [ -z "$wrong" ] || fail "exit codes: $wrong"
     # A time has its limit only for `./dev bench --limits`.

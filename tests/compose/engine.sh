@@ -8,8 +8,8 @@
 #   compose ARGS     `docker compose` or docker-compose 1.29, whichever this machine has; for $compose_limit seconds
 #                    at most, if that is set
 #
-# An engine we start keeps its images in $ANEL_ENGINE_DIR, or else in build/docker. The containers and settings of the
-# machine's engine, should it have one that is stopped, are not ours to wake.
+# An engine we start keeps its images in $ANEL_ENGINE_DIR, or else in build/docker. It takes the settings of a daemon.json there. The
+# containers of the machine's engine, should it have one that is stopped, are not ours to wake.
 
 engine_root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 engine_dir=${ANEL_ENGINE_DIR:-$engine_root/build/docker}
@@ -51,8 +51,10 @@ engine_start() {
 # Starts dockerd and waits until it answers or is gone.
 engine_run() {
     echo "engine: starting dockerd, its log is $engine_dir/dockerd.log"
+    local settings=()
+    [ ! -f "$engine_dir/daemon.json" ] || settings=(--config-file "$engine_dir/daemon.json")
     # In a session of its own, so that Ctrl-C at the terminal is not also for the engine; without our locks.
-    setsid dockerd --data-root "$engine_dir/data" --pidfile "$engine_dir/dockerd.pid" \
+    setsid dockerd --data-root "$engine_dir/data" --pidfile "$engine_dir/dockerd.pid" "${settings[@]}" \
         >"$engine_dir/dockerd.log" 2>&1 </dev/null 8>&- 9>&- &
     local pid=$! deadline=$((SECONDS + 60))
     until engine_answers; do
@@ -102,18 +104,18 @@ engine_base_image() {
         return 1
     fi
     echo "engine: no registry answers; making $image with debootstrap"
-    local folder
-    folder=$(mktemp -d "$engine_dir/image.XXXXXX") || return
-    local result=0
-    engine_bootstrap "$release" "$folder" "$image" || result=$?
-    rm -rf --one-file-system "$folder"
-    return "$result"
+    local archive=$engine_root/build/tools/debian-$release.tar  # for the next engine
+    [ -f "$archive" ] || engine_bootstrap "$release" "$archive" || return
+    docker import --change 'CMD ["bash"]' "$archive" "$image" >/dev/null
 }
 
 engine_bootstrap() {
-    local release=$1 folder=$2 image=$3
-    "$engine_root/tests/systems/bare_root.sh" "$release" "$folder" || return
-    tar -C "$folder" --exclude='./var/cache/apt/*' --exclude='./var/lib/apt/lists/*' --exclude='./usr/share/doc/*' \
-        --exclude='./usr/share/man/*' --exclude='./usr/share/locale/*' -c . |
-        docker import --change 'CMD ["bash"]' - "$image" >/dev/null
+    local release=$1 archive=$2 folder result=0
+    mkdir -p "${archive%/*}" && folder=$(mktemp -d "$engine_dir/image.XXXXXX") || return
+    "$engine_root/tests/systems/bare_root.sh" "$release" "$folder" &&
+        tar -C "$folder" --exclude='./var/cache/apt/*' --exclude='./var/lib/apt/lists/*' --exclude='./usr/share/doc/*' \
+            --exclude='./usr/share/man/*' --exclude='./usr/share/locale/*' -cf "$archive.$$" . &&
+        mv "$archive.$$" "$archive" || result=$?
+    rm -rf --one-file-system "$folder" "$archive.$$"
+    return "$result"
 }

@@ -21,7 +21,40 @@ class Compose(unittest.TestCase):
         self.assertGreater(len(self.ours), 20, "the files are read")
 
     def test_our_image_is_never_pulled(self):
-        self.assertEqual([name for name, service in self.ours.items() if service.get("pull_policy") != "build"], [])
+        self.assertEqual([name for name, service in self.ours.items() if service.get("pull_policy") != "never"], [])
+
+    def test_one_service_builds_the_image_and_the_others_come_after_it(self):
+        """Builds of one name at once fail with the containerd store, and 1.29 pulls an image that is not there yet."""
+        demo = documents("docker-compose.yml")[0]["services"]
+        alone = ("elastic.yml", "three-machines.yml", "two-rings.yml")
+        for path in FOLDER.rglob("*.yml"):
+            own = documents(path)[0].get("services", {})
+            if not own or path.name == "podman.yml":
+                continue
+            below = {} if path.name in alone else demo
+            services = below | {name: below.get(name, {}) | service for name, service in own.items()}
+            [builder] = [name for name, service in services.items() if "build" in service]
+
+            def comes_after_it(name):
+                return name == builder or any(map(comes_after_it, services[name].get("depends_on", [])))
+            self.assertEqual([name for name, service in services.items()
+                              if "anel" in service.get("image", "") and not comes_after_it(name)], [], path.name)
+
+    def test_each_folder_of_compose_files_names_its_project(self):
+        for folder in FOLDER.parent, FOLDER, FOLDER / "share":
+            self.assertRegex((folder / ".env").read_text(encoding="utf-8"), r"(?m)^COMPOSE_PROJECT_NAME=anel")
+
+    def test_each_folder_of_the_host_has_a_label_for_selinux(self):
+        mounts = [mount for path in FOLDER.rglob("*.yml") for service in documents(path)[0].get("services", {}).values()
+                  for mount in service.get("volumes", []) if mount[0] in "$./"]
+        self.assertTrue(mounts)
+        self.assertEqual([mount for mount in mounts if not mount.endswith((":z", ",z"))], [])
+
+    def test_no_port_that_macos_uses_is_published(self):
+        published = {re.search(r"(\d+)}?:\d+$", port)[1] for path in FOLDER.rglob("*.yml")
+                     for service in documents(path)[0].get("services", {}).values() for port in service.get("ports", [])}
+        self.assertIn("5001", published)
+        self.assertEqual(published & {"5000", "7000"}, set())
 
     def test_a_running_ring_is_scaled_without_a_build(self):
         for name in ("elastic.yml", "README.md"):
@@ -33,7 +66,7 @@ class Compose(unittest.TestCase):
                 self.assertEqual([service.get(key) for key in ("read_only", "cap_drop", "security_opt")],
                                  [True, ["ALL"], ["no-new-privileges:true"]])
                 self.assertLessEqual({"mem_limit", "pids_limit"}, set(service))
-                if "cap_add" in service:
+                if "cap_add" in service and service.get("entrypoint", [""])[0] != "as-owner":  # which drops them
                     self.assertEqual(service.get("network_mode"), "none")
 
     def test_each_node_of_a_ring_of_fixed_size_knows_how_many_there_are(self):

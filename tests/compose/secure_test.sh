@@ -51,16 +51,16 @@ refused() {
     say "refused: $who"
 }
 key=$ANEL_KEYS/client_1.key_secret
-refused "a client without a key" "this ring needs a key" --nodes "${node[2]}:5001"
-refused "a client with the id of another" wrong_name --nodes "${node[4]}:5003" --key "$key" --id client_2
+refused "a client without a key" "this ring needs a key" --nodes "${node[2]}:5002"
+refused "a client with the id of another" wrong_name --nodes "${node[4]}:5004" --key "$key" --id client_2
 
 (cd "$stage" && mkdir other && "$anel" key new client_1 --data other >/dev/null)
-refused "a client with the key of another ring" "ended the handshake" --nodes "${node[3]}:5002" --key "$stage/client_1.key_secret"
+refused "a client with the key of another ring" "ended the handshake" --nodes "${node[3]}:5003" --key "$stage/client_1.key_secret"
 
 "$anel" key remove client_5 --data "$ANEL_SHARED_DATA"
-refused "a client whose key was taken away" "does not let this key in" --nodes "${node[1]}:5000" --key "$ANEL_KEYS/client_5.key_secret"
+refused "a client whose key was taken away" "does not let this key in" --nodes "${node[1]}:5001" --key "$ANEL_KEYS/client_5.key_secret"
 
-carol=(--nodes "${node[1]}:5000" --key "$ANEL_KEYS/carol.key_secret")
+carol=(--nodes "${node[1]}:5001" --key "$ANEL_KEYS/carol.key_secret")
 "$anel" send "${carol[@]}" "from carol" >/dev/null || fail "a client whose public key is a secret is not served"
 rm "$ANEL_KEYS/carol.key"
 refused "a client whose secret was deleted on the host" "does not let this key in" "${carol[@]}"

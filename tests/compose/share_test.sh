@@ -30,13 +30,13 @@ readers() {
     # Three nodes of five are enough, and quicker to start.
     up "${nodes[@]}" reader_tail log_sidecar feed_reader
     wait_until "$healthy_within" "not all nodes are healthy" healthy "${nodes[@]}"
-    inside cluster_sync_2 anel send --nodes 127.0.0.1:5001 "shared one" "shared, \"two\"" "shared three" >/dev/null ||
+    inside cluster_sync_2 anel send "shared one" "shared, \"two\"" "shared three" >/dev/null ||
         fail "anel send"
     wait_until "$read_within" "the sidecar does not have three messages" rows_said 3
     for reader in reader_tail feed_reader; do
         wait_until "$read_within" "$reader has not read the whole file" has_read_all "$reader"
     done
-    if inside reader_tail sh -c 'echo forged >>/shared_data/output.txt' 2>/dev/null; then
+    if inside reader_tail sh -c 'echo forged >>/ring/shared_data/output.txt' 2>/dev/null; then
         fail "a reader may write"
     fi
     port=$(host_address cluster_sync_1 7000)
@@ -113,10 +113,10 @@ has_exported() { # COUNT: at least so many messages, and all that are finished
     finished=$(messages_finished)
     [ "$(wc -l <<<"$finished")" -ge "$1" ] && [ "$(rows_exported)" = "$finished" ]
 }
-push_each() { # SERVICE FIRST LAST PORT: each in a round of its own
+push_each() { # SERVICE FIRST LAST: each in a round of its own
     local number
     for number in $(seq "$2" "$3"); do
-        inside "$1" anel send --nodes 127.0.0.1:"$4" "order $number" >/dev/null || fail "anel send"
+        inside "$1" anel send "order $number" >/dev/null || fail "anel send"
     done
 }
 
@@ -128,10 +128,10 @@ exports() {
     mkdir "$ANEL_SHARED_DATA" "$ANEL_EXPORTS"
     up "${nodes[@]}" exporter
     wait_until "$healthy_within" "not all nodes are healthy" healthy "${nodes[@]}"
-    push_each cluster_sync_2 1 5 5001
+    push_each cluster_sync_2 1 5
     wait_until "$read_within" "what the ring finished is not exported" has_exported 4
     ring kill cluster_sync_1 >"$stage/kill.log" 2>&1 || { cat "$stage/kill.log"; fail "kill"; }
-    push_each cluster_sync_3 6 9 5002
+    push_each cluster_sync_3 6 9
     wait_until "$read_within" "what the ring finished behind a kill is not exported" has_exported 8
     [ "$(rows_exported)" = "$(printf 'order %s\n' $(seq "$(rows_exported | wc -l)"))" ] || fail "rows: $(rows_exported)"
     [ "$(stat -c %u:%g "$ANEL_EXPORTS/output.000001.csv")" = "$ANEL_UID:$ANEL_GID" ] || fail "the rows have another owner"

@@ -13,7 +13,6 @@ server=$("$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../engine/fetch.sh")
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/common.sh"
 
 build_image "$1"
-cp "$root/compose/three-machines.yml" "$root/compose/nats.conf" "$stage/compose/"
 files=(-f "$stage/compose/three-machines.yml")
 # The published image of the servers has this entry point, too.
 export ANEL_NATS_IMAGE=nats:$project

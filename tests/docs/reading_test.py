@@ -63,7 +63,7 @@ class Reading(unittest.TestCase):
         self.shell("anel send removed; anel rotate; anel send one two; rm shared_data/output.000001.txt")
         protocol = (REPOSITORY / "docs" / "PROTOCOL.md").read_text(encoding="utf-8")
         program, = blocks(protocol.split("# Part 3")[1], "python")
-        with subprocess.Popen(["timeout", str(PATIENCE), "/usr/bin/python3", "-c", program.replace("7000", str(port))],
+        with subprocess.Popen(["timeout", str(PATIENCE), "/usr/bin/python3", "-c", program.replace("7001", str(port))],
                               stdout=subprocess.PIPE) as reader:
             self.shell("anel send three")
             expected = output_bytes(self.ring.data)

@@ -309,8 +309,8 @@ class OnOneRing(unittest.TestCase):
         blocks = re.findall(r"^```python\n(.*?)^```", (PACKAGE / "README.md").read_text(encoding="utf-8"), re.M | re.S)
         self.assertEqual(len(blocks), 6)
         for block in blocks[:2]:  # python_logging_test.py and reader_test.py run the others
-            code = re.sub(r'"127\.0\.0\.1:5000\.\.5004"|\["127.*?\]', repr(self.ring.addresses()), block)
-            self.assertNotIn(":5000", code)
+            code = re.sub(r'"127\.0\.0\.1:5001\.\.5004"|\["127.*?\]', repr(self.ring.addresses()), block)
+            self.assertNotIn(":5001", code)
             done = subprocess.run([sys.executable, "-c", code], env=dict(os.environ, PYTHONPATH=str(PACKAGE)),
                                   timeout=60, capture_output=True, text=True, check=False)
             self.assertEqual((done.returncode, done.stderr), (0, ""))

@@ -78,7 +78,7 @@ class WithARing(Programs):
         self.ring.wait_healthy()
 
     def test_the_example_of_the_readme_runs(self):
-        self.run_quietly(example_with("dictConfig").replace("127.0.0.1:5000..5004", self.ring.addresses()))
+        self.run_quietly(example_with("dictConfig").replace("127.0.0.1:5001..5004", self.ring.addresses()))
         self.assertRegex("".join(self.written()), r"^[-\d]+ [:,\d]+ \d+ INFO the kettle is on$")
 
     def test_a_record_that_was_waited_for_survives_a_sudden_end(self):

@@ -47,7 +47,7 @@ class Prometheus:
         text = read("compose", "observe", "prometheus.yml")
         text = re.sub(r"(scrape|evaluation)_interval: \S+", r"\1_interval: 200ms", text)
         text = re.sub(r"(?m)^ +- cluster_sync_\d+:\d+\n", "", text)
-        text = text.replace("/shared_data", ring.data)
+        text = text.replace("/ring/shared_data", ring.data)
         text += "".join(f"          - 127.0.0.1:{port}\n" for port in ring.http)
         # Those that wait a minute would keep a test waiting as long.
         alarms = re.sub(r"for: 1m", "for: 0s", read("compose", "observe", "alarms.yml"))

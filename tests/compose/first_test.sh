@@ -1,0 +1,105 @@
+#!/usr/bin/env bash
+# The first command of the README as people type it, with no setting and an empty image store: in a clone on this
+# machine's disk, and in one that is shared as a desktop shares it. Run it through today.sh.
+#
+#   first_test.sh BIN_DIR | --from-sources
+set -euo pipefail
+
+[ $# -eq 1 ] || { echo "usage: today.sh first_test.sh BIN_DIR | --from-sources" >&2; exit 2; }
+# shellcheck source=common.sh
+. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/common.sh"
+
+unset ANEL_IMAGE ANEL_SHARED_DATA ANEL_UID ANEL_GID "${!ANEL_HOST_@}"
+project=anel
+files=()
+nodes=(cluster_sync_{1,2,3,4,5})
+log=$stage/first.log
+stage_clone "$1"
+engine_start
+[ "$1" != --from-sources ] || healthy_within=1800
+
+has_started() {
+    kill -0 "$attached" || { tail -n 40 "$log"; fail "docker compose up has ended"; }
+    [ "$(state '{{.State.Running}}' client_{1,2,3,4,5} | grep -c true)" -eq 5 ] && healthy "${nodes[@]}"
+}
+first_command() {
+    set -m  # or the shell would let it ignore Ctrl-C
+    docker compose up --build >"$log" 2>&1 </dev/null &
+    attached=$!
+    set +m
+    wait_until "$healthy_within" "the ring does not start" has_started
+}
+press_ctrl_c() {
+    kill -INT -- "-$attached"
+    wait "$attached" || true
+    [ "$(state '{{.State.Running}} {{.State.ExitCode}}' | sort -u)" = "false 0" ] || fail "not all have ended well"
+}
+
+# pushes_and_sees FOLDER TEXT: the README's client, and tail -F of the folder's output.txt.
+pushes_and_sees() {
+    local answer tail
+    tail -n +1 -F "$1/output.txt" >"$stage/seen" 2>/dev/null &
+    tail=$!
+    answer=$(sed -n '/^```python/,/^```$/ { /^```/d; s/hello, ring/'"$2"'/; p }' "$root/README.md" | timeout 60 /usr/bin/python3 -)
+    [[ $answer == "OK "* ]] || fail "the README's client was told: $answer"
+    wait_until 60 "tail -F does not show '$2'" grep -qx "Mensagem: $2" "$stage/seen"
+    kill "$tail"
+}
+
+stays_as_it_is() {
+    local before
+    before=$(containers | sort)
+    for words in "up -d" "up -d --build --wait"; do
+        # shellcheck disable=SC2086  # several words
+        docker compose $words >"$stage/again.log" 2>&1 || { cat "$stage/again.log"; fail "$words"; }
+        [ "$(containers | sort)" = "$before" ] || fail "$words has made containers anew"
+    done
+    [ "$(docker compose run --rm -T cluster_sync_1 echo only this 2>"$stage/again.log")" = "only this" ] &&
+        ! grep -i build "$stage/again.log" || fail "run builds"
+    docker compose exec -T cluster_sync_1 anel status >/dev/null || fail "anel status in a node"
+}
+
+# ---- on this machine's disk ----------------------------------------------------------------------------------------
+
+cd "$stage"
+first_command
+pushes_and_sees shared_data "on a disk"
+[ -f shared_data/.anel/ledger ] || fail "the ledger is not in shared_data"
+! grep "cannot hold a ledger" "$log" || fail "it speaks of a volume"
+stays_as_it_is
+press_ctrl_c
+say "on a disk: the first command works, and the ledger is in shared_data"
+
+rm -r shared_data/.anel
+! docker compose up >"$log" 2>&1 </dev/null || fail "up succeeds without the ledger"
+tail -n 20 "$log" | grep -q "there is no ledger beside it" || { cat "$log"; fail "the reason is not among the last lines"; }
+docker compose down -v >/dev/null 2>&1
+
+# ---- on a share whose owner nobody may change ----------------------------------------------------------------------
+
+output=$stage/shared_data/output.txt
+rm -r shared_data && mkdir shared_data && chown -R 501:20 .
+share=$(mktemp -d)
+bindfs --chown-deny "$stage" "$share"
+cd "$share"
+first_command
+pushes_and_sees "$stage/shared_data" "on a share"
+[ "$(grep -c "cannot hold a ledger" "$log")" -eq 1 ] || fail "not one line tells where the ledger is"
+stays_as_it_is
+docker compose kill mirror >/dev/null 2>&1
+inside cluster_sync_1 anel send "while the mirror was dead" >/dev/null
+docker compose start mirror >/dev/null 2>&1
+pushes_and_sees "$stage/shared_data" "after a kill"
+press_ctrl_c
+docker compose run --rm -T --no-deps cluster_sync_1 cat /ring/shared_data/output.txt 2>/dev/null | cmp - "$output" ||
+    fail "the host's output.txt is not the ledger's"
+[ "$(stat -c %u "$output")" = 501 ] || fail "the copy does not belong to the owner of the folder"
+
+cp "$output" "$stage/before.txt"
+docker compose down -v >/dev/null 2>&1
+first_command
+pushes_and_sees "$stage/shared_data" "on a new volume"
+cmp "$stage/before.txt" "$stage/shared_data/earlier.1/output.txt" || fail "the old volume's text is not kept"
+! grep -q "on a share" "$output" || fail "two ledgers are in one file"
+press_ctrl_c
+say "on a share: the host has the ledger's text, also after a kill and with a new volume"
