@@ -1,0 +1,2 @@
+# Debian's own kernels in QEMU.
+anel_test(arm64 TIER release COMPILES)
