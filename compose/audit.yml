@@ -7,7 +7,7 @@
 # key, example.com/anel). If clients need keys, give the signer one, as share/readers.secure.yml does for its reader.
 
 x-audit: &audit
-  image: ${ANEL_IMAGE:-anel:local}
+  image: ${ANEL_IMAGE:-localhost/anel:local}
   pull_policy: never
   read_only: true
   cap_drop: [ALL]

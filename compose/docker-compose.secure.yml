@@ -13,7 +13,7 @@
 
 services:
   keys:
-    image: ${ANEL_IMAGE:-anel:local}
+    image: ${ANEL_IMAGE:-localhost/anel:local}
     pull_policy: never
     depends_on:
       setup: {condition: service_completed_successfully}

@@ -19,8 +19,8 @@
 # Only the service `setup` builds this image, and all others depend on that one. If several services build one name at
 # once, they fail with today's image store.
 x-image: &image
-  image: ${ANEL_IMAGE:-anel:local}
-  # Anybody can publish an image with this name in a public registry.
+  image: ${ANEL_IMAGE:-localhost/anel:local}
+  # Anybody can publish an image in a public registry. docker-compose 1.29 ignores this line, so the name leads to none.
   pull_policy: never
 
 # The data folder is /ring/shared_data in every container. That is a link, which `setup` makes: to the host's folder, or
@@ -113,7 +113,7 @@ services:
           mkdir -p /ring/ledger
           give /ring/ledger
           ln -sfn ledger /ring/shared_data
-          echo "shared_data cannot hold a ledger here, so that lies on the volume 'ring', which 'down -v' removes; shared_data gets a live copy of output.txt"
+          echo "shared_data cannot hold a ledger here, so that lies on this project's volume 'ring', which 'down -v' removes; shared_data gets a live copy of output.txt"
         fi
 
   # Copies the output to the host's folder if the ledger is not there, and otherwise only waits.

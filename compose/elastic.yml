@@ -7,7 +7,7 @@
 # no node is ever reported as missing.
 services:
   node:
-    image: ${ANEL_IMAGE:-anel:local}
+    image: ${ANEL_IMAGE:-localhost/anel:local}
     pull_policy: never
     build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
     # Taken from your environment, if they are set there (docs/KEEPING.md).

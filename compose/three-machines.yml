@@ -11,7 +11,7 @@ x-nats: &nats
   stop_grace_period: 10s
 
 x-node: &node
-  image: ${ANEL_IMAGE:-anel:local}
+  image: ${ANEL_IMAGE:-localhost/anel:local}
   pull_policy: never
   depends_on: [node_1]  # which builds the image for all
   read_only: true

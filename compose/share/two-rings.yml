@@ -5,7 +5,7 @@
 # To keep this short, each ring has one node. ../docker-compose.yml shows a ring of five.
 
 x-image: &image
-  image: ${ANEL_IMAGE:-anel:local}
+  image: ${ANEL_IMAGE:-localhost/anel:local}
   pull_policy: never
   user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"
   read_only: true

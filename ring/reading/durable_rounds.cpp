@@ -3,6 +3,7 @@
 #include <fcntl.h>
 
 #include <algorithm>
+#include <cerrno>
 
 #include "ring/ledger/disk/errors.hpp"
 
@@ -71,6 +72,12 @@ Result<void> DurableRounds::follow_journal() {
         const std::uint64_t durable = reach_ == Reach::durable ? segment.durable() : UINT64_MAX;
         const std::uint64_t decided = ANEL_TRY(segment.slots());
         const std::uint64_t slots = next || segment.from_earlier_boot() ? decided : std::min(durable, decided);
+        // The records of another boot may be those of a ring on the other side of a share, which has not synced them yet.
+        const bool is_new = segment.base_round().value + slots > last_.round.value;
+        if (!next && is_new && slots > durable && view_.files.fdatasync(segment.fd()) != 0 && errno != EINVAL &&
+            errno != EROFS) {
+            return io_failure("sync the journal", errno);
+        }
         ANEL_TRY(take_slots(segment, slots));
         is_settled_ = slots == decided;
         if (!next) return opened_.output.open_up_to(segment.header().output);

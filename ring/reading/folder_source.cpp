@@ -15,8 +15,7 @@ ReadResult<std::optional<Answer>> FolderSource::unless_cached(ReadResult<Answer>
     if (answer) return std::move(*answer);
     const auto now = std::chrono::steady_clock::now();
     const auto fault = answer.error().fault;
-    const bool may_be_cached =
-        fault == ReadFault::unreadable || fault == ReadFault::damaged || fault == ReadFault::other_history;
+    const bool may_be_cached = fault != ReadFault::malformed && fault != ReadFault::no_ledger;
     if (!may_be_cached || !reader_.is_remote() || now > since.value_or(now) + cache_timeout)
         return forward_error(answer);
     failing_since_ = since.value_or(now);

@@ -101,6 +101,7 @@ class Mirror(ReadingTest):
         ring = self.filled(1)
         mirror = self.mirror(ring)
         self.wait_for_copy(ring)
+        (ring.rows / "output.000001.txt").unlink()
         (ring.rows / "output.txt").unlink()
         self.wait_for_copy(ring)
         os.truncate(ring.rows / "output.txt", 5)
@@ -117,6 +118,14 @@ class Mirror(ReadingTest):
         change(ring.rows / "output.txt", b"message 7", b"massage 7")
         self.assertIn("differs", self.copy_once(ring))
         self.assertIn(b"massage 7", texts(ring.rows / "earlier.2")["output.txt"])
+
+    def test_a_copy_from_which_a_line_was_deleted_is_not_taken_for_one_that_was_cut(self):
+        ring = self.filled(0)
+        mirror = self.mirror(ring)
+        self.wait_for_copy(ring)
+        subprocess.run(["sed", "-i", "/message 1/d", ring.rows / "output.txt"], check=True)
+        self.wait_for_copy(ring)
+        self.assertIn("differs", self.stop(mirror))
 
     def test_a_restored_snapshot_is_noticed_also_if_it_has_grown_as_long_again(self):
         ring = self.filled(0)
