@@ -22,6 +22,7 @@
 #include "ring/keys/client_folder.hpp"
 #include "ring/keys/key_files.hpp"
 #include "ring/ledger/bid_files.hpp"
+#include "ring/ledger/disk/power_cut_risk.hpp"
 #include "ring/shared.hpp"
 #include "ring/status/lookout.hpp"
 #include "ring/status/status_page.hpp"
@@ -155,6 +156,8 @@ Result<Ending> run(Settings settings) {
             "no inotify watch is available, so this node is slow to notice new nodes; raise "
             "fs.inotify.max_user_instances");
     }
+    const auto risk = power_cut_risk(settings.data);
+    if (!risk.empty()) spdlog::warn("{}", risk);
     ANEL_TRY(fit_connections(settings));
     const bool finds_address = is_any_host(settings.bind) && settings.advertise.empty();
     const auto landmark = finds_address ? landmark_of(settings) : std::string{};
@@ -172,7 +175,7 @@ Result<Ending> run(Settings settings) {
     const auto troubles = [&] { return shared.troubles->all(); };
     const Keeper keeper{settings.data, settings.keep, settings.compress};
     const ProcessInfo process{
-        settings, Incarnation{random_number()}, moment_now(), sync_us, feed_figures, troubles, outlook, keeper};
+        settings, Incarnation{random_number()}, moment_now(), sync_us, feed_figures, troubles, outlook, keeper, risk};
 
     const auto key = ANEL_TRY(new_key_pair());
     zmq::context_t context{socket_threads};

@@ -16,6 +16,7 @@
 #include "client/command/print_json.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/check_start.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 
 namespace anel::command {
 namespace {
@@ -52,14 +53,12 @@ Result<Certificate> make_certificate(const KeyOptions& options) {
     return made;
 }
 
-/// Makes the file that the client needs.
+/// Makes the file that the client needs, durably: once the ring is closed, it is the only way in.
 Result<void> write_for_client(FileSystem& files, const std::string& path, const Certificate& certificate) {
-    const Descriptor file{::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
-    if (!file.valid()) {
-        return refusal(fmt::format("cannot make {}: {}; name another file with --out, or print the key with --out -",
-                                   path, std::strerror(errno)));
-    }
-    return write_all(files, file.get(), {as_bytes(text_of(certificate))}, 0, "key.client", path);
+    const auto made = create_file(files, path, text_of(certificate), 0600);
+    if (made.value_or(false)) return {};
+    const auto why = made ? io_failure("make " + path, EEXIST).value().text : made.error().text;
+    return refusal(why + "; name another file with --out, or print the key with --out -");
 }
 
 /// The keys of the folder's ring, if that is on several machines.

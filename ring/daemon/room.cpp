@@ -1,12 +1,11 @@
 #include "ring/daemon/room.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/statvfs.h>
 
 #include <cerrno>
 
-#include "common/descriptor.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/journal/spares.hpp"
 
 namespace anel {
@@ -23,9 +22,10 @@ bool Room::is_free() const {
     // A trial that fails holds the last free blocks for a moment, and a server on the same disk may need them.
     struct statvfs mount {};
     if (::statvfs(folder_.c_str(), &mount) == 0 && mount.f_bavail * mount.f_frsize < bytes_) return false;
-    const Descriptor trial{::open(folder_.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600)};
-    if (trial.valid() && ::fallocate(trial.get(), FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes_)) == 0) return true;
-    return errno != ENOSPC && errno != EDQUOT;
+    FileSystem files;
+    const auto folders = open_folder_to_read(folder_);
+    const int refusal = folders ? try_room(files, folders->data.get(), bytes_) : 0;
+    return refusal != ENOSPC && refusal != EDQUOT;
 }
 
 std::string Room::trouble(const Error& cause) const {

@@ -9,6 +9,7 @@
 #include "common/descriptor_limit.hpp"
 #include "ring/keys/shared_key_files.hpp"
 #include "ring/ledger/check_start.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/output/block_sums.hpp"
 #include "ring/reading/opened_ledger.hpp"
@@ -131,13 +132,9 @@ Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView
     ANEL_TRY(copy_shared_keys(files, view.folders, to));
     // A copy of one machine's folder goes to another machine, where nobody would ever move its names.
     if (!ANEL_TRY(follows_log(view.folders))) ANEL_TRY(copy_readers(files, view.folders, to, moment.end.sequence));
-    for (const int folder : {to.journal.get(), to.checkpoint.get(), to.data.get()}) {
-        ANEL_TRY(fsync_folder(files, folder, "the copy"));
-    }
     const Bytes words = page_of({{LedgerFile::named_segment_word, moment.kept.newest.value}});
     const auto read = reader_of(view.file.fd(), "ledger");
-    ANEL_TRY(copy_bytes(files, read, 2 * MappedPage::bytes, words, to.anel.get(), "ledger"));
-    return fsync_folder(files, to.anel.get(), "the copy");
+    return copy_bytes(files, read, 2 * MappedPage::bytes, words, to.anel.get(), "ledger");
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "ring/inspect/audit_index.hpp"
 #include "ring/keys/shared_key_files.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/folder_notes.hpp"
 #include "ring/ledger/output/block_sums.hpp"
@@ -79,9 +80,10 @@ Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId 
                                .tail_hash = tail,
                                .rising_from = end.entry.rising_from},
                               fresh_sums.partial()};
-    const auto segment = ANEL_TRY(open_unnamed(old.files, fresh.journal.get(), "a segment"));
-    ANEL_TRY(name_file(old.files, segment.get(), {Segment::first_pages(header)}, fresh.journal.get(),
-                       std::to_string(header.number), "repair", "a segment"));
+    auto segment = ANEL_TRY(NewFile::create(old.files, fresh.journal.get(), {.kind = "repair", .what = "a segment"}));
+    write_in_place(segment.fd());
+    ANEL_TRY(segment.append({Segment::first_pages(header)}));
+    ANEL_TRY(segment.publish(std::to_string(header.number)));
     ANEL_TRY(put_block_sums(old.files, fresh, 0, sums));
     const auto index = ANEL_TRY(hold_index(old.files, old.folders, output.newest()));
     ANEL_TRY(copy_index(old.files, old.folders, fresh, output.series(), index));

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "ring/ledger/disk/durable_file.hpp"
+
 namespace anel {
 namespace {
 
@@ -38,13 +40,12 @@ Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folder
         if (!is_written && ANEL_TRY(for_each_frame(output, text, only_read))) continue;
 
         const auto name = finished_name(file.number);
-        const auto plain = ANEL_TRY(open_unnamed(files, data, name));
+        auto plain = ANEL_TRY(NewFile::create(files, data, {.kind = "repair", .what = name}));
         const auto write_part = [&](BytesView part, std::uint64_t at) {
-            return write_all(files, plain.get(), {part}, at, "repair.write", name);
+            return write_all(files, plain.fd(), {part}, at, "repair.write", name);
         };
         ANEL_TRY(for_each_frame(output, text, write_part));
-        files.unlink(data, name.c_str());  // if there is one, it is only a part of the text
-        ANEL_TRY(name_file(files, plain.get(), {}, data, name, "repair", name));
+        ANEL_TRY(plain.replace(name));  // if there is a plain file, it has only a part of the text
         kept.push_back(archive_name(file.number) + ".damaged");
         if (files.rename(data, archive_name(file.number).c_str(), kept.back().c_str()) != 0) {
             return io_failure("rename " + archive_name(file.number), errno);

@@ -12,6 +12,7 @@
 #include <set>
 
 #include "ring/keeping/free_in_steps.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/output/archive.hpp"
@@ -46,11 +47,9 @@ public:
     Result<void> run() {
         ANEL_TRY(take_plain());
         ANEL_TRY(check_other_archive());
-        archive_ = ANEL_TRY(open_unnamed(files_, data_, archive_name_));
+        archive_.emplace(ANEL_TRY(NewFile::create(files_, data_, {.kind = "archive", .what = archive_name_})));
         ANEL_TRY(write_archive());
         ANEL_TRY(check_text());
-        if (files_.fsync(archive_.get()) != 0) return io_failure("sync " + archive_name_, errno);
-        ANEL_TRY(check_other_archive());  // again, because all this takes a while
         ANEL_TRY(name_archive());
         return remove_plain();
     }
@@ -69,7 +68,7 @@ private:
         if (file_call({.kind = FileCall::lock, .fd = fd}, [fd] { return ::flock(fd, LOCK_EX | LOCK_NB); }) != 0) {
             return fenced("another process has it");
         }
-        return check_named(plain_, plain_name_);
+        return check_named(plain_.get(), plain_name_);
     }
 
     /// An archive may be there already: after a crash, or because somebody runs `zstd` or `unzstd`.
@@ -104,11 +103,11 @@ private:
         if (written_ + 2 * bytes.size() > bytes_available_at(data_)) {
             return failure(ErrorCode::disk_full, "its archive would take more than half of the free space: make room");
         }
-        ANEL_TRY(write_all(files_, archive_.get(), {bytes}, written_, "archive.write", archive_name_));
+        ANEL_TRY(archive_->append({bytes}));
         written_ += bytes.size();
         // If the last sync had to write everything, the syncs of the journal would wait for it.
         if (written_ - written_back_ >= Output::write_back_bytes) {
-            files_.start_write_back(archive_.get(), static_cast<off_t>(written_back_),
+            files_.start_write_back(archive_->fd(), static_cast<off_t>(written_back_),
                                     static_cast<off_t>(written_ - written_back_));
             written_back_ = written_;
         }
@@ -126,11 +125,11 @@ private:
         const auto known = ANEL_TRY(read_block_sums(files_, folders_, blocks));
         if (!front || !back || known.size() < blocks) return is_damaged(".anel lacks checksums of its text");
 
-        auto reader = ANEL_TRY(ArchiveReader::open(archive_.get(), archive_name_, bytes_));
+        auto reader = ANEL_TRY(ArchiveReader::open(archive_->fd(), archive_name_, bytes_));
         BlockSums sums{file_.base, *front};
         for (std::uint64_t at = 0; at < bytes_; at += archive_frame_bytes) {
             const auto part = ANEL_TRY(next_part(at));
-            const auto got = ANEL_TRY(reader.read(archive_.get(), part, at));
+            const auto got = ANEL_TRY(reader.read(archive_->fd(), part, at));
             if (got < part.size()) return io_failure("read back " + archive_name_, EIO);
             sums.add(part);
         }
@@ -144,9 +143,9 @@ private:
     Result<void> name_archive() {
         const auto hidden = waiting_archive_name(file_.number);
         files_.unlink(data_, hidden.c_str());  // a crash may have left it
-        fail_points::pass("archive.before_link");
-        if (!ANEL_TRY(link_file(files_, archive_.get(), data_, hidden))) return fenced("another process has it");
-        auto named = check_named(plain_, plain_name_);
+        if (!ANEL_TRY(archive_->publish(hidden))) return fenced("another process has it");
+        // The other archive again, because all this takes a while.
+        auto named = check_other_archive().and_then([this] { return check_named(plain_.get(), plain_name_); });
         fail_points::pass("archive.before_rename");
         if (named && files_.rename(data_, hidden.c_str(), archive_name_.c_str()) != 0) {
             named = errno == ENOENT ? fenced("it is gone") : io_failure("name " + archive_name_, errno);
@@ -157,14 +156,14 @@ private:
 
     Result<void> remove_plain() {
         fail_points::pass("archive.named");
-        ANEL_TRY(sync_folder());
+        ANEL_TRY(fsync_folder(files_, data_, "the data folder"));
         // Somebody who saw both may have removed the archive, or removed both and put a plain file back.
-        ANEL_TRY(check_named(archive_, archive_name_));
-        ANEL_TRY(check_named(plain_, plain_name_));
+        ANEL_TRY(check_named(archive_->fd(), archive_name_));
+        ANEL_TRY(check_named(plain_.get(), plain_name_));
         if (files_.unlink(data_, plain_name_.c_str()) != 0 && errno != ENOENT) {
             return io_failure("remove " + plain_name_, errno);
         }
-        ANEL_TRY(sync_folder());
+        ANEL_TRY(fsync_folder(files_, data_, "the data folder"));
         if (bytes_ <= free_step_bytes) return {};
         free_in_steps(files_, std::move(plain_), [this] {
             env().sleep(std::chrono::milliseconds{10});
@@ -173,21 +172,16 @@ private:
         return {};
     }
 
-    /// Not fsync_folder(), whose error says that the node stops.
-    Result<void> sync_folder() {
-        return files_.fsync(data_) == 0 ? Result<void>{} : io_failure("sync the data folder", errno);
-    }
-
     /// Room for the frame of text that begins at this byte, if the work is to go on.
     Result<std::span<std::byte>> next_part(std::uint64_t at) {
         if (!go_on_()) return fenced("the caller ends");
-        ANEL_TRY(check_named(plain_, plain_name_));  // a removed file takes space for as long as it is open
+        ANEL_TRY(check_named(plain_.get(), plain_name_));  // a removed file takes space for as long as it is open
         part_.resize(std::min<std::uint64_t>(archive_frame_bytes, bytes_ - at));
         return std::span{part_};
     }
 
-    Result<void> check_named(const Descriptor& fd, const std::string& name) const {
-        const auto status = ANEL_TRY(status_of(fd.get(), name));
+    Result<void> check_named(int fd, const std::string& name) const {
+        const auto status = ANEL_TRY(status_of(fd, name));
         return status_if_same(data_, name.c_str(), status.inode) ? Result<void>{} : fenced("it is gone");
     }
 
@@ -205,7 +199,7 @@ private:
     std::string plain_name_;
     std::string archive_name_;
     Descriptor plain_;
-    Descriptor archive_;
+    std::optional<NewFile> archive_;
     Bytes part_;
     std::uint64_t written_ = 0;
     std::uint64_t written_back_ = 0;

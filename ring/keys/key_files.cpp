@@ -97,13 +97,16 @@ void give_to_owner(int fd, int folder) {
     if (::fstat(folder, &owner) == 0) static_cast<void>(!::fchown(fd, owner.st_uid, owner.st_gid));
 }
 
+Result<NewFile> new_key_file(FileSystem& files, int folder, const std::string& name, std::string_view text) {
+    const mode_t mode = name.ends_with(ending) ? 0666 : 0600;
+    auto file = ANEL_TRY(NewFile::create(files, folder, {.kind = "key", .what = name, .mode = mode}));
+    give_to_owner(file.fd(), folder);
+    ANEL_TRY(file.append({as_bytes(text)}));
+    return file;
+}
+
 Result<bool> write_key_file(FileSystem& files, int folder, const std::string& name, std::string_view text) {
-    auto fd = ANEL_TRY(open_unnamed(files, folder, name));
-    if (!name.ends_with(ending) && ::fchmod(fd.get(), 0600) != 0) {
-        return io_failure(fmt::format("keep others from reading {}", name), errno);
-    }
-    give_to_owner(fd.get(), folder);
-    return name_file(files, fd.get(), {as_bytes(text)}, folder, name, "key", name);
+    return ANEL_TRY(new_key_file(files, folder, name, text)).publish(name);
 }
 
 Result<std::string> read_key_file(FileSystem& files, int folder, const std::string& name) {
@@ -194,6 +197,7 @@ Result<bool> keys_are_needed(const Folders& folders) {
 }
 
 Result<void> let_everybody_in(FileSystem& files, const Folders& folders) {
+    remove_abandoned(files, ANEL_TRY(open_clients(folders)).get(), "key");
     if (::unlinkat(folders.anel.get(), clients_folder, AT_REMOVEDIR) != 0)
         return io_failure("open the ring to everybody by removing .anel/clients", errno);
     return fsync_folder(files, folders.anel.get(), ".anel");

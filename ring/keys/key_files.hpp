@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "common/certificate.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/folder.hpp"
 
 namespace anel {
@@ -41,6 +42,9 @@ void give_to_owner(int fd, int folder);
 /// False: the name is taken.
 [[nodiscard]] Result<bool> write_key_file(FileSystem& files, int folder, const std::string& name,
                                           std::string_view text);
+/// The same, up to the step that gives it its name.
+[[nodiscard]] Result<NewFile> new_key_file(FileSystem& files, int folder, const std::string& name,
+                                           std::string_view text);
 /// Empty: there is no such file.
 [[nodiscard]] Result<std::string> read_key_file(FileSystem& files, int folder, const std::string& name);
 /// An invalid descriptor: there is no such folder. @param what  names it in an error

@@ -13,12 +13,9 @@ namespace {
 
 /// Readers see the old text or the new one. @return whether it was another one
 Result<bool> replace_key_file(FileSystem& files, int folder, const std::string& name, const std::string& text) {
-    constexpr auto unfinished = ".new.key";
     if (read_key_file(files, folder, name).value_or("") == text) return false;
-    files.unlink(folder, unfinished);  // if a node has died here
-    ANEL_TRY(write_key_file(files, folder, unfinished, text));
-    if (files.rename(folder, unfinished, name.c_str()) != 0) return io_failure("replace " + name, errno);
-    ANEL_TRY(fsync_folder(files, folder, name));
+    auto file = ANEL_TRY(new_key_file(files, folder, name, text));
+    ANEL_TRY(file.replace(name));
     return true;
 }
 

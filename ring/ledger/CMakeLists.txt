@@ -9,6 +9,7 @@ add_library(ring_ledger STATIC
   disk/folder_lock.cpp
   disk/folder_trouble.cpp
   disk/mapped_page.cpp
+  disk/power_cut_risk.cpp
   output/archive.cpp
   output/block_sums.cpp
   output/output.cpp

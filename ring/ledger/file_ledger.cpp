@@ -182,9 +182,7 @@ void FileLedger::checkpoint(Snapshot snapshot) {
 
 bool FileLedger::has_room(std::size_t bytes) {
     do {
-        // The file has no name, so it is gone when it is closed.
-        const auto trial = open_unnamed(files_, folders_.journal.get(), "a trial file");
-        if (trial && files_.reserve(trial->get(), 0, static_cast<off_t>(bytes)) == 0) return true;
+        if (try_room(files_, folders_.journal.get(), bytes) == 0) return true;
     } while (remove_oldest_spare(files_, folders_));
     return false;
 }

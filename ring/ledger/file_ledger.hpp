@@ -11,7 +11,9 @@
 #include "ring/core/ledger.hpp"
 #include "ring/core/output_rotation.hpp"
 #include "ring/ledger/checkpoint_thread.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/journal/kept_journal.hpp"
+#include "ring/ledger/journal/spares.hpp"
 #include "ring/ledger/journal/sync_thread.hpp"
 
 namespace anel {
@@ -97,9 +99,8 @@ public:
 private:
     /// A segment that is being made: it has space on the disk, but no header and no name in the journal yet.
     struct PreparedSegment {
-        Descriptor fd;
-        std::optional<SegmentNumber> spare;  ///< its name as a spare; none: the file is new
-        std::optional<OutputFile> output;    ///< the new file of the output that begins with it
+        std::variant<NewFile, Spare> file;
+        std::optional<OutputFile> output;  ///< the new file of the output that begins with it
     };
     FileLedger(FileSystem& files, Folders folders, LedgerFile file, Output output, const BootId& boot,
                const OutputRotation& rotation);

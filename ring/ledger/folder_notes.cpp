@@ -5,6 +5,8 @@
 
 #include <cerrno>
 
+#include "ring/ledger/disk/durable_file.hpp"
+
 namespace anel {
 namespace {
 
@@ -34,8 +36,7 @@ Result<bool> has_note(const Folders& folders, FolderNote note) {
 Result<void> put_note(FileSystem& files, const Folders& folders, FolderNote note, std::string_view text) {
     if (ANEL_TRY(has_note(folders, note))) return {};
     const int folder = folder_with(folders, note).get();
-    const auto file = ANEL_TRY(open_unnamed(files, folder, name_of(note)));
-    ANEL_TRY(name_file(files, file.get(), {as_bytes(text)}, folder, name_of(note), "note", name_of(note)));
+    ANEL_TRY(create_file(files, folder, name_of(note), {.kind = "note", .what = name_of(note)}, {as_bytes(text)}));
     return {};
 }
 

@@ -82,14 +82,15 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
 Result<FileLedger::PreparedSegment> FileLedger::prepare_segment() {
     auto spare = take_spare(files_, folders_);
     if (!spare) return prepare_new_segment();
-    return PreparedSegment{std::move(spare->fd), spare->name, std::nullopt};
+    return PreparedSegment{.file = std::move(*spare), .output = std::nullopt};
 }
 
 Result<FileLedger::PreparedSegment> FileLedger::prepare_new_segment() {
-    auto fd = ANEL_TRY(open_unnamed(files_, folders_.journal.get(), "a segment"));
+    auto file = ANEL_TRY(NewFile::create(files_, folders_.journal.get(), {.kind = "segment", .what = "a segment"}));
+    write_in_place(file.fd());
     Reservation room;
-    ANEL_TRY(room.ensure(files_, fd.get(), 0, Segment::records_begin, "segment.reserve", "a segment"));
-    return PreparedSegment{std::move(fd), std::nullopt, std::nullopt};
+    ANEL_TRY(room.ensure(files_, file.fd(), 0, Segment::records_begin, "segment.reserve", "a segment"));
+    return PreparedSegment{.file = std::move(file), .output = std::nullopt};
 }
 
 void FileLedger::forget(const std::optional<OutputFile>& output) {
@@ -151,18 +152,21 @@ Result<SegmentNumber> FileLedger::make_next(PreparedSegment prepared, Epoch epoc
 Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHeader header) {
     const SegmentNumber number{header.number};
     const std::string name = std::to_string(number.value);
-    header.life = prepared.spare ? env().random() : 0;
+    auto* spare = std::get_if<Spare>(&prepared.file);
+    const int fd = spare != nullptr ? spare->fd.get() : std::get<NewFile>(prepared.file).fd();
+    header.life = spare != nullptr ? env().random() : 0;
     const Bytes pages = Segment::first_pages(header);
-    ANEL_TRY(write_all(files_, prepared.fd.get(), {pages}, 0, "segment.write", "a segment"));
-    if (files_.fsync(prepared.fd.get()) != 0) return sync_failure("a segment", errno);
+    // These are the steps of NewFile::publish(), for a spare as well, and with one more in between.
+    ANEL_TRY(write_all(files_, fd, {pages}, 0, "segment.write", "a segment"));
+    if (files_.fsync(fd) != 0) return sync_failure("a segment", errno);
     // The node that made the previous segment may have been paused before it synced the folder. A power cut must not
     // lose that name and keep this one.
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
     fail_points::pass("grant.before_link");
-    const auto linked = link_file(files_, prepared.fd.get(), folders_.journal.get(), name);
-    if (!linked && prepared.spare) {
+    const auto linked = link_file(files_, fd, folders_.journal.get(), name);
+    if (!linked && spare != nullptr) {
         // Somebody has removed the spare meanwhile, and a file that has lost its last name cannot get a new one.
-        checkpoints_->close(std::make_shared<Descriptor>(std::move(prepared.fd)));
+        checkpoints_->close(std::make_shared<Descriptor>(std::move(spare->fd)));
         auto fresh = ANEL_TRY(prepare_new_segment());
         return link_next(std::move(fresh), header);
     }
@@ -176,7 +180,7 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
         files_.unlink(folders_.journal.get(), name.c_str());
         return fenced("the journal up to segment {} was trimmed already", name);
     }
-    if (prepared.spare) remove_spare(files_, folders_, *prepared.spare);
+    if (spare != nullptr) remove_spare(files_, folders_, spare->name);
     auto segment = ANEL_TRY(view().open_segment(number, Access::write));
     if (!segment) return fenced("segment {} was trimmed already", name);
     ANEL_TRY(switch_to(std::move(segment), true));

@@ -12,6 +12,7 @@
 
 #include "common/certificate.hpp"
 #include "ring/keys/key_files.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/mapped_page.hpp"
 
 namespace anel {
@@ -108,12 +109,14 @@ Result<std::optional<ReaderName>> find_reader(FileSystem& files, const Folders& 
 Result<void> make_reader(FileSystem& files, const Folders& folders, const ReaderName& reader) {
     const auto folder = ANEL_TRY(make_folder(files, folders, folders.anel.get(), readers_folder));
     share_with_writers(folder.get(), folders.anel.get());
-    const auto fd = ANEL_TRY(open_unnamed(files, folder.get(), reader_path(reader.name)));
-    share_with_writers(fd.get(), folder.get());
+    auto file = ANEL_TRY(NewFile::create(files, folder.get(), {.kind = "reader", .what = reader_path(reader.name)}));
+    write_in_place(file.fd());
+    share_with_writers(file.fd(), folder.get());
     Bytes page(MappedPage::bytes);
     std::memcpy(page.data(), &reader.place.value, sizeof reader.place.value);
     std::memcpy(page.data() + key_offset, reader.key.data(), std::min(reader.key.size(), key_bytes));
-    ANEL_TRY(name_file(files, fd.get(), {page}, folder.get(), reader.name, "reader", reader_path(reader.name)));
+    ANEL_TRY(file.append({page}));
+    ANEL_TRY(file.publish(reader.name));
     return {};
 }
 

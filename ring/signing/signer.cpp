@@ -86,7 +86,8 @@ Result<void> Signer::load() {
     if (!newest_) return {};
     // The last signer may have ended before its state was durable, or before it showed the head.
     if (files_->fsync(locked_.get()) != 0) return io_failure("sync " + folder_.string(), errno);
-    return replace_file(*files_, folder_ / newest_head_name, newest_->note);
+    ANEL_TRY(replace_file(*files_, folder_ / newest_head_name, newest_->note));
+    return {};
 }
 
 void Signer::begin(LedgerId ledger, Sequence first) {

@@ -125,6 +125,8 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"connections", report.transport.connections},
         {"keys_needed", report.keys_needed},
         {"open_to_network", report.open},
+        {"power_cut_risk",
+         process.power_cut_risk.empty() ? nlohmann::ordered_json{} : nlohmann::ordered_json(process.power_cut_risk)},
         {"connections_max", process.settings.connections},
         {"memory_bytes", resident_bytes()},
         {"memory_bytes_max", process.settings.memory_bytes},

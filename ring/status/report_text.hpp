@@ -44,6 +44,7 @@ struct ProcessInfo {
     std::function<std::vector<std::string>()> troubles;
     const SharedOutlook& outlook;  ///< empty on one folder
     const Keeper& keeper;
+    std::string power_cut_risk;  ///< of the data folder; empty: none is known
 };
 
 /// The phase of the node in one word, for example "operational".

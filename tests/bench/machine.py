@@ -1,6 +1,7 @@
 """Which machine and which versions the figures belong to."""
 
 import datetime
+import json
 import os
 import platform
 import sqlite3
@@ -43,6 +44,15 @@ def peer_version(system, unpacked):
         return "not here"
 
 
+def file_system(place):
+    """Its type, or what the doctor has against it."""
+    told = subprocess.run([place.program("anel"), "doctor", "--json", place.work], capture_output=True, check=False).stdout
+    for finding in json.loads(told)["findings"]:
+        if finding["what"] == "power cut":
+            return finding["text"].removeprefix(f"{place.work} is ").removeprefix("on ").split(":")[0]
+    return first_line(["findmnt", "--noheadings", "--output", "FSTYPE", "--target", place.work])
+
+
 def described(place, unpacked):
     """Name and value, in the order in which they are shown."""
     memory_kib = int((field("/proc/meminfo", "MemTotal") or "0").split()[0])
@@ -53,7 +63,7 @@ def described(place, unpacked):
         "memory": f"{memory_kib / 1024 ** 2:.0f} GiB",
         "kernel": platform.release(),
         "system": system_name(),
-        "file system": first_line(["stat", "-f", "-c", "%T", place.work]),
+        "file system": file_system(place),
         "libzmq": first_line(["dpkg-query", "-W", "-f", "${Version}", "libzmq5"]),
         "Redis": peer_version(servers.Redis, unpacked),
         "SQLite": sqlite3.sqlite_version,

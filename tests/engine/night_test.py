@@ -21,7 +21,7 @@ def findings(node):
                           capture_output=True, text=True, timeout=PATIENCE, check=False).stdout
     # Whether the test's folder is in memory, or nearly full, is not the ring's matter.
     return "\n".join(f"{one['what']}: {one['text']}" for one in json.loads(told)["findings"]
-                     if one["level"] != "ok" and one["what"] not in ("volume", "space", "clock"))
+                     if one["level"] != "ok" and one["what"] not in ("power cut", "space", "clock"))
 
 
 def wait_green(ring):

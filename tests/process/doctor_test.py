@@ -28,6 +28,10 @@ class Doctor(unittest.TestCase):
                               env={**clean, **settings, **environment}, capture_output=True, text=True, timeout=120, check=False)
         self.assertNotIn(done.returncode, (-6, -11), done.stderr)
         told = json.loads(done.stdout)
+        # Some machines run tests on a disk that a power cut would harm. power_cut_risk_test.py is about that line.
+        if [one["what"] for one in told["findings"] if one["level"] != "ok"] == ["power cut"]:
+            self.assertEqual((done.returncode, told["worst"]), (1, "warn"))
+            done.returncode, told["worst"] = 0, "ok"
         return done.returncode, {one["what"]: one for one in told["findings"]}, told
 
     def assert_finding(self, finding, level, *words):
@@ -134,7 +138,7 @@ class Doctor(unittest.TestCase):
     def test_doctor_prints_one_line_for_each_finding_and_refuses_wrong_options(self):
         done = subprocess.run([ANEL, "doctor", "--port", str(self.ports[0]), "--cluster-port", str(self.ports[1]),
                                self.folder.name], capture_output=True, text=True, timeout=120, check=False)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertEqual(done.returncode, done.stdout.count("warn  power cut"), done.stdout + done.stderr)
         for line in done.stdout.splitlines():
             self.assertRegex(line, r"^(ok  |warn|fail)  [a-z0-9 ]+ \S.*: .+$")
         for wrong, words in ((["--port", "x"], "allowed: "), (["--nodes", "x"], "host:port"), (["--timeout-ms", "0"], "allowed"),

@@ -88,7 +88,7 @@ class PutBack(unittest.TestCase):
             journal = os.path.join(ring.data, ".anel", "journal")
 
             def segments():
-                return [int(name) for name in os.listdir(journal)]
+                return [int(name) for name in os.listdir(journal) if name.isdigit()]
             ring.wait_healthy()
             while (newest := max(segments())) < 64:
                 ring.nodes[0].kill()

@@ -51,6 +51,12 @@ class Share(ReadingTest):
                 watch.terminate()
             self.assertEqual((watch.communicate(timeout=PATIENCE)[1], watch.returncode), (b"", 0))
 
+    def test_a_backup_into_a_share_is_whole(self):
+        ring = self.filled(2)
+        self.must("backup", ring.data, self.share(ring) / "copy")
+        self.must("repair", "--adopt", ring.folder + "/copy")
+        self.assertEqual(self.must("read", ring.folder + "/copy", "--raw"), lines(numbered(1, 14)))
+
     def test_a_watch_in_the_guest_shows_new_messages(self):
         self.check_watch(True)
 

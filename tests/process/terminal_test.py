@@ -21,7 +21,7 @@ from common import (ANELD, BINARIES, PATIENCE, PATIENCE_MS, Output, Ring, free_p
 
 ANEL = os.path.join(BINARIES, "anel")
 OPERATIONS = pathlib.Path(__file__).resolve().parent.parent.parent / "docs" / "OPERATIONS.md"
-PRINT_NO_DATA = {"migrate", "rotate", "completion", "demo"}
+PRINT_NO_DATA = {"migrate", "mirror", "rotate", "completion", "demo"}
 
 
 def help_of(*words):

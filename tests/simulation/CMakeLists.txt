@@ -1,15 +1,18 @@
 # The deterministic simulator: whole rings of production nodes with their ledgers in one process, from a seed.
 find_package(Boost CONFIG REQUIRED COMPONENTS context)
 pkg_check_modules(zstd_of_judge REQUIRED IMPORTED_TARGET libzstd)
+# The unit tests of the ledger cut the power of the same disk.
+add_library(simulated_disk STATIC system/disk.cpp system/disk_images.cpp system/power_cut.cpp)
+target_link_libraries(simulated_disk PUBLIC common ring_ledger)
 add_library(simulation STATIC
   clients/client.cpp clients/reader.cpp clients/story_client.cpp
   faults/fault_kinds.cpp faults/faults.cpp faults/operator.cpp faults/operator_restores.cpp faults/plan.cpp faults/vandal.cpp
   host.cpp host_ledger.cpp mail.cpp months.cpp network.cpp perform.cpp simulation.cpp
   judge/classic_reader.cpp judge/disk_format.cpp judge/folder_watch.cpp judge/judge.cpp judge/judge_history.cpp
   judge/judge_rounds.cpp judge/log_watch.cpp
-  system/disk.cpp system/disk_images.cpp system/fiber.cpp system/kernel.cpp system/kernel_calls.cpp system/servers.cpp
+  system/fiber.cpp system/kernel.cpp system/kernel_calls.cpp system/servers.cpp
   stories.cpp workers.cpp world.cpp)
-target_link_libraries(simulation PUBLIC common ring_core ring_ledger trace_text fmt::fmt
+target_link_libraries(simulation PUBLIC common ring_core ring_ledger simulated_disk trace_text fmt::fmt
                                  PRIVATE ring_daemon ring_inspect ring_keeping ring_reading ring_replicated Boost::context
                                          PkgConfig::xxhash PkgConfig::zstd_of_judge)
 

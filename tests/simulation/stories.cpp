@@ -67,6 +67,7 @@ public:
             segment->dirty.clear();
         auto& output = *site.kernel.disk.find("shared/data/output.txt");
         output.bytes.resize(output.bytes.size() - lost_bytes);
+        output.dirty.clear();
         output.stored = output.bytes;
         output.stored_size = output.bytes.size();
         simulation_.cut_power(site.stations.front());

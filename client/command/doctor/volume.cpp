@@ -9,7 +9,9 @@
 
 #include "client/command/doctor/checks.hpp"
 #include "ring/ledger/check_start.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/folder_trouble.hpp"
+#include "ring/ledger/disk/power_cut_risk.hpp"
 #include "ring/reading/opened_ledger.hpp"
 #include "ring/replicated/local_copy.hpp"
 
@@ -46,10 +48,6 @@ Finding kind_of(const std::string& folder, const Folders& folders) {
     }
     const auto kind = file_system_named(static_cast<long>(system.f_type));
     const auto owner = fmt::format("{}, owner uid {}, mode {:o}", kind, status.st_uid, status.st_mode & 07777U);
-    if (kind == "tmpfs") {
-        return {Level::warn, "volume", folder,
-                owner + ": it is in memory, so acked messages are lost at a reboot: put it on a disk"};
-    }
     return {Level::ok, "volume", folder, owner};
 }
 
@@ -59,8 +57,7 @@ Finding room_of(const std::string& folder, FileSystem& files, const Folders& fol
         return {Level::fail, "space", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
     }
     // A quota may be used up although there is free space.
-    const Descriptor trial{files.open(folders.data.get(), ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0666)};
-    if ((!trial.valid() || files.reserve(trial.get(), 0, free_bytes_min) != 0) && errno == EDQUOT) {
+    if (try_room(files, folders.data.get(), free_bytes_min) == EDQUOT) {
         return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).text};
     }
     const std::uint64_t bytes = mount.f_bavail * mount.f_frsize;
@@ -88,7 +85,7 @@ Finding trial_in(const std::string& folder, FileSystem& files, const Folders& fo
     if (const auto fit = try_file_system(files, beside); !fit) {
         return {Level::fail, "file system", folder, fit.error().text};
     }
-    return {Level::ok, "file system", folder, "supports unnamed files, links, reserving space, shared maps and syncs"};
+    return {Level::ok, "file system", folder, "supports links, reserving space, shared maps and syncs"};
 }
 
 Finding without_ledger(const std::string& folder, FileSystem& files, const Folders& folders) {
@@ -139,6 +136,8 @@ Findings check_volume(const Settings& settings) {
     if (!folders) return {{Level::fail, "volume", folder, folders.error().text}};
     Findings findings{kind_of(folder, *folders), room_of(folder, files, *folders, settings),
                       trial_in(folder, files, *folders)};
+    if (const auto risk = power_cut_risk(folder); !risk.empty())
+        findings.push_back({Level::warn, "power cut", folder, risk});
     const auto inner = open_inner_folders(*folders);
     if (!inner) findings.push_back({Level::fail, "ledger", folder, inner.error().text});
     else if (!*inner) findings.push_back(without_ledger(folder, files, *folders));

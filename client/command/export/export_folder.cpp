@@ -8,29 +8,12 @@
 #include <cerrno>
 #include <cstring>
 
-#include "client/command/lasting_folder.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/output/output_file.hpp"
 
 namespace anel::command {
-namespace {
-
-ReadResult<void> write_rows(const std::string& path, const RowMaker& rows) {
-    const Descriptor to{::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666)};
-    if (!to.valid()) return io_failure("make " + path, errno);
-    FileSystem files;
-    std::uint64_t end = 0;
-    ANEL_TRY(rows([&](std::string_view text) {
-        end += text.size();
-        return write_all(files, to.get(), {as_bytes(text)}, end - text.size(), "export.write", path);
-    }));
-    if (::fsync(to.get()) != 0) return io_failure("sync " + path, errno);
-    return {};
-}
-
-}  // namespace
-
 Result<ExportFolder> ExportFolder::open(const std::filesystem::path& path, RowFormat format) {
-    const auto not_made = make_lasting_folder(path);
+    const auto not_made = make_durable_folder(path);
     Descriptor descriptor{::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     const auto refuse = [&](const char* why) {
         return failure(ErrorCode::bad_configuration, fmt::format("{}: {}", path.string(), why));
@@ -82,14 +65,10 @@ Result<bool> ExportFolder::has_line(std::uint64_t file, std::string_view begin) 
 }
 
 ReadResult<void> ExportFolder::add(std::uint64_t file, const RowMaker& rows) const {
-    const auto path = path_of(file).string();
-    const auto part = path + ".part";
-    if (auto written = write_rows(part, rows); !written) {
-        ::unlink(part.c_str());
-        return written;
-    }
-    if (::rename(part.c_str(), path.c_str()) != 0) return io_failure("make " + path, errno);
-    if (::fsync(descriptor_.get()) != 0) return io_failure("sync " + path_.string(), errno);
+    FileSystem files;
+    auto made = ANEL_TRY(NewFile::create(files, descriptor_.get(), {.kind = "export", .what = path_of(file).string()}));
+    ANEL_TRY(rows([&](std::string_view text) { return made.append({as_bytes(text)}); }));
+    ANEL_TRY(made.replace(path_of(file).filename().string()));
     return {};
 }
 

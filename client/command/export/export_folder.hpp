@@ -28,8 +28,7 @@ public:
     [[nodiscard]] bool is_empty(std::uint64_t file) const;
     /// Whether a line of the exported file begins with this text.
     [[nodiscard]] Result<bool> has_line(std::uint64_t file, std::string_view begin) const;
-    /// Writes NAME.part, makes it durable, and then gives it its name. So a program that sees the name reads the whole
-    /// file, even after a power cut.
+    /// A program that sees the name of the new file reads all of it, even after a power cut.
     [[nodiscard]] ReadResult<void> add(std::uint64_t file, const RowMaker& rows) const;
 
 private:

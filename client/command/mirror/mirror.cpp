@@ -10,7 +10,6 @@
 #include <cerrno>
 #include <cstring>
 
-#include "client/command/lasting_folder.hpp"
 #include "common/lines.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
 
@@ -33,7 +32,7 @@ Mirror::Mirror(const std::filesystem::path& folder, std::filesystem::path target
 
 Result<std::unique_ptr<Mirror>> Mirror::open(const std::filesystem::path& folder, const std::filesystem::path& target,
                                              Warn warn) {
-    if (const auto error = make_lasting_folder(target)) return refuse_target(target, error.message());
+    if (const auto error = make_durable_folder(target)) return refuse_target(target, error.message());
     Descriptor locked{::open(target.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (!locked.valid() || ::faccessat(locked.get(), ".", W_OK, AT_EACCESS) != 0) {
         return refuse_target(target, fmt::format("uid {} cannot write there: {}", ::geteuid(), std::strerror(errno)));
@@ -125,7 +124,7 @@ Result<void> Mirror::set_aside(std::string_view why) {
     for (int number = 1; aside.empty() || ANEL_TRY(is_named(target_.get(), aside)); ++number) {
         aside = fmt::format("earlier.{}", number);
     }
-    if (const auto error = make_lasting_folder(path_ / aside)) return io_failure("make " + aside, error.value());
+    if (const auto error = make_durable_folder(path_ / aside)) return io_failure("make " + aside, error.value());
     for (const auto& name : names) {
         if (files_.rename(target_.get(), name.c_str(), fmt::format("{}/{}", aside, name).c_str()) != 0) {
             return io_failure(fmt::format("move {} to {}", name, (path_ / aside).string()), errno);
@@ -170,6 +169,10 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
     if (!copy.valid()) return io_failure("write " + path, errno);
     const std::uint64_t size = ANEL_TRY(status_of(copy.get(), path)).bytes;
     if (size > wanted) return Copied::differs;
+    if (size < std::min(right, wanted)) {
+        right = 0;                                // somebody has been at the file, perhaps not only at its end
+        if (name == Output::name) complete_ = 0;  // and perhaps at the others
+    }
     Bytes text;
     Bytes there;
     for (right = std::min(right, size); right < wanted; right += text.size()) {

@@ -10,7 +10,7 @@
 
 #include "client/target_of_links.hpp"
 #include "common/lines.hpp"
-#include "ring/ledger/disk/files.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 
 namespace anel::command {
 namespace {
@@ -51,22 +51,16 @@ Result<CursorFile> CursorFile::open(std::filesystem::path path) {
 
 Result<void> CursorFile::save(const Cursor& cursor) {
     FileSystem files;
-    const auto part = name() + ".part";
-    Descriptor fd{::open(part.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666)};
-    if (!fd.valid()) return io_failure("write " + part, errno);
+    const auto folder = ANEL_TRY(open_folder_of(files, path_));
+    const auto own_name = path_.filename().string();
+    auto file = ANEL_TRY(NewFile::create(files, folder.get(), {.kind = own_name, .what = name()}));
+    ANEL_TRY(file.append({as_bytes(to_text(cursor) + "\n")}));
     // The new file is locked before it gets the name. Of two first runs, only one makes it.
-    const bool is_first = !locked_.valid();
-    const bool is_taken = ::flock(fd.get(), is_first ? LOCK_EX | LOCK_NB : LOCK_EX) != 0 && errno == EWOULDBLOCK;
-    if (is_taken || (is_first && status_at(AT_FDCWD, path_.c_str()))) return refuse_cursor_file(path_, in_use);
-    if (::ftruncate(fd.get(), 0) != 0) return io_failure("write " + part, errno);
-    ANEL_TRY(write_all(files, fd.get(), {as_bytes(to_text(cursor) + "\n")}, 0, "cursor.write", part));
-    if (::fsync(fd.get()) != 0 || ::rename(part.c_str(), path_.c_str()) != 0) {
-        return io_failure("replace " + name(), errno);
-    }
-    locked_ = std::move(fd);
-    // Without this, a power cut could take the very first file, and the next run would begin at another place.
-    const Descriptor folder{::open(("." / path_).parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    return folder.valid() ? fsync_folder(files, folder.get(), "the folder of " + name()) : Result<void>{};
+    ::flock(file.fd(), LOCK_EX | LOCK_NB);
+    if (locked_.valid()) ANEL_TRY(file.replace(own_name));
+    else if (!ANEL_TRY(file.publish(own_name))) return refuse_cursor_file(path_, in_use);
+    locked_ = file.release();
+    return {};
 }
 
 }  // namespace anel::command

@@ -11,9 +11,9 @@
 #include <cstring>
 #include <utility>
 
-#include "client/command/lasting_folder.hpp"
 #include "client/target_of_links.hpp"
 #include "common/lines.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 
 namespace anel::command {
 namespace {
@@ -25,11 +25,11 @@ tl::unexpected<Error> refuse_state(const std::filesystem::path& path, std::strin
     return failure(ErrorCode::bad_configuration, fmt::format("state file {}: {}", path.string(), why));
 }
 
-std::error_code make_lasting_folders(const std::filesystem::path& folder) {
+std::error_code make_durable_folders(const std::filesystem::path& folder) {
     std::error_code ignored;
     if (folder.empty() || std::filesystem::exists(folder, ignored) || !folder.has_relative_path()) return {};
-    if (const auto error = make_lasting_folders(folder.parent_path())) return error;
-    return make_lasting_folder(folder);
+    if (const auto error = make_durable_folders(folder.parent_path())) return error;
+    return make_durable_folder(folder);
 }
 
 }  // namespace
@@ -41,7 +41,7 @@ Result<StateFile> StateFile::open(const std::filesystem::path& path) {
     if (!path.has_filename()) return refuse_state(path, "allowed: the name of a file");
     StateFile file;
     file.path_ = client::target_of_links(path);
-    if (const auto error = make_lasting_folders(file.path_.parent_path())) return unwritable(error.message());
+    if (const auto error = make_durable_folders(file.path_.parent_path())) return unwritable(error.message());
     file.lock_ = Descriptor{::open((file.name() + ".lock").c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0666)};
     if (!file.lock_.valid()) return unwritable(std::strerror(errno));
     if (::flock(file.lock_.get(), LOCK_EX | LOCK_NB) != 0) {
@@ -88,14 +88,9 @@ Result<void> StateFile::append(const std::string& line) {
 }
 
 Result<void> StateFile::replace(const std::string& line) {
-    const auto part = name() + ".part";
-    file_ = Descriptor{::open(part.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666)};
-    if (!file_.valid()) return io_failure("write " + part, errno);
-    bytes_ = 0;
-    ANEL_TRY(append(line));
-    if (::rename(part.c_str(), path_.c_str()) != 0) return io_failure("replace the state file " + name(), errno);
-    const Descriptor folder{::open(("." / path_).parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (!folder.valid() || ::fsync(folder.get()) != 0) return io_failure("sync the folder of " + name(), errno);
+    FileSystem files;
+    file_ = ANEL_TRY(replace_file(files, path_, line));
+    bytes_ = line.size();
     return {};
 }
 

@@ -5,13 +5,13 @@
 #include <cerrno>
 
 #include "client/command/commands.hpp"
-#include "client/command/lasting_folder.hpp"
 #include "client/command/moved_folder.hpp"
 #include "client/command/print_json.hpp"
 #include "client/command/read/chosen_source.hpp"
 #include "client/command/signing/read_exit_code.hpp"
 #include "common/reading/named_reader.hpp"
 #include "ring/daemon/clock.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/signing/signer.hpp"
 
 namespace anel::command {
@@ -31,29 +31,19 @@ struct SignFlags {
     bool json = false;
 };
 
-/// Makes a file that is not there yet, durably.
-Result<void> write_key_half(const std::filesystem::path& path, const std::string& line, mode_t mode) {
-    FileSystem files;
-    const Descriptor fd{::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)};
-    if (!fd.valid()) return io_failure("make " + path.string(), errno);
-    ANEL_TRY(write_all(files, fd.get(), {as_bytes(line + "\n")}, 0, "key.write", path.string()));
-    const Descriptor folder{::open(("." / path).parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (::fsync(fd.get()) != 0 || ::fsync(folder.get()) != 0) return io_failure("sync " + path.string(), errno);
-    return {};
-}
-
 Result<void> make_signing_key(const SignFlags& flags) {
     const auto key = ANEL_TRY(signing::SigningKey::make(flags.new_key));
     const auto public_file = flags.signing_key + ".pub";
-    for (const auto& path : {flags.signing_key, public_file}) {
-        if (ANEL_TRY(is_named(AT_FDCWD, path))) {
-            return failure(ErrorCode::bad_configuration,
-                           fmt::format("{} is there already, and no key is replaced: name another file", path));
-        }
-    }
+    const auto is_there = [](const std::string& path) {
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("{} is there already, and no key is replaced: name another file", path));
+    };
+    if (ANEL_TRY(is_named(AT_FDCWD, public_file))) return is_there(public_file);
     const auto public_text = key.public_key().text();
-    ANEL_TRY(write_key_half(flags.signing_key, key.secret_text(), 0600));
-    ANEL_TRY(write_key_half(public_file, public_text, 0644));
+    FileSystem files;
+    if (!ANEL_TRY(create_file(files, flags.signing_key, key.secret_text() + "\n", 0600)))
+        return is_there(flags.signing_key);
+    if (!ANEL_TRY(create_file(files, public_file, public_text + "\n", 0644))) return is_there(public_file);
     if (flags.json) print_json_line({{"public_key", public_text}});
     else fmt::print("{}\n", public_text);
     return {};
@@ -73,7 +63,7 @@ Result<signing::Signer> open_signer(FileSystem& files, const SignFlags& flags) {
         return refuse(fmt::format("--signing-key {}; allowed: the secret file that anel sign --new-key makes",
                                   key_text ? flags.signing_key + ": it is no signing key" : key_text.error().text));
     }
-    if (const auto error = make_lasting_folder(flags.heads)) {
+    if (const auto error = make_durable_folder(flags.heads)) {
         return refuse(fmt::format("--heads {}: {}", flags.heads, error.message()));
     }
     auto signer = ANEL_TRY(signing::Signer::open(files, flags.heads, *key));

@@ -147,11 +147,16 @@ static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answ
 }
 
 std::string warning_of(const std::vector<NodeAnswer>& answers) {
-    const auto is_open = [](const NodeAnswer& one) {
-        return one.status && field_of(*one.status, "open_to_network") == "yes";
-    };
-    return std::ranges::any_of(answers, is_open) ? "warning: anyone on the network may push; anel key new makes a key\n"
-                                                 : "";
+    std::set<std::string> warnings;
+    for (const auto& answer : answers) {
+        if (!answer.status) continue;
+        if (field_of(*answer.status, "open_to_network") == "yes")
+            warnings.insert("anyone on the network may push; anel key new makes a key");
+        if (const auto risk = field_of(*answer.status, "power_cut_risk"); risk != "-") warnings.insert(risk);
+    }
+    std::string lines;
+    for (const auto& warning : warnings) lines += fmt::format("warning: {}\n", warning);
+    return lines;
 }
 
 std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {

@@ -10,12 +10,12 @@
 #include <optional>
 
 #include "client/command/commands.hpp"
-#include "client/command/lasting_folder.hpp"
 #include "client/command/print_json.hpp"
 #include "client/command/up/children.hpp"
 #include "client/command/up/demo_step.hpp"
 #include "client/command/up/local_ring.hpp"
 #include "common/reading/tailer.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/reading/folder_source.hpp"
 
 namespace anel::command {
@@ -53,7 +53,7 @@ std::string prepare(UpOptions& options) {
     std::error_code error;
     for (const auto& part : std::filesystem::absolute(options.data, error)) {
         ring.data /= part;
-        if (!error) error = make_lasting_folder(ring.data);
+        if (!error) error = make_durable_folder(ring.data);
     }
     if (error) return fmt::format("--data {}: {}", options.data, error.message());
     auto pattern = (std::filesystem::temp_directory_path(error) / "anel-up-XXXXXX").string();

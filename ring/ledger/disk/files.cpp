@@ -128,10 +128,18 @@ tl::unexpected<Error> io_failure(std::string_view what, int error) {
     const auto code = error == ENOSPC || error == EDQUOT ? ErrorCode::disk_full : ErrorCode::io_failed;
     return failure(code, fmt::format("cannot {}: {}", what, std::strerror(error)));
 }
+tl::unexpected<Error> creation_failure(int folder, std::string_view what, int error) {
+    auto failed = io_failure(fmt::format("make {}", what), error);
+    // The system says "No space left on device", which is confusing, because df shows free space.
+    if (error == ENOSPC && no_inodes_left(folder)) {
+        failed.value().text = fmt::format("cannot make {}: no inodes are left (df -i)", what);
+    }
+    errno = error;
+    return failed;
+}
 tl::unexpected<Error> sync_failure(std::string_view what, int error) {
     return failure(ErrorCode::sync_failed,
-                   fmt::format("cannot make {} durable: {}; what was written may be lost, so this node stops", what,
-                               std::strerror(error)));
+                   fmt::format("cannot make {} durable: {}; what was written may be lost", what, std::strerror(error)));
 }
 
 Result<void> write_all(FileSystem& files, int fd, std::initializer_list<BytesView> pieces, std::uint64_t offset,
@@ -211,9 +219,6 @@ Result<Descriptor> open_existing(FileSystem& files, int folder, const std::strin
     return Descriptor{fd};
 }
 
-namespace {
-/// On btrfs each write goes to a new block, so a full disk could refuse what was reserved. An empty file can be told to
-/// write in place; other file systems do so by themselves, and refuse the flag.
 void write_in_place(int fd) {
     int flags = 0;
     if (::ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0) {
@@ -221,73 +226,24 @@ void write_in_place(int fd) {
         static_cast<void>(::ioctl(fd, FS_IOC_SETFLAGS, &flags));
     }
 }
-}  // namespace
 
 Result<Descriptor> open_or_make(FileSystem& files, int folder, const std::string& name) {
     auto fd = open_existing(files, folder, name, O_RDWR);
     if (!fd || fd->valid()) return fd;
-    // A new file is empty, so it does not matter which node's file gets the name.
-    const auto made = ANEL_TRY(open_unnamed(files, folder, name));
-    ANEL_TRY(link_file(files, made.get(), folder, name));
-    return open_existing(files, folder, name, O_RDWR);
+    Descriptor made{files.open(folder, name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
+    if (!made.valid()) return creation_failure(folder, name, errno);
+    write_in_place(made.get());
+    return made;
 }
 
 ReadAt reader_of(int fd, const std::string& name) {
     return [fd, name](std::span<std::byte> into, std::uint64_t at) { return read_at(fd, into, at, name); };
 }
 
-Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first, int folder,
-                        const std::string& name) {
-    const Descriptor to{files.open(folder, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)};
-    if (!to.valid()) return io_failure(fmt::format("make the copy {}", name), errno);
-    constexpr std::uint64_t part_bytes = 1024 * 1024;
-    Bytes buffer;
-    for (std::uint64_t at = 0; at < end;) {
-        buffer.resize(std::min(part_bytes, end - at));
-        auto got = ANEL_TRY(read(buffer, at));
-        if (got == 0) break;
-        if (at == 0) std::copy_n(first.begin(), std::min(first.size(), got), buffer.begin());
-        const auto part = BytesView{buffer}.first(got);
-        ANEL_TRY(write_all(files, to.get(), {part}, at, "backup.write", name));
-        at += got;
-    }
-    if (files.fsync(to.get()) != 0) return sync_failure(name, errno);
-    return {};
-}
-
-Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name) {
-    const auto status = ANEL_TRY(status_of(from, name));
-    return copy_bytes(files, reader_of(from, name), status.bytes, {}, folder, name);
-}
-
-Result<Descriptor> open_unnamed(FileSystem& files, int folder, std::string_view what) {
-    const int fd = files.open(folder, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0666);
-    if (fd < 0) {
-        auto failed = io_failure(fmt::format("make {}", what), errno);
-        // The system says "No space left on device", which is confusing, because df shows free space.
-        if (failed.value().code == ErrorCode::disk_full && no_inodes_left(folder)) {
-            failed.value().text = fmt::format("cannot make {}: no inodes are left (df -i)", what);
-        }
-        return failed;
-    }
-    write_in_place(fd);
-    return Descriptor{fd};
-}
-
 Result<bool> link_file(FileSystem& files, int fd, int folder, const std::string& name) {
     if (files.link(fd, folder, name.c_str()) == 0) return true;
     if (errno == EEXIST) return false;
     return io_failure(fmt::format("name {}", name), errno);
-}
-
-Result<bool> name_file(FileSystem& files, int fd, std::initializer_list<BytesView> content, int folder,
-                       const std::string& name, std::string_view point, std::string_view what) {
-    ANEL_TRY(write_all(files, fd, content, 0, fmt::format("{}.write", point), what));
-    if (files.fsync(fd) != 0) return sync_failure(what, errno);
-    fail_points::pass(fmt::format("{}.before_link", point));
-    const bool linked = ANEL_TRY(link_file(files, fd, folder, name));
-    ANEL_TRY(fsync_folder(files, folder, what));
-    return linked;
 }
 
 Result<bool> is_named(int folder, const std::string& name) {

@@ -75,7 +75,7 @@ public:
     virtual int fsync(int fd);
     /// Lets the kernel begin to write these bytes to the disk. It promises nothing, and hides no error from fdatasync.
     virtual void start_write_back(int fd, off_t offset, off_t bytes);
-    virtual int link(int fd, int folder, const char* name);  ///< gives an O_TMPFILE its name
+    virtual int link(int fd, int folder, const char* name);  ///< gives an open file one more name
     virtual int unlink(int folder, const char* name);
     virtual int shorten(int fd, off_t bytes);  ///< ftruncate
     /// Within one folder. The file that had the name loses it.
@@ -91,6 +91,8 @@ public:
 
 /// "cannot WHAT: strerror", with `disk_full` for ENOSPC and EDQUOT, else `io_failed`.
 [[nodiscard]] tl::unexpected<Error> io_failure(std::string_view what, int error);
+/// The same for a file that cannot be made in this folder. It leaves `error` in errno.
+[[nodiscard]] tl::unexpected<Error> creation_failure(int folder, std::string_view what, int error);
 [[nodiscard]] tl::unexpected<Error> sync_failure(std::string_view what, int error);
 
 /// Writes all pieces at `offset`, however short the single writes are.
@@ -139,22 +141,13 @@ struct FileStatus {
 [[nodiscard]] Result<Descriptor> open_or_make(FileSystem& files, int folder, const std::string& name);
 
 [[nodiscard]] ReadAt reader_of(int fd, const std::string& name);
-/// Makes a new file with durable content: bytes [0, end) of `read`, or as many as there are, with `first` in place of
-/// the first ones.
-[[nodiscard]] Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first,
-                                      int folder, const std::string& name);
-[[nodiscard]] Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name);
 
-/// Makes a file without a name in `folder`. It vanishes if it is closed before link_file().
-[[nodiscard]] Result<Descriptor> open_unnamed(FileSystem& files, int folder, std::string_view what);
+/// On btrfs each write goes to a new block, so a full disk could refuse what was reserved. This tells an empty file to
+/// write in place. Other file systems do so by themselves.
+void write_in_place(int fd);
 
-/// Gives an open file its name, or one more. The content must already be durable. False: the name is taken.
+/// Gives an open file one more name. False: the name is taken.
 [[nodiscard]] Result<bool> link_file(FileSystem& files, int fd, int folder, const std::string& name);
-
-/// Fills a file that open_unnamed() made, syncs it, gives it its name, and syncs the folder. False: the name is taken.
-/// @param point  passes the fail points POINT.write and POINT.before_link
-[[nodiscard]] Result<bool> name_file(FileSystem& files, int fd, std::initializer_list<BytesView> content, int folder,
-                                     const std::string& name, std::string_view point, std::string_view what);
 
 /// Whether something has this name now.
 [[nodiscard]] Result<bool> is_named(int folder, const std::string& name);

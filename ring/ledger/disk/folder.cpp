@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_trouble.hpp"
 #include "ring/ledger/disk/mapped_page.hpp"
@@ -188,32 +189,32 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
     const auto lacks = [&](std::string_view what, int error) -> Result<void> {
         if (error == ENOSPC || error == EDQUOT) return {};
         return unusable(
-            fmt::format("the file system of {} cannot {} ({}), which the ledger needs: use ext4, xfs, btrfs or tmpfs "
+            fmt::format("the file system of {} cannot {} ({}), which the ledger needs: use ext4, xfs, btrfs or f2fs "
                         "of this machine (with Docker: a named volume)",
                         folders.path.string(), what, std::strerror(error)));
     };
-    const Descriptor fd{files.open(folders.anel.get(), ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0666)};
-    if (!fd.valid()) {
+    auto trial = NewFile::create(files, folders.anel.get(), {.kind = "probe", .what = "a trial file"});
+    if (!trial) {
         if (errno == EACCES || errno == EPERM || errno == EROFS) {
             return tl::unexpected<Error>{explain(folders, {}, errno)};
         }
-        return lacks("make files without a name (O_TMPFILE)", errno);
+        return lacks("make a file", errno);
     }
+    const int fd = trial->fd();
     const Bytes zeros(MappedPage::bytes);
-    if (files.reserve(fd.get(), 0, static_cast<off_t>(zeros.size())) != 0) {
+    if (files.reserve(fd, 0, static_cast<off_t>(zeros.size())) != 0) {
         return lacks("reserve space (fallocate with FALLOC_FL_KEEP_SIZE)", errno);
     }
-    if (auto written = write_all(files, fd.get(), {zeros}, 0, "probe.write", "a trial file"); !written) {
+    if (auto written = trial->append({zeros}); !written) {
         return written.error().code == ErrorCode::disk_full ? Result<void>{} : forward_error(written);
     }
-    if (files.fsync(fd.get()) != 0) return lacks("make a file durable (fsync)", errno);
+    if (files.fsync(fd) != 0) return lacks("make a file durable (fsync)", errno);
     const std::string name = fmt::format("trial-{:016x}", env().random());
-    if (files.link(fd.get(), folders.anel.get(), name.c_str()) != 0) {
-        return lacks("name a file that had no name (linkat)", errno);
-    }
+    if (files.link(fd, folders.anel.get(), name.c_str()) != 0)
+        return lacks("give a file a second name (linkat)", errno);
     const Descriptor again{files.open(folders.anel.get(), name.c_str(), O_RDWR | O_CLOEXEC, 0)};
     files.unlink(folders.anel.get(), name.c_str());
-    auto left = MappedPage::map(fd.get(), true, "a trial file");
+    auto left = MappedPage::map(fd, true, "a trial file");
     auto right = MappedPage::map(again.get(), false, "a trial file");
     if (!left || !right) return lacks("map a file that others map too (MAP_SHARED)", ENODEV);
     const std::uint64_t pattern = env().random();
@@ -222,10 +223,10 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
     }
     std::array<std::byte, sizeof pattern> read{};
     auto got = read_at(again.get(), read, 0, "a trial file");
-    const auto present = identity_of(fd.get(), "a trial file");
+    const auto present = identity_of(fd, "a trial file");
     const auto named = identity_of(again.get(), "a trial file");
     if (!present || !named || !same_file(*present, *named)) {
-        return lacks("tell that a file with a name is the one that had none", ENOTSUP);
+        return lacks("tell that two names lead to one file", ENOTSUP);
     }
     if (right->load(0) != pattern || !got || std::memcmp(read.data(), &pattern, sizeof pattern) != 0) {
         return lacks("show every process the same bytes at once (shared maps)", ENOTSUP);

@@ -56,7 +56,7 @@ struct Folders {
 /// it continues the old ledger, so that nobody later mistakes the new one for the current one.
 [[nodiscard]] Result<void> void_unfinished_ledger(FileSystem& files, const Folders& folders);
 
-/// Tests what the ledger needs: linking a file without a name, shared maps, reserved space, fsync.
+/// Tests what the ledger needs: links, shared maps, reserved space, fsync.
 /// A full disk says nothing about these, so it is not an error here.
 [[nodiscard]] Result<void> try_file_system(FileSystem& files, const Folders& folders);
 

@@ -8,6 +8,7 @@
 
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/disk/crc32c.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/disk/file_header.hpp"
@@ -111,9 +112,8 @@ Result<void> write_checkpoint(FileSystem& files, const Folders& folders, LedgerI
     header.body_crc = crc32c(body);
     header.block_crc = mark.block_crc;
     header.crc = crc_of_header(header);
-    const auto fd = ANEL_TRY(open_unnamed(files, folders.checkpoint.get(), "a checkpoint"));
-    ANEL_TRY(name_file(files, fd.get(), {bytes_of(header), body}, folders.checkpoint.get(),
-                       std::to_string(mark.round.value), "checkpoint", "a checkpoint"));
+    ANEL_TRY(create_file(files, folders.checkpoint.get(), std::to_string(mark.round.value),
+                         {.kind = "checkpoint", .what = "a checkpoint"}, {bytes_of(header), body}));
     return {};
 }
 

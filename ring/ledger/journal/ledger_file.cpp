@@ -5,6 +5,7 @@
 
 #include <array>
 
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/file_header.hpp"
 
@@ -50,12 +51,14 @@ Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Fold
 Result<bool> LedgerFile::create(FileSystem& files, const Folders& folders, const LedgerIdentity& identity) {
     LedgerHeader header;
     header.identity = identity;
-    auto fd = ANEL_TRY(open_unnamed(files, folders.anel.get(), ".anel/ledger"));
-    header.identity.file = ANEL_TRY(identity_of(fd.get(), ".anel/ledger"));
+    auto file = ANEL_TRY(NewFile::create(files, folders.anel.get(), {.kind = "ledger", .what = ".anel/ledger"}));
+    write_in_place(file.fd());
+    header.identity.file = ANEL_TRY(identity_of(file.fd(), ".anel/ledger"));
     header.crc = crc_of_header(header);
     Bytes pages(2 * MappedPage::bytes);
     std::memcpy(pages.data() + MappedPage::bytes, &header, sizeof header);
-    return name_file(files, fd.get(), {pages}, folders.anel.get(), "ledger", "ledger", ".anel/ledger");
+    ANEL_TRY(file.append({pages}));
+    return file.publish("ledger");
 }
 
 Result<void> LedgerFile::check_name(const Folders& folders) const {

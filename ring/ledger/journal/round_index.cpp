@@ -8,6 +8,7 @@
 #include "common/lines.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/disk/crc32c.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 
 namespace anel {
 namespace {
@@ -132,9 +133,8 @@ Result<void> drop_index(FileSystem& files, const Folders& folders, const OutputF
     auto index = ANEL_TRY(IndexReader::open(files, folders, file));
     std::vector<std::string> unneeded{std::to_string(file.number)};
     if (const auto last = ANEL_TRY(last_with_messages(index, file, next))) {
-        const auto fd = ANEL_TRY(open_unnamed(files, folder.get(), "an index"));
-        ANEL_TRY(name_file(files, fd.get(), {bytes_of(*last)}, folder.get(), last_name(file.number), "index.last",
-                           ".anel/index"));
+        ANEL_TRY(create_file(files, folder.get(), last_name(file.number), {.kind = "index.last", .what = ".anel/index"},
+                             {bytes_of(*last)}));
         const auto names = ANEL_TRY(list_names(folder.get(), ".anel/index"));
         for (const auto& name : names) {
             const auto number = parse_number(std::string_view{name}.substr(0, name.find('.')));
@@ -162,7 +162,7 @@ Result<void> copy_index(FileSystem& files, const Folders& from, const Folders& t
             if (fd.valid()) ANEL_TRY(copy_whole(files, fd.get(), folder.get(), name));
         }
     }
-    return fsync_folder(files, folder.get(), ".anel/index");
+    return {};
 }
 
 }  // namespace anel

@@ -15,9 +15,8 @@
 namespace anel {
 
 Result<void> Output::create(FileSystem& files, const Folders& folders) {
-    auto fd = ANEL_TRY(open_unnamed(files, folders.data.get(), name));
+    const auto fd = ANEL_TRY(open_or_make(files, folders.data.get(), name));
     if (files.fsync(fd.get()) != 0) return sync_failure(name, errno);
-    ANEL_TRY(link_file(files, fd.get(), folders.data.get(), name));
     return fsync_folder(files, folders.data.get(), "the data folder");
 }
 

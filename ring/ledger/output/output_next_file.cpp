@@ -10,6 +10,7 @@
 #include <cstdio>
 
 #include "common/lines.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/output/output.hpp"
@@ -109,12 +110,9 @@ Result<OutputFile> Output::prepare_next() const {
     OutputFile next;
     next.number = newest().number + 1;
     next.tag = env().random();
-    const auto fd = ANEL_TRY(open_unnamed(*files_, data_, "a new output.txt"));
+    const auto fd = ANEL_TRY(open_or_make(*files_, data_, waiting_name(next)));
     next.identity = ANEL_TRY(identity_of(fd.get(), "a new output.txt"));
     if (files_->fsync(fd.get()) != 0) return sync_failure("a new output.txt", errno);
-    if (!ANEL_TRY(link_file(*files_, fd.get(), data_, waiting_name(next)))) {
-        return fenced("the random name of the new file is taken");
-    }
     ANEL_TRY(fsync_folder(*files_, data_, "the data folder"));
     fail_points::pass("output.prepared");
     return next;
@@ -208,6 +206,7 @@ std::optional<OutputFile> waiting_file(const std::string& name) {
 }
 
 Result<void> trim_waiting_outputs(FileSystem& files, const Folders& folders, const OutputFile& file) {
+    remove_abandoned(files, folders.data.get(), "archive");
     auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
     for (const auto& one : names) {
         const auto hidden = waiting_file(one);

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 
+#include "ring/ledger/disk/power_cut_risk.hpp"
 #include "tests/bench/ring/kinds.hpp"
 #include "tests/bench/ring/summary.hpp"
 
@@ -105,6 +106,9 @@ int run_kind(const Options& options) {
                options.nodes, options.clients, options.size, options.batch, options.window,
                results.size() == 1 ? "1 run" : fmt::format("{} runs", results.size()), options.seconds,
                text_of(results));
+    const auto folder = options.data.empty() ? std::filesystem::temp_directory_path().string() : options.data;
+    if (const auto risk = power_cut_risk(folder); !risk.empty() && options.to.empty())
+        fmt::print("warning: {}\n", risk);
     return code;
 }
 

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "tests/simulation/simulation.hpp"
+#include "tests/simulation/system/power_cut.hpp"
 
 namespace anel::simulation {
 
@@ -128,7 +129,14 @@ void Simulation::cut_power(Station& station) {
     site_.kernel.kill_all(station, "power cut");
     if (is_shared) network_.power_cut();
     ++station.boots;
-    site_.kernel.disk.cut_power(station.path);
+    const PowerCut cut{site_.kernel.disk.current(station.path)};
+    const auto outcome = cut.at_random([this](std::size_t limit) { return world_.random.below(limit); });
+    for (std::size_t at = 0; at < outcome.size(); ++at) {
+        const auto& doubt = cut.doubts()[at];
+        if (outcome[at] == doubt.newest) continue;
+        world_.strike(doubt.kind == PowerCut::Doubt::Kind::name ? Fault::name_lost : Fault::bytes_lost);
+    }
+    site_.kernel.disk.put(station.path, cut.image(outcome), Disk::Identities::same);
     station.folder->read_again(Judge::Cause::power_cut);
 }
 

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <utility>
 
 #include "common/assert.hpp"
 
@@ -19,24 +20,48 @@ std::pair<std::string, std::string> split_path(std::string_view path) {
 
 std::size_t sectors_for(std::size_t bytes) { return (bytes + SimFile::sector_bytes - 1) / SimFile::sector_bytes; }
 
+/// To be called before these bytes change.
 void mark_dirty(SimFile& file, std::size_t begin, std::size_t end) {
-    if (file.dirty.size() < sectors_for(end)) file.dirty.resize(sectors_for(end));
-    for (auto sector = begin / SimFile::sector_bytes; sector < sectors_for(end); ++sector) file.dirty[sector] = true;
+    constexpr std::size_t states_max = 3;
+    for (auto sector = begin / SimFile::sector_bytes; sector < sectors_for(end); ++sector) {
+        const auto [entry, was_clean] = file.dirty.try_emplace(sector);
+        if (was_clean) continue;
+        if (entry->second.size() == states_max) entry->second.erase(entry->second.begin());
+        entry->second.push_back(file.sector(sector));
+    }
 }
 
-/// The sectors that a sync covers.
-std::pair<std::size_t, std::size_t> covered_by(const FileCall& call, const SimFile& file) {
+void write_to(SimFile& file, std::size_t offset, std::string_view text) {
+    if (text.empty()) return;
+    mark_dirty(file, offset, offset + text.size());
+    if (file.bytes.size() < offset + text.size()) file.bytes.resize(offset + text.size());
+    text.copy(file.bytes.data() + offset, text.size());
+    file.room = std::max(file.room, (offset + text.size() + 4095) / 4096 * 4096);
+}
+
+/// The dirty sectors that a sync covers.
+auto covered_by(const FileCall& call, SimFile& file) {
     const auto end = call.bytes == 0 ? SIZE_MAX : sectors_for(static_cast<std::size_t>(call.offset + call.bytes));
-    return {static_cast<std::size_t>(call.offset) / SimFile::sector_bytes, std::min(end, file.dirty.size())};
+    return std::pair{file.dirty.lower_bound(static_cast<std::size_t>(call.offset) / SimFile::sector_bytes),
+                     file.dirty.lower_bound(end)};
 }
 
 void store_part(SimFile& file, const FileCall& call) {
     if (!file.changes.empty()) file.stored_names = file.names;
     file.changes.clear();
-    for (auto [sector, end] = covered_by(call, file); sector < end; ++sector) {
-        if (file.dirty[sector]) file.store(sector);
+    const auto [first, end] = covered_by(call, file);
+    for (auto entry = first; entry != end; ++entry) {
+        const auto begin = entry->first * SimFile::sector_bytes;
+        if (file.stored.size() < begin + SimFile::sector_bytes) file.stored.resize(begin + SimFile::sector_bytes);
+        file.stored.replace(begin, SimFile::sector_bytes, file.sector(entry->first));
     }
+    file.dirty.erase(first, end);
     file.stored_size = file.bytes.size();
+}
+
+bool has_name(int fd) {
+    struct stat status {};
+    return ::fstat(fd, &status) == 0 && status.st_nlink > 0;
 }
 
 void store_tree(SimFile& file) {
@@ -70,15 +95,13 @@ bool SimFile::is_stored(std::size_t begin, std::size_t end) const {
            stored.compare(begin, end - begin, bytes, begin, end - begin) == 0;
 }
 
-void SimFile::store(std::size_t sector) {
-    const auto begin = sector * sector_bytes;
-    if (stored.size() < begin + sector_bytes) stored.resize(begin + sector_bytes);
-    std::fill_n(stored.data() + begin, sector_bytes, '\0');
-    if (begin < bytes.size()) bytes.copy(stored.data() + begin, sector_bytes, begin);
-    dirty[sector] = false;
+std::string SimFile::sector(std::size_t number) const {
+    std::string text(sector_bytes, '\0');
+    if (number * sector_bytes < bytes.size()) bytes.copy(text.data(), sector_bytes, number * sector_bytes);
+    return text;
 }
 
-Disk::Disk(World& world) : world_{world}, root_{real_file(AT_FDCWD, ".")} {}
+Disk::Disk(std::filesystem::path root) : path_{std::move(root)}, root_{real_file(AT_FDCWD, path_.c_str())} {}
 
 Disk::~Disk() {
     while (!root_->names.empty()) remove(std::string{root_->names.begin()->first});
@@ -98,6 +121,12 @@ SharedFile Disk::real_file(int fd, const char* name) {
     struct stat status {};
     if (::fstatat(fd, name, &status, AT_EMPTY_PATH) != 0) return nullptr;
     return with_inode(status.st_ino, S_ISDIR(status.st_mode));
+}
+
+SharedFile Disk::new_file(int fd, const char* name) {
+    struct stat status {};
+    if (::fstatat(fd, name, &status, AT_EMPTY_PATH) == 0) by_inode_.erase(status.st_ino);
+    return real_file(fd, name);
 }
 
 SharedFile Disk::opened(int fd) const {
@@ -128,7 +157,6 @@ bool Disk::needs_room(const FileCall& call) {
         case FileCall::write: return offset + bytes_to_write(call) > file->room;
         case FileCall::reserve:
         case FileCall::extend: return offset + static_cast<std::size_t>(call.bytes) > file->room;
-        case FileCall::exchange: return world_.plan.words_need_room;
         default: return false;
     }
 }
@@ -143,34 +171,25 @@ void Disk::change_name(const FileCall& call, const SharedFile& file) {
 }
 
 void Disk::note_open(const FileCall& call, int fd) {
-    const auto file = real_file(fd, "");
+    const bool gets_name = (call.flags & O_CREAT) != 0 && !opened(call.folder)->find(call.name);
+    const auto file = gets_name || (call.flags & O_TMPFILE) == O_TMPFILE ? new_file(fd, "") : real_file(fd, "");
     descriptors_.resize(std::max(descriptors_.size(), static_cast<std::size_t>(fd) + 1));
     descriptors_[static_cast<std::size_t>(fd)] = {file, file->errors};
-    if ((call.flags & O_CREAT) != 0 && opened(call.folder)->find(call.name) != file) change_name(call, file);
-}
-
-void Disk::write(SimFile& file, std::size_t offset, std::string_view text) {
-    if (text.empty()) return;
-    // The kernel writes sectors whenever it likes, so the disk may have a state between two syncs.
-    const auto first = offset / SimFile::sector_bytes;
-    if (first < file.dirty.size() && file.dirty[first] && world_.fault(0.1)) file.store(first);
-    if (file.bytes.size() < offset + text.size()) file.bytes.resize(offset + text.size());
-    text.copy(file.bytes.data() + offset, text.size());
-    mark_dirty(file, offset, offset + text.size());
-    file.room = std::max(file.room, (offset + text.size() + 4095) / 4096 * 4096);
+    if (gets_name) change_name(call, file);
 }
 
 void Disk::fail_sync(const FileCall& call) {
     auto& [file, heard] = descriptors_.at(static_cast<std::size_t>(call.fd));
     if (file->is_folder) return;
     heard = ++file->errors;
-    for (auto [sector, end] = covered_by(call, *file); sector < end; ++sector) file->dirty[sector] = false;
+    const auto [first, end] = covered_by(call, *file);
+    file->dirty.erase(first, end);
 }
 
 std::int64_t Disk::sync(const FileCall& call) {
     auto& [file, heard] = descriptors_.at(static_cast<std::size_t>(call.fd));
     if (call.kind == FileCall::sync_all) store_tree(*file);
-    else store_part(*file, call);
+    else if (has_name(call.fd)) store_part(*file, call);
     if (std::exchange(heard, file->errors) == file->errors) return 0;
     errno = EIO;
     return -1;
@@ -192,14 +211,14 @@ std::int64_t Disk::perform(const FileCall& call, const std::function<std::int64_
     if (result == -1) return result;
     switch (call.kind) {
         case FileCall::open: note_open(call, static_cast<int>(result)); break;
-        case FileCall::make_folder:
+        case FileCall::make_folder: change_name(call, new_file(call.folder, call.name)); break;
         case FileCall::link:
         case FileCall::rename: change_name(call, real_file(call.folder, call.name)); break;
         case FileCall::unlink: change_name(call, nullptr); break;
         case FileCall::write: {
             auto at = offset;
             for (const auto& piece : call.pieces) {
-                write(*file, at, {static_cast<const char*>(piece.iov_base), piece.iov_len});
+                write_to(*file, at, {static_cast<const char*>(piece.iov_base), piece.iov_len});
                 at += piece.iov_len;
             }
             ANEL_ASSERT(at == offset + static_cast<std::size_t>(result));
@@ -212,11 +231,18 @@ std::int64_t Disk::perform(const FileCall& call, const std::function<std::int64_
             break;
         case FileCall::map: pages_[static_cast<std::uintptr_t>(result)] = file; break;
         case FileCall::exchange:
-            if (result == 1) write(*file, offset_of_word(call), {reinterpret_cast<const char*>(call.word), 8});
+            if (result == 1) write_to(*file, offset_of_word(call), {reinterpret_cast<const char*>(call.word), 8});
             break;
         default: break;
     }
     return result;
+}
+
+std::int64_t Disk::write_half(const FileCall& call) {
+    const iovec piece{call.pieces.front().iov_base, (call.pieces.front().iov_len + 1) / 2};
+    auto part = call;
+    part.pieces = {&piece, 1};
+    return perform(part, [&] { return ::pwritev(call.fd, &piece, 1, call.offset); });
 }
 
 void Disk::set_name(const std::string& path, const SharedFile& file) {

@@ -1,7 +1,8 @@
 // The disks of a world. The files are real ones in memory (tmpfs), so names, locks and maps behave as the kernel's do.
-// Beside each of them this keeps what a disk would have of it, and that is what a power cut leaves.
+// Beside each of them this keeps what a disk would have of it, and that is what a power cut leaves (power_cut.hpp).
 #pragma once
 
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <string>
@@ -9,7 +10,6 @@
 #include <vector>
 
 #include "ring/ledger/disk/env.hpp"
-#include "tests/simulation/world.hpp"
 
 namespace anel::simulation {
 
@@ -36,7 +36,8 @@ struct SimFile {
     std::string bytes;   ///< as processes see them
     std::string stored;  ///< as the disk has them; zeros follow
     std::size_t stored_size = 0;
-    std::vector<bool> dirty;   ///< for each sector: the next sync writes it
+    /// The sectors that the next sync writes, each with the last few states that it had since the sync before.
+    std::map<std::size_t, std::vector<std::string>> dirty;
     std::size_t room = 0;      ///< up to this byte it can be written on a full disk
     std::uint64_t errors = 0;  ///< failed syncs. A descriptor hears once of those that came after it was opened
 
@@ -48,13 +49,14 @@ struct SimFile {
     [[nodiscard]] SharedFile find(std::string_view path) const;
     /// Whether these bytes survive a power cut.
     [[nodiscard]] bool is_stored(std::size_t begin, std::size_t end) const;
-    void store(std::size_t sector);
+    /// As processes see it; zeros follow the end of the file.
+    [[nodiscard]] std::string sector(std::size_t number) const;
 };
 
-/// Paths begin at the working directory, which the disk leaves empty.
+/// Paths begin at its root, an empty folder, which it leaves empty.
 class Disk {
 public:
-    explicit Disk(World& world);
+    explicit Disk(std::filesystem::path root);
     Disk(const Disk&) = delete;
     Disk& operator=(const Disk&) = delete;
     ~Disk();
@@ -64,6 +66,8 @@ public:
     [[nodiscard]] SharedFile subject_of(const FileCall& call);
     [[nodiscard]] bool needs_room(const FileCall& call);
     std::int64_t perform(const FileCall& call, const std::function<std::int64_t()>& make);
+    /// Writes only the first half of the first piece.
+    std::int64_t write_half(const FileCall& call);
     /// The disk refuses a sync. As in Linux, the sectors count as written all the same.
     void fail_sync(const FileCall& call);
     /// Puts the file's identity in the place of its inode number and its time of birth.
@@ -71,8 +75,8 @@ public:
 
     // --- what happens to whole folders, none of which may be in use (disk_images.cpp) -------------
     [[nodiscard]] SharedFile find(std::string_view path) const { return root_->find(path); }
-    /// Each sector, size and name that no sync covers is old or new, whatever the others are.
-    void cut_power(const std::string& path);
+    /// The same, after it has taken in what the standard library has removed.
+    [[nodiscard]] SharedFile current(const std::string& path);
     /// A copy of the folder as processes see it now.
     [[nodiscard]] SharedFile image_of(const std::string& path);
     enum class Identities { same, fresh };
@@ -90,20 +94,19 @@ private:
     [[nodiscard]] SharedFile with_inode(std::uint64_t inode, bool is_folder);
     [[nodiscard]] SharedFile real_file(int fd, const char* name);
     [[nodiscard]] SharedFile opened(int fd) const;
+    /// The file that a call has just made. Its inode may have been that of another one.
+    [[nodiscard]] SharedFile new_file(int fd, const char* name);
     void note_open(const FileCall& call, int fd);
     void change_name(const FileCall& call, const SharedFile& file);
-    void write(SimFile& file, std::size_t offset, std::string_view text);
     [[nodiscard]] std::int64_t sync(const FileCall& call);
 
-    void lose_unsynced(SimFile& file);
-    void lose_unsynced_bytes(SimFile& file);
     [[nodiscard]] SharedFile copy_of(const SharedFile& file, Identities identities, Copies& copies);
     void make_real(const SharedFile& file, const std::string& path, std::map<const SimFile*, std::string>& made);
     void set_name(const std::string& path, const SharedFile& file);
 
-    World& world_;
+    std::filesystem::path path_;
     std::uint64_t identities_ = 0;
-    std::unordered_map<std::uint64_t, std::weak_ptr<SimFile>> by_inode_;  ///< tmpfs uses no number twice
+    std::unordered_map<std::uint64_t, std::weak_ptr<SimFile>> by_inode_;
     std::vector<Opened> descriptors_;
     std::unordered_map<std::uintptr_t, SharedFile> pages_;  ///< by the address at which they are mapped
     SharedFile root_;

@@ -25,38 +25,9 @@ void forget_removed_trees(SimFile& folder, const std::string& path) {
 
 }  // namespace
 
-void Disk::lose_unsynced_bytes(SimFile& file) {
-    if (file.stored_size == file.bytes.size() && file.is_stored(0, file.stored_size)) return;
-    auto& random = world_.random;
-    // Of one file nothing may have reached the disk, and of another one everything.
-    const double kept = random.chance(0.3) ? 0.0 : random.chance(0.4) ? 1.0 : 0.5;
-    for (std::size_t sector = 0; sector < file.dirty.size(); ++sector) {
-        if (file.dirty[sector] && random.chance(kept)) file.store(sector);
-    }
-    const auto low = std::min(file.stored_size, file.bytes.size());
-    const auto high = std::max(file.stored_size, file.bytes.size());
-    file.stored_size = random.chance(0.5) ? random.between(low, high) : random.chance(0.5) ? low : high;
-    file.stored.resize(file.stored_size);
-    if (file.stored != file.bytes) world_.strike(Fault::bytes_lost);
-    file.bytes = file.stored;
-    file.dirty.clear();
-}
-
-void Disk::lose_unsynced(SimFile& file) {
-    if (!file.is_folder) return lose_unsynced_bytes(file);
-    for (const auto& change : std::exchange(file.changes, {})) {
-        if (world_.random.chance(0.5)) change.apply(file.stored_names);
-        else world_.strike(Fault::name_lost);
-    }
-    file.names = file.stored_names;
-    for (const auto& [name, inner] : file.names) lose_unsynced(*inner);
-}
-
-void Disk::cut_power(const std::string& path) {
-    const auto folder = find(path);
-    forget_removed_trees(*folder, path);
-    lose_unsynced(*folder);
-    put(path, folder, Identities::same);
+SharedFile Disk::current(const std::string& path) {
+    forget_removed_trees(*find(path), path_ / path);
+    return find(path);
 }
 
 SharedFile Disk::copy_of(const SharedFile& file, Identities identities, Copies& copies) {
@@ -73,26 +44,25 @@ SharedFile Disk::copy_of(const SharedFile& file, Identities identities, Copies& 
 }
 
 SharedFile Disk::image_of(const std::string& path) {
-    forget_removed_trees(*find(path), path);
     Copies copies;
-    return copy_of(find(path), Identities::same, copies);
+    return copy_of(current(path), Identities::same, copies);
 }
 
 void Disk::make_real(const SharedFile& file, const std::string& path, std::map<const SimFile*, std::string>& made) {
     if (const auto [first, is_first] = made.try_emplace(file.get(), path); !is_first) {
-        return std::filesystem::create_hard_link(first->second, path);
+        return std::filesystem::create_hard_link(path_ / first->second, path_ / path);
     }
     file->name = path;
     if (file->is_folder) {
-        std::filesystem::create_directory(path);
+        std::filesystem::create_directory(path_ / path);
         for (const auto& [name, inner] : file->names) make_real(inner, path + "/" + name, made);
     } else {
-        const Descriptor fd{::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)};
+        const Descriptor fd{::open((path_ / path).c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)};
         const auto written = ::write(fd.get(), file->bytes.data(), file->bytes.size());
         ANEL_ASSERT(written == std::ssize(file->bytes));
     }
     struct stat status {};
-    const int found = ::stat(path.c_str(), &status);
+    const int found = ::stat((path_ / path).c_str(), &status);
     ANEL_ASSERT(found == 0);
     by_inode_[status.st_ino] = file;
 }
@@ -100,7 +70,7 @@ void Disk::make_real(const SharedFile& file, const std::string& path, std::map<c
 void Disk::put(const std::string& path, const SharedFile& image, Identities identities) {
     Copies copies;
     const auto copy = copy_of(image, identities, copies);
-    std::filesystem::remove_all(path);
+    std::filesystem::remove_all(path_ / path);
     std::map<const SimFile*, std::string> made;
     make_real(copy, path, made);
     set_name(path, copy);
@@ -113,7 +83,7 @@ void Disk::make_empty(const std::string& path) {
 }
 
 void Disk::remove(const std::string& path) {
-    std::filesystem::remove_all(path);
+    std::filesystem::remove_all(path_ / path);
     set_name(path, nullptr);
 }
 

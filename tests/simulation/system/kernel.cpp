@@ -13,7 +13,7 @@ struct Killed {};
 
 }  // namespace
 
-Kernel::Kernel(World& world) : disk{world}, world_{world} { set_env(this); }
+Kernel::Kernel(World& world) : disk{"."}, world_{world} { set_env(this); }
 
 Kernel::~Kernel() { set_env(nullptr); }
 

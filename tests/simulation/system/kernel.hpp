@@ -9,6 +9,7 @@
 
 #include "tests/simulation/system/disk.hpp"
 #include "tests/simulation/system/fiber.hpp"
+#include "tests/simulation/world.hpp"
 
 namespace anel::simulation {
 
@@ -126,7 +127,6 @@ private:
     void stop_at_link(const FileCall& what);
     /// @return the errno that the call fails with; 0: none
     [[nodiscard]] int error_for(const FileCall& what);
-    [[nodiscard]] std::int64_t write_part(const FileCall& what);
     void after_call(const FileCall& what, std::int64_t result);
     void tell_call(const std::function<std::string()>& describe, std::int64_t result);
     [[nodiscard]] Duration sync_time();

@@ -99,7 +99,8 @@ int Kernel::error_for(const FileCall& what) {
         world_.strike(Fault::no_descriptor);
         return EMFILE;
     }
-    if (machine.is_disk_full && disk.needs_room(what)) {
+    if (machine.is_disk_full &&
+        (what.kind == FileCall::exchange ? world_.plan.words_need_room : disk.needs_room(what))) {
         world_.strike(what.kind == FileCall::exchange ? Fault::no_room_for_a_word : Fault::no_room);
         return ENOSPC;
     }
@@ -110,14 +111,6 @@ int Kernel::error_for(const FileCall& what) {
     }
     const bool may_fail = what.word == nullptr && what.kind != FileCall::lock;
     return may_fail && world_.fault(world_.plan.call_failure, Fault::call_failed) ? EIO : 0;
-}
-
-/// Only the beginning of the first piece is written.
-std::int64_t Kernel::write_part(const FileCall& what) {
-    const iovec piece{what.pieces.front().iov_base, (what.pieces.front().iov_len + 1) / 2};
-    auto part = what;
-    part.pieces = {&piece, 1};
-    return disk.perform(part, [&] { return ::pwritev(what.fd, &piece, 1, what.offset); });
 }
 
 std::int64_t Kernel::call(const FileCall& what, const std::function<std::int64_t()>& make) {
@@ -131,7 +124,7 @@ std::int64_t Kernel::call(const FileCall& what, const std::function<std::int64_t
     const int refusal = error_for(what);
     const bool is_short =
         refusal == 0 && !what.pieces.empty() && world_.fault(world_.plan.short_write, Fault::write_short);
-    const auto result = refusal != 0 ? fail_with(refusal) : is_short ? write_part(what) : disk.perform(what, make);
+    const auto result = refusal != 0 ? fail_with(refusal) : is_short ? disk.write_half(what) : disk.perform(what, make);
     const int error = errno;
     if (result == -1 && error == EIO) program_->met_error = true;
     if (result == -1 && error == ENOSPC) program_->met_full_disk = true;

@@ -39,15 +39,14 @@ BOOST_AUTO_TEST_CASE(an_export_has_its_name_only_when_it_is_whole) {
     const Places places;
     const auto target = ExportFolder::open(places.target(), RowFormat::csv);
     BOOST_REQUIRE(target.has_value());
-    std::ofstream{places.target() / "output.000001.csv.part"} << "what a killed export left behind";
+    std::ofstream{places.target() / ".export.0123456789abcdef.new"} << "what a killed export left behind";
     BOOST_TEST(!target->has(1));
     BOOST_REQUIRE(target->add(1, rows("one\n")));
     BOOST_TEST(target->has(1));
     BOOST_TEST(places.read("output.000001.csv") == "one\n");
-    BOOST_TEST(!std::filesystem::exists(places.target() / "output.000001.csv.part"));
     BOOST_TEST(target->add(2, rows("two\n", false)).error().text == "torn");
     BOOST_TEST(target->newest().value() == 1U);
-    BOOST_TEST(!std::filesystem::exists(places.target() / "output.000002.csv.part"));
+    BOOST_TEST(std::distance(std::filesystem::directory_iterator{places.target()}, {}) == 1);
 }
 
 BOOST_AUTO_TEST_CASE(a_line_of_an_exported_file_is_found_wherever_it_begins) {

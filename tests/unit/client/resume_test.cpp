@@ -120,7 +120,8 @@ BOOST_AUTO_TEST_CASE(a_state_is_synced_with_its_name_and_a_failed_sync_is_never_
     auto state = state_with_portions();
     test_disk::synced.clear();
     BOOST_REQUIRE(file->save(state));
-    BOOST_TEST((test_disk::synced == std::vector{folder.path}));
+    BOOST_REQUIRE(test_disk::synced.size() == 2U);  // the file under its hidden name, and then the folder
+    BOOST_TEST(test_disk::synced.back() == folder.path);
     state.settle({501});
     BOOST_REQUIRE(file->save(state));
     BOOST_TEST(test_disk::synced_bytes == std::filesystem::file_size(folder.file()));

@@ -9,6 +9,7 @@ add_executable(unit_ledger
   crash_test.cpp
   descriptors_test.cpp
   disk_faults_test.cpp
+  durable_file_test.cpp
   finished_files_test.cpp
   folder_test.cpp
   keeping_test.cpp
@@ -25,12 +26,11 @@ add_executable(unit_ledger
   rotation_names_test.cpp
   spares_test.cpp
   world/book.cpp
-  world/power_cut.cpp
+  world/recording_disk.cpp
   world/site.cpp
-  world/volume_record.cpp
   repair_test.cpp
   world/world.cpp)
-target_link_libraries(unit_ledger PRIVATE ring_inspect ring_keeping ring_core fail_points Boost::unit_test_framework)
+target_link_libraries(unit_ledger PRIVATE ring_inspect ring_keeping ring_core fail_points simulated_disk Boost::unit_test_framework)
 target_compile_definitions(unit_ledger PRIVATE BOOST_TEST_DYN_LINK)
 anel_test(ledger SANITIZED COMMAND unit_ledger --run_test=!a_crash:!after_a_power_cut:!disk_faults:!@backups)
 # Each call of a whole life dies, fails or loses its power. A sanitizer would take hours, and sees the same code above.

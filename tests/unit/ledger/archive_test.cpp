@@ -9,9 +9,11 @@
 #include "ring/inspect/backup.hpp"
 #include "ring/keeping/compress.hpp"
 #include "ring/keeping/prune.hpp"
+#include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
 #include "tests/unit/ledger/world/mortal.hpp"
-#include "tests/unit/ledger/world/power_cut.hpp"
+#include "tests/unit/ledger/world/quick_disk.hpp"
+#include "tests/unit/ledger/world/recording_disk.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"
 
@@ -176,19 +178,21 @@ BOOST_AUTO_TEST_CASE(a_power_cut_leaves_the_plain_file_or_the_archive_and_never_
     Ledger ledger{1, 1000};
     ledger.node.reset();
     const auto text = content_of(ledger.plain(1));
-    VolumeRecord record{ledger.folder.path()};
-    BOOST_REQUIRE(ledger.compress(record).archived == Numbers{1});
-    const auto packed = content_of(ledger.archive(1));
+    RecordingDisk disk;
+    disk.put(ledger.folder.path());
+    disk.record();
+    FileSystem files;
+    PutOff put_off;
+    BOOST_REQUIRE(compress_finished(files, disk.folder(), put_off).value().archived == Numbers{1});
+    const auto packed = content_of(disk.folder() / archive_name(1));
     testing::Dice dice{1};
-    for (std::size_t events = 0; events <= record.now(); ++events) {
-        const PowerCut cut{record, events};
-        cut.for_each_outcome(dice, 20, [&](const PowerCut::Outcome& outcome) {
-            auto image = cut.image(outcome);
-            const auto& plain = image[finished_name(1)].bytes;
-            const auto& archive = image[archive_name(1)].bytes;
-            const bool is_safe = archive ? as_text(*archive) == packed : plain && as_text(*plain) == text;
-            BOOST_TEST(is_safe, "after " << events << " events: " << describe(outcome));
-        });
+    for (const auto& [cut, vouched] : disk.take_moments()) {
+        for (const auto& outcome : cut.telling_outcomes([&](std::size_t limit) { return dice.roll(limit); }, 20)) {
+            const auto image = cut.image(outcome);
+            const auto plain = image->find(finished_name(1));
+            const auto archive = image->find(archive_name(1));
+            BOOST_TEST((archive ? archive->bytes == packed : plain && plain->bytes == text));
+        }
     }
 }
 

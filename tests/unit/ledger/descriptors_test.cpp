@@ -45,7 +45,8 @@ BOOST_AUTO_TEST_CASE(whatever_the_ledger_must_open_waits_for_a_free_descriptor) 
     auto nodes = RegisterFiles::open(folder.path()).value();
     FileSystem files;
 
-    BOOST_TEST(survives_a_shortage([&] { return open_unnamed(files, folders.anel.get(), "a file"); }));
+    BOOST_TEST(survives_a_shortage(
+        [&] { return NewFile::create(files, folders.anel.get(), {.kind = "test", .what = "a file"}); }));
     BOOST_TEST(survives_a_shortage([&] { return list_names(folders.anel.get(), "a folder"); }));
     BOOST_TEST(survives_a_shortage([&] { return open_inner_folders(folders); }));
     BOOST_TEST(survives_a_shortage([&] { return open_data_folder(folder.path(), std::nullopt); }));

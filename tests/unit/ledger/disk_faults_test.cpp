@@ -8,7 +8,7 @@
 #include <cstring>
 #include <set>
 
-#include "tests/unit/ledger/world/power_cut.hpp"
+#include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/site.hpp"
 #include "tests/unit/wait_until.hpp"
 
@@ -22,7 +22,7 @@ namespace {
 /// A node as the daemon drives its ledger: `disk_full` is refused and tried again, anything else is its end.
 class Driver {
 public:
-    Driver(Site& site, VolumeRecord& record) : site_{site}, record_{record} {}
+    explicit Driver(Site& site) : site_{site} {}
 
     /// Returns why the node ended; none: it came to the end of its work.
     std::optional<Error> run() {
@@ -48,15 +48,15 @@ private:
             return ended(error);
         }
         if (++refused_ % 3 == 0) {
-            record_.heal();
+            site_.disk.heal();
         }
         return true;
     }
     bool open() {
-        auto options = options_of(site_, record_);
+        auto options = options_of(site_);
         options.durable = [this](const tl::expected<Round, Error>& round) {
             if (round) {
-                record_.vouch(round->value);
+                site_.disk.vouch(round->value);
             } else {
                 sync_error_ = round.error();
                 sync_failed_ = true;
@@ -105,7 +105,7 @@ private:
     }
     bool add(const RoundRecord& round) {
         while (true) {
-            auto done = add_round(*node_, segment_, round, site_.book, record_);
+            auto done = add_round(*node_, segment_, round, site_);
             if (!done && done.error().code == ErrorCode::fenced) {
                 return granted();  // it is decided, and its text found no room: the next grant writes that
             }
@@ -136,13 +136,12 @@ private:
         if (sync_failed_) {
             return ended(sync_error_);
         }
-        const auto path = site_.folder / ".anel/checkpoint" / std::to_string(site_.book.rounds());
+        const auto path = site_.disk.folder() / ".anel/checkpoint" / std::to_string(site_.book.rounds());
         put_off_ += std::filesystem::exists(path) ? 0 : 1;
         return true;
     }
 
     Site& site_;
-    VolumeRecord& record_;
     std::atomic<bool> sync_failed_{false};
     Error sync_error_;
     std::unique_ptr<FileLedger> node_;
@@ -154,40 +153,40 @@ private:
 };
 
 /// What each of these calls is known to fail with.
-std::vector<std::pair<int, Fault::How>> ways_of(DiskCall call) {
+std::vector<std::pair<int, Fault::How>> ways_of(FileCall::Kind call) {
     using How = Fault::How;
     switch (call) {
-        case DiskCall::write:
+        case FileCall::write:
             return {{ENOSPC, How::once},
                     {ENOSPC, How::half},
                     {EDQUOT, How::lasting},
                     {EIO, How::half},
                     {EROFS, How::lasting}};
-        case DiskCall::reserve:
+        case FileCall::reserve:
             return {{ENOSPC, How::once}, {ENOSPC, How::lasting}, {EDQUOT, How::lasting}, {EIO, How::once}};
-        case DiskCall::open:
-        case DiskCall::make_folder:
-        case DiskCall::link:
+        case FileCall::open:
+        case FileCall::make_folder:
+        case FileCall::link:
             return {{ENOSPC, How::lasting}, {EDQUOT, How::once}, {EIO, How::once}, {EROFS, How::lasting}};
-        case DiskCall::sync: return {{EIO, How::once}, {ENOSPC, How::once}, {EDQUOT, How::lasting}};
-        case DiskCall::rename:
-        case DiskCall::unlink: return {{EIO, How::once}, {EROFS, How::lasting}};
+        case FileCall::sync: return {{EIO, How::once}, {ENOSPC, How::once}, {EDQUOT, How::lasting}};
+        case FileCall::rename:
+        case FileCall::unlink: return {{EIO, How::once}, {EROFS, How::lasting}};
+        default: return {};
     }
-    return {};
 }
 
-std::string name_of(DiskCall call) {
+std::string name_of(FileCall::Kind call) {
     switch (call) {
-        case DiskCall::open: return "O_TMPFILE";
-        case DiskCall::make_folder: return "mkdir";
-        case DiskCall::write: return "write";
-        case DiskCall::reserve: return "fallocate";
-        case DiskCall::sync: return "fsync";
-        case DiskCall::link: return "link";
-        case DiskCall::unlink: return "unlink";
-        case DiskCall::rename: return "rename";
+        case FileCall::open: return "create";
+        case FileCall::make_folder: return "mkdir";
+        case FileCall::write: return "write";
+        case FileCall::reserve: return "fallocate";
+        case FileCall::sync: return "fsync";
+        case FileCall::link: return "link";
+        case FileCall::unlink: return "unlink";
+        case FileCall::rename: return "rename";
+        default: return "";
     }
-    return "";
 }
 
 struct Sum {
@@ -195,11 +194,11 @@ struct Sum {
 };
 
 /// The error says what went wrong in one line, and is one of those that end a node.
-void check_end(const Error& error, const Fault& fault, DiskCall call) {
+void check_end(const Error& error, const Fault& fault, FileCall::Kind call) {
     const std::set<ErrorCode> known{ErrorCode::sync_failed, ErrorCode::io_failed, ErrorCode::folder_unusable};
     BOOST_TEST(known.contains(error.code), error.text);
     BOOST_TEST(error.text.find('\n') == std::string::npos);
-    if (call != DiskCall::sync) {
+    if (call != FileCall::sync) {
         BOOST_TEST((error.code != ErrorCode::sync_failed), error.text);
     }
     const bool told = error.text.find(std::strerror(fault.error)) != std::string::npos ||
@@ -209,15 +208,12 @@ void check_end(const Error& error, const Fault& fault, DiskCall call) {
     BOOST_TEST(told, error.text);
 }
 
-void one_fault(const Fault& fault, DiskCall call, anel::testing::Dice& dice, Sum& sum) {
-    const Folder first;
-    const Folder disk;
-    Stash stash;
-    Site site{first.path(), Book{""}, 'A'};
-    VolumeRecord record{site.folder};
-    record.fail(fault);
+void one_fault(const Fault& fault, FileCall::Kind call, anel::testing::Dice& dice, Sum& sum) {
+    RecordingDisk disk;
+    Site site{disk, Book{""}, 'A'};
+    disk.fail(fault);
     {
-        Driver driver{site, record};
+        Driver driver{site};
         const auto error = driver.run();
         if (error) {
             check_end(*error, fault, call);
@@ -228,34 +224,29 @@ void one_fault(const Fault& fault, DiskCall call, anel::testing::Dice& dice, Sum
         sum.put_off += driver.put_off() > 0 ? 1 : 0;
         sum.went_on += error ? 0 : 1;
     }
-    BOOST_TEST(!record.synced_again());
-    record.heal();
+    BOOST_TEST(!disk.synced_again());
+    disk.heal();
     // The next node, on the same machine; then the power goes.
-    recover(site, record.vouched(record.now()), record.now(), record);
-    const auto output = stash.keep(site.folder);
-    for (const auto kind : {0, 1, 2}) {
-        const PowerCut cut{record, record.events().size()};
-        PowerCut::Outcome outcome;
-        for (const auto& doubt : cut.doubts()) {
-            outcome.push_back(kind == 0 ? 0 : dice.roll(doubt.changes.size() + 1));
-        }
-        materialise(cut.image(outcome), disk.path(), output);
-        Site after{disk.path(), site.book, 'B'};
-        QuickDisk files;
-        recover(after, record.vouched(record.now()), record.now(), files);
+    recover(site, disk.vouched(), 0);
+    const auto vouched = disk.vouched();
+    const auto cut = disk.cut_power();
+    const auto roll = [&](std::size_t limit) { return dice.roll(limit); };
+    for (const auto& outcome : {cut.oldest(), cut.at_random(roll), cut.at_random(roll)}) {
+        disk.put(cut.image(outcome));
+        Site after{disk, site.book, 'B'};
+        recover(after, vouched, 0);
         reboot_and_audit(after);
     }
 }
 
-std::vector<DiskCall> calls_of_a_healthy_life() {
-    const Folder folder;
-    Site site{folder.path(), Book{""}, 'A'};
-    VolumeRecord record{site.folder};
-    Driver driver{site, record};
+std::vector<FileCall::Kind> calls_of_a_healthy_life() {
+    RecordingDisk disk;
+    Site site{disk, Book{""}, 'A'};
+    Driver driver{site};
     const auto error = driver.run();
     BOOST_REQUIRE(!error);
     BOOST_REQUIRE_EQUAL(driver.refused() + driver.put_off(), 0U);
-    return record.calls();
+    return disk.calls();
 }
 
 }  // namespace

@@ -165,7 +165,7 @@ BOOST_AUTO_TEST_CASE(a_refusal_in_a_container_with_its_own_user_ids_names_those_
 BOOST_AUTO_TEST_CASE(a_refusal_names_selinux_if_owner_and_mode_would_allow_writing) {
     struct Labelled : FileSystem {
         int open(int folder, const char* name, int flags, mode_t mode) override {
-            if ((flags & O_TMPFILE) != O_TMPFILE) {
+            if ((flags & O_CREAT) == 0) {
                 return FileSystem::open(folder, name, flags, mode);
             }
             errno = EACCES;
@@ -353,7 +353,7 @@ BOOST_AUTO_TEST_CASE(network_file_systems_are_refused_and_named) {
     for (const auto& [magic, name] : {std::pair{0x6969L, "nfs"},
                                       {0x65735546L, "fuse"},
                                       {0x01021997L, "9p"},
-                                      {0x6a656a63L, "virtiofs"},
+                                      {0x6a656a63L, "fakeowner"},
                                       {0xff534d42L, "cifs"}}) {
         options.file_system = magic;
         const auto text = refusal(options, ErrorCode::folder_unusable);

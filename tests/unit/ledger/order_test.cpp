@@ -43,7 +43,7 @@ public:
         return FileSystem::link(fd, folder, name);
     }
     int unlink(int folder, const char* name) override {
-        note("unlink " + name_of(folder) + "/" + name);
+        note(std::string_view{name}.ends_with(".new") ? "unlink hidden" : "unlink " + name_of(folder) + "/" + name);
         return FileSystem::unlink(folder, name);
     }
     [[nodiscard]] Calls take() {
@@ -56,12 +56,12 @@ private:
         const std::scoped_lock guard{mutex_};
         calls_.push_back(std::move(call));
     }
-    /// The last part of the path; a file that has no name yet is `unnamed`, a segment is told from a checkpoint.
+    /// The last part of the path; a file that does not have its real name yet is `hidden`, a segment is told from a checkpoint.
     static std::string name_of(int fd) {
         std::error_code ignored;
         const auto path = std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(fd), ignored);
         const std::string name = path.filename().string();
-        if (name.starts_with("#")) return "unnamed";
+        if (name.ends_with(".new")) return "hidden";
         const std::string folder = path.parent_path().filename().string();
         return folder == "journal" || folder == "checkpoint" || folder == "index" ? folder + "/" + name : name;
     }
@@ -113,8 +113,8 @@ BOOST_AUTO_TEST_CASE(a_grant_makes_durable_what_it_builds_on_before_it_has_a_nam
     auto candidate = must_open(with(folder, files));
     static_cast<void>(files.take());
     static_cast<void>(must_grant(*candidate, 1));
-    const Calls expected{"sync journal/1", "write output.txt", "sync unnamed",
-                         "sync journal",   "link journal/2",   "sync journal"};
+    const Calls expected{"sync journal/1", "write output.txt", "sync hidden",  "sync journal",
+                         "link journal/2", "sync journal",     "unlink hidden"};
     BOOST_TEST(files.take() == expected, boost::test_tools::per_element());
 }
 
@@ -132,9 +132,9 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_is_durable_before_what_it_replaces_goes) {
     auto other = must_open(with(folder, files));
     static_cast<void>(files.take());
     must_checkpoint(*other, 3);
-    const Calls expected{"sync journal/2",      "write output.txt", "write output.txt",  "sync output.txt",
-                         "sync index/1",        "sync unnamed",     "link checkpoint/3", "sync checkpoint",
-                         "unlink checkpoint/1", "link spare/1",     "unlink journal/1"};
+    const Calls expected{"sync journal/2",  "write output.txt",    "write output.txt",  "sync output.txt",
+                         "sync index/1",    "sync hidden",         "link checkpoint/3", "unlink hidden",
+                         "sync checkpoint", "unlink checkpoint/1", "link spare/1",      "unlink journal/1"};
     BOOST_TEST(files.take() == expected, boost::test_tools::per_element());
 }
 

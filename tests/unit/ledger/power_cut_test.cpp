@@ -1,12 +1,13 @@
 // The power goes at any point of a ledger's life, and the disk has any part of what no sync covered: nothing that was
 // vouched for is lost, moved, doubled or changed, and the ledger goes on.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <set>
 
-#include "tests/unit/ledger/world/power_cut.hpp"
+#include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/site.hpp"
 #include "tests/unit/why.hpp"
 
@@ -20,7 +21,7 @@ namespace {
 /// What two nodes do in a few seconds: every kind of change to the volume, some while a sync is under way.
 class Life {
 public:
-    Life(Site& site, VolumeRecord& record) : site_{site}, record_{record}, node_{must_open(options_of(site, record))} {}
+    explicit Life(Site& site) : site_{site}, disk_{site.disk}, node_{must_open(options_of(site))} {}
 
     void run() {
         first_epoch();
@@ -32,7 +33,7 @@ public:
 
 private:
     void add(const RoundRecord& round) {
-        const auto done = add_round(*node_, segment_, round, site_.book, record_);
+        const auto done = add_round(*node_, segment_, round, site_);
         BOOST_REQUIRE_MESSAGE(done.has_value(), why(done));
     }
     void say(const char* client, std::size_t filler = 0) { add(site_.book.message(client, "a", filler)); }
@@ -50,22 +51,22 @@ private:
     }
     void goes_on_while_disks_are_busy() {
         say("one");
-        record_.hold(".anel/journal/1");
+        disk_.hold(".anel/journal/1");
         node_->sync(segment_, {site_.book.rounds()}, false);
-        record_.wait_held();
+        disk_.wait_held();
         say("two");
         say("two", 600);
-        record_.release();
+        disk_.release();
         sync();
-        record_.hold("output.txt");
+        disk_.hold("output.txt");
         node_->checkpoint(site_.book.snapshot());
-        record_.wait_held();
+        disk_.wait_held();
         say("one");
         auto next = node_->rotate(segment_, {site_.book.rounds()}, 1);
         BOOST_REQUIRE_MESSAGE(next.has_value(), why(next));
         segment_ = *next;
         add(site_.book.bye("two"));
-        record_.release();
+        disk_.release();
         node_->wait_for_checkpoint();
         say("one", 900);
         sync();
@@ -76,8 +77,8 @@ private:
         const auto round = site_.book.message("one", "unwritten");
         BOOST_REQUIRE(node_->write_record(segment_, RoundRecord{round}).has_value());
         BOOST_REQUIRE(node_->decide(segment_, round.round).has_value());
-        site_.book.decided(round, record_.now());
-        auto old = std::exchange(node_, must_open(options_of(site_, record_)));
+        site_.book.decided(round, disk_.moment());
+        auto old = std::exchange(node_, must_open(options_of(site_)));
         const auto old_segment = segment_;
         segment_ = must_grant(*node_, 1).segment;
         say("one", 100);
@@ -93,7 +94,7 @@ private:
         const auto stale = site_.book.message("one", "stale", 400);
         BOOST_REQUIRE(node_->write_record(segment_, RoundRecord{stale}).has_value());
         site_.book.tried(stale);
-        auto old = std::exchange(node_, must_open(options_of(site_, record_)));
+        auto old = std::exchange(node_, must_open(options_of(site_)));
         const auto old_segment = segment_;
         segment_ = must_grant(*node_, 2).segment;
         BOOST_REQUIRE((old->decide(old_segment, stale.round).error().code == ErrorCode::fenced));
@@ -113,7 +114,7 @@ private:
     void uses_a_file_again() {
         node_->wait_for_checkpoint();
         const auto spares = [&] {
-            return std::distance(std::filesystem::directory_iterator{site_.folder / ".anel/spare"}, {});
+            return std::distance(std::filesystem::directory_iterator{disk_.folder() / ".anel/spare"}, {});
         };
         const auto before = spares();
         segment_ = node_->rotate(segment_, {site_.book.rounds()}, std::nullopt).value();
@@ -127,94 +128,74 @@ private:
     }
 
     Site& site_;
-    VolumeRecord& record_;
+    RecordingDisk& disk_;
     std::unique_ptr<FileLedger> node_;
     SegmentNumber segment_;
 };
 
+/// The same for equal images.
+std::size_t hash_of(const simulation::SimFile& file) {
+    std::size_t sum = std::hash<std::string>{}(file.bytes);
+    for (const auto& [name, inner] : file.names)
+        sum = (sum * 1'000'003 + std::hash<std::string>{}(name)) ^ hash_of(*inner) * 31;
+    return sum;
+}
+
 class Campaign {
 public:
-    explicit Campaign(std::string adopted)
-        : adopted_{std::move(adopted)}, site_{first_.path(), Book{with_line_feed(adopted_)}, 'A'} {
+    explicit Campaign(const std::string& adopted)
+        : site_{disk_, Book{adopted.empty() || adopted.ends_with('\n') ? adopted : adopted + "\n"}, 'A'} {
         const char* given = std::getenv("ANEL_POWER_CUT_SAMPLES");
         samples_ = given == nullptr ? 1 : std::stoul(given);
-        if (!adopted_.empty()) {
-            std::ofstream{first_.path() / "output.txt", std::ios::binary} << adopted_;
-        }
+        const Folder first;
+        if (!adopted.empty()) std::ofstream{first.path() / "output.txt", std::ios::binary} << adopted;
+        disk_.put(first.path());
     }
     /// Returns the number of different disks that were recovered.
     std::size_t run() {
-        VolumeRecord record{site_.folder};
-        Life{site_, record}.run();
-        const auto stash = stash_.keep(site_.folder);
-        for (std::size_t events = 0; events <= record.events().size(); ++events) {
-            const PowerCut cut{record, events};
-            const auto vouched = record.vouched(events);
-            cut.for_each_outcome(dice_, samples_, [&](const PowerCut::Outcome& outcome) {
-                auto image = cut.image(outcome);
-                if (!seen_.emplace(vouched, hash_of(image)).second) {
-                    return;
-                }
-                BOOST_TEST_CONTEXT("power cut behind event "
-                                   << events << " of " << record.events().size()
-                                   << ", with these changes on the disk: " << describe(outcome)) {
-                    one_disk(image, stash, site_.book, vouched, events);
-                }
-            });
+        disk_.record();
+        Life{site_}.run();
+        const auto moments = disk_.take_moments();
+        for (std::size_t at = 0; at < moments.size(); ++at) {
+            const auto& [cut, vouched] = moments[at];
+            for (const auto& outcome : cut.telling_outcomes(roll_, samples_)) {
+                const auto image = cut.image(outcome);
+                if (!seen_.emplace(vouched, hash_of(*image)).second) continue;
+                BOOST_TEST_INFO_SCOPE(fmt::format("power cut at moment {} of {}, with these states on the disk: {}", at,
+                                                  moments.size(), fmt::join(outcome, " ")));
+                one_disk(image, vouched, at);
+            }
         }
         return seen_.size() + second_;
     }
 
 private:
-    static std::string with_line_feed(const std::string& text) {
-        return text.empty() || text.ends_with('\n') ? text : text + "\n";
+    void one_disk(const SharedFile& image, std::uint64_t vouched, std::size_t moment) {
+        disk_.put(image);
+        Site site{disk_, site_.book, 'B'};
+        if (dice_.once_in(12)) disk_.record();
+        recover(site, vouched, moment);
+        const auto recovery = disk_.take_moments();
+        const Book book_then = site.book;
+        reboot_and_audit(site);
+        for (int count = 0; count < 4 && !recovery.empty(); ++count) cut_again(recovery, book_then, vouched);
     }
-    void one_disk(const Image& image, const std::filesystem::path& output, const Book& book, std::uint64_t vouched,
-                  std::size_t events) {
-        materialise(image, disk_.path(), output);
-        Site site{disk_.path(), book, 'A'};
-        if (dice_.once_in(12)) {
-            VolumeRecord record{site.folder};
-            ++site.boot_name;
-            recover(site, vouched, events, record);
-            const Book book_then = site.book;
-            reboot_and_audit(site);
-            cut_again(record, book_then, vouched);
-        } else {
-            QuickDisk files;
-            ++site.boot_name;
-            recover(site, vouched, events, files);
-            reboot_and_audit(site);
-        }
-    }
-    /// A power cut during the recovery or behind it.
-    void cut_again(const VolumeRecord& record, const Book& book, std::uint64_t vouched) {
-        const auto output = stash_.keep(disk_.path());
-        for (int count = 0; count < 4; ++count) {
-            const auto events = dice_.roll(record.events().size() + 1);
-            const PowerCut cut{record, events};
-            PowerCut::Outcome outcome;
-            for (const auto& doubt : cut.doubts()) {
-                outcome.push_back(dice_.roll(doubt.changes.size() + 1));
-            }
-            BOOST_TEST_CONTEXT("a second cut behind event " << events << ": " << describe(outcome)) {
-                materialise(cut.image(outcome), disk_.path(), output);
-                Site site{disk_.path(), book, 'E'};
-                QuickDisk files;
-                recover(site, std::max(vouched, record.vouched(events)), 0, files);
-                reboot_and_audit(site);
-                ++second_;
-            }
-        }
-        std::filesystem::remove_all(output);
+    /// A power cut during the recovery or after it.
+    void cut_again(const std::vector<RecordingDisk::Moment>& recovery, const Book& book, std::uint64_t vouched) {
+        const auto at = dice_.roll(recovery.size());
+        const auto outcome = recovery[at].cut.at_random(roll_);
+        BOOST_TEST_INFO_SCOPE(fmt::format("a second cut at moment {}: {}", at, fmt::join(outcome, " ")));
+        disk_.put(recovery[at].cut.image(outcome));
+        Site site{disk_, book, 'E'};
+        recover(site, std::max(vouched, recovery[at].vouched), 0);
+        reboot_and_audit(site);
+        ++second_;
     }
 
-    std::string adopted_;
-    Folder first_;
-    Stash stash_;
-    Folder disk_;
+    RecordingDisk disk_;
     Site site_;
     anel::testing::Dice dice_{anel::testing::seed()};
+    PowerCut::Roll roll_ = [this](std::size_t limit) { return dice_.roll(limit); };
     std::size_t samples_ = 0;
     std::size_t second_ = 0;
     std::set<std::pair<std::uint64_t, std::size_t>> seen_;

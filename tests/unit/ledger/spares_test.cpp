@@ -18,7 +18,7 @@
 #include "ring/reading/opened_ledger.hpp"
 #include "tests/unit/ledger/world/hooked_files.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
-#include "tests/unit/ledger/world/volume_record.hpp"
+#include "tests/unit/ledger/world/quick_disk.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"
 
@@ -28,6 +28,16 @@ using namespace anel::test;
 BOOST_AUTO_TEST_SUITE(spares)
 
 namespace {
+
+/// How many descriptors this process has of the same file as `fd`, that one included.
+std::size_t descriptors_of(int fd) {
+    const auto own = status_at(fd, "").value();
+    return static_cast<std::size_t>(
+        std::count_if(std::filesystem::directory_iterator{"/proc/self/fd"}, {}, [&](const auto& entry) {
+            const auto other = status_at(AT_FDCWD, entry.path().c_str());
+            return other && other->inode == own.inode && other->device == own.device;
+        }));
+}
 
 /// A folder whose nodes take turns, and what they have written.
 struct Yard {

@@ -63,9 +63,9 @@ void Book::tried(const RoundRecord& record) {
     tries_[record.round.value - 1].push_back({record, {}, {}});
 }
 
-void Book::decided(const RoundRecord& record, std::size_t events) {
+void Book::decided(const RoundRecord& record, std::size_t moment) {
     tries_.resize(std::max<std::size_t>(tries_.size(), record.round.value));
-    Try kept{record, events, {}};
+    Try kept{record, moment, {}};
     auto& tries = tries_[record.round.value - 1];
     std::erase_if(tries, [&](const Try& each) { return each.record == record; });
     tries.push_back(kept);
@@ -98,7 +98,7 @@ std::string Book::text() const {
     return text;
 }
 
-void Book::found(std::string_view output, std::uint64_t rounds, std::uint64_t vouched, std::size_t events) {
+void Book::found(std::string_view output, std::uint64_t rounds, std::uint64_t vouched, std::size_t moment) {
     BOOST_REQUIRE_GE(rounds, vouched);
     BOOST_REQUIRE_LE(rounds, tries_.size());
     BOOST_REQUIRE(output.starts_with(start_));
@@ -125,7 +125,7 @@ void Book::found(std::string_view output, std::uint64_t rounds, std::uint64_t vo
         }
         BOOST_REQUIRE_MESSAGE(one != tries.end(), "round " << round << " is not at byte " << end_ << " of output.txt");
         const auto last = std::find_if(tries.begin(), tries.end(), [&](const Try& each) {
-            return each.decided && (*each.decided <= events || round <= vouched);
+            return each.decided && (*each.decided <= moment || round <= vouched);
         });
         if (last != tries.end()) {
             BOOST_REQUIRE_MESSAGE(one == last, "round " << round << " was decided, and is another one now");

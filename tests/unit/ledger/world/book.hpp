@@ -24,8 +24,8 @@ public:
 
     /// A record of it was written, and perhaps nothing more.
     void tried(const RoundRecord& record);
-    /// It was decided, by the time of `events`.
-    void decided(const RoundRecord& record, std::size_t events);
+    /// It was decided, at this moment of the disk.
+    void decided(const RoundRecord& record, std::size_t moment);
 
     [[nodiscard]] std::uint64_t rounds() const { return decided_; }
     [[nodiscard]] const Sessions& sessions() const { return sessions_.back(); }
@@ -34,15 +34,15 @@ public:
     [[nodiscard]] std::string text() const;
     [[nodiscard]] const std::string& start() const { return start_; }
 
-    /// Goes through output.txt after a recovery that found `rounds`, after a cut behind `events` events: the text of
+    /// Goes through output.txt after a recovery that found `rounds`, after a cut at this `moment`: the text of
     /// each is there, at its place where it was vouched for, and nothing else but blanks that power cuts left. From now
     /// on the book is about what was found.
-    void found(std::string_view output, std::uint64_t rounds, std::uint64_t vouched, std::size_t events);
+    void found(std::string_view output, std::uint64_t rounds, std::uint64_t vouched, std::size_t moment);
 
 private:
     struct Try {
         RoundRecord record;
-        std::optional<std::size_t> decided;  ///< by the time of so many events
+        std::optional<std::size_t> decided;  ///< at this moment of the disk
         std::optional<std::uint64_t> offset;
     };
     [[nodiscard]] RoundRecord next() const;

@@ -10,7 +10,7 @@ namespace anel::test {
 class HookedFiles : public FileSystem {
 public:
     int open(int folder, const char* name, int flags, mode_t mode) override {
-        if ((flags & O_TMPFILE) == O_TMPFILE) {
+        if ((flags & O_CREAT) != 0) {
             before_change();
         }
         return FileSystem::open(folder, name, flags, mode);

@@ -2,35 +2,23 @@
 
 #include <fmt/format.h>
 
-#include <sys/stat.h>
-
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
-#include <fstream>
-#include <set>
 
 #include "ring/inspect/audit.hpp"
 #include "ring/ledger/output/output.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
-#include "tests/unit/ledger/world/power_cut.hpp"
 #include "tests/unit/why.hpp"
 
 namespace anel::test {
 
-LedgerOptions options_of(const Site& site, FileSystem& files) {
+LedgerOptions options_of(const Site& site) {
     LedgerOptions options;
-    options.folder = site.folder;
+    options.folder = site.disk.folder();
     options.adopt = !site.book.start().empty();
-    options.files = &files;
     options.boot = boot(site.boot_name);
-    return options;
-}
-LedgerOptions options_of(const Site& site, VolumeRecord& record) {
-    auto options = options_of(site, static_cast<FileSystem&>(record));
-    options.durable = [&record](const tl::expected<Round, Error>& round) {
-        if (round) {
-            record.vouch(round->value);
-        }
+    options.durable = [&disk = site.disk](const tl::expected<Round, Error>& round) {
+        if (round) disk.vouch(round->value);
     };
     return options;
 }
@@ -46,21 +34,23 @@ std::size_t size_of_output(const std::filesystem::path& folder) {
     return output && *output ? (*output)->size().value() : 0;
 }
 
-void recover_with(Site& site, std::uint64_t vouched, std::size_t events, const LedgerOptions& options) {
-    const std::size_t size_before = size_of_output(site.folder);
-    const auto read_before = read_from(site.folder);
-    auto ledger = must_open(options);
+}  // namespace
+
+void recover(Site& site, std::uint64_t vouched, std::size_t moment) {
+    const std::size_t size_before = size_of_output(site.disk.folder());
+    const auto read_before = read_from(site.disk.folder());
+    auto ledger = must_open(options_of(site));
     const auto history = ledger->read({0});
     BOOST_REQUIRE_MESSAGE(history.has_value(), why(history));
     const auto tip = history->tip;
     const auto grant = must_grant(*ledger, tip.epoch.value);
-    const auto output = output_of(site.folder);
-    site.book.found(output, tip.round.value, vouched, events);
+    const auto output = output_of(site.disk.folder());
+    site.book.found(output, tip.round.value, vouched, moment);
     // A reader needs no recovery: it gets what the recovery finds, and the same afterwards.
     BOOST_REQUIRE_MESSAGE(!read_before.error || tip.round.value == 0,
                           (read_before.error ? read_before.error->text : ""));
     BOOST_REQUIRE((read_before.text == site.book.text()));
-    BOOST_REQUIRE((must_read(site.folder) == site.book.text()));
+    BOOST_REQUIRE((must_read(site.disk.folder()) == site.book.text()));
     BOOST_REQUIRE_LE(output.size(), std::max(size_before, output.find_last_not_of(" \n") + 2));
     Sessions sessions;
     if (history->snapshot) {
@@ -79,32 +69,22 @@ void recover_with(Site& site, std::uint64_t vouched, std::size_t events, const L
     must_append(*ledger, grant.segment, text);
     site.book.decided(text, 0);
     must_sync(*ledger, grant.segment, site.book.rounds());
-    BOOST_REQUIRE((output_of(site.folder) == output + text.text));
+    BOOST_REQUIRE((output_of(site.disk.folder()) == output + text.text));
     ledger->checkpoint(site.book.snapshot());
     ledger->wait_for_checkpoint();
 }
 
-}  // namespace
-
-void recover(Site& site, std::uint64_t vouched, std::size_t events, FileSystem& files) {
-    recover_with(site, vouched, events, options_of(site, files));
-}
-void recover(Site& site, std::uint64_t vouched, std::size_t events, VolumeRecord& record) {
-    recover_with(site, vouched, events, options_of(site, record));
-}
-
 void reboot_and_audit(Site& site) {
-    QuickDisk files;
     ++site.boot_name;
-    recover(site, site.book.rounds(), 0, files);
-    const auto report = audit(site.folder);
+    recover(site, site.book.rounds(), 0);
+    const auto report = audit(site.disk.folder());
     BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
     BOOST_REQUIRE_MESSAGE(!report->difference, report->difference.value_or(""));
     BOOST_REQUIRE_EQUAL(report->last_round.value, site.book.rounds());
 }
 
-Result<void> add_round(FileLedger& ledger, SegmentNumber segment, const RoundRecord& round, Book& book,
-                       const VolumeRecord& record) {
+Result<void> add_round(FileLedger& ledger, SegmentNumber segment, const RoundRecord& round, Site& site) {
+    Book& book = site.book;
     if (auto written = ledger.write_record(segment, RoundRecord{round}); !written) {
         book.tried(round);
         return written;
@@ -113,25 +93,8 @@ Result<void> add_round(FileLedger& ledger, SegmentNumber segment, const RoundRec
         book.tried(round);
         return done;
     }
-    book.decided(round, record.now());
+    book.decided(round, site.disk.moment());
     return ledger.write_output(round.round);
-}
-
-std::filesystem::path Stash::keep(const std::filesystem::path& folder) {
-    const auto kept = folder_.path() / std::to_string(count_++);
-    std::filesystem::create_directory(kept);
-    const auto keep_one = [&](const std::filesystem::path& file) {
-        struct stat status {};
-        if (::stat(file.c_str(), &status) == 0 && S_ISREG(status.st_mode)) {
-            std::error_code twice;  // a file with two names
-            std::filesystem::create_hard_link(file, kept / std::to_string(status.st_ino), twice);
-        }
-    };
-    for (const auto& entry : std::filesystem::directory_iterator{folder}) {
-        keep_one(entry);
-    }
-    keep_one(folder / ".anel/ledger");
-    return kept;
 }
 
 }  // namespace anel::test

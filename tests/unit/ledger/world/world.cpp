@@ -47,7 +47,8 @@ std::string output_of(const std::filesystem::path& folder) {
 std::vector<std::uint64_t> Folder::numbers(const char* folder) const {
     std::vector<std::uint64_t> found;
     for (const auto& entry : std::filesystem::directory_iterator{path() / ".anel" / folder}) {
-        found.push_back(std::stoull(entry.path().filename().string()));
+        const auto name = entry.path().filename().string();
+        if (!name.starts_with('.')) found.push_back(std::stoull(name));
     }
     std::sort(found.begin(), found.end());
     return found;

@@ -1,0 +1,13 @@
+// File systems on which a ledger works, but does not survive a power cut (docs/RECOVERY.md).
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+namespace anel {
+
+/// One line that says what is at risk and what to do. Empty: nothing is known against the file system of this folder.
+/// It needs no root, but /sys.
+[[nodiscard]] std::string power_cut_risk(const std::filesystem::path& folder);
+
+}  // namespace anel

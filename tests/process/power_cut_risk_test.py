@@ -1,0 +1,39 @@
+"""On a file system that a power cut would harm a node runs, and it, the doctor and the status say so. Only root can make one."""
+
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+from common import BINARIES, Ring, enter_namespaces, main, push_text
+
+
+class PowerCutRisk(unittest.TestCase):
+    def told_on(self, *features):
+        """What the log, the doctor and the status say of a ring on ext4."""
+        top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (top / "disk").mkdir()
+        subprocess.run(["mkfs.ext4", "-q", *features, top / "image", "300M"], check=True, stdout=subprocess.DEVNULL)
+        if subprocess.run(["mount", "-o", "loop", top / "image", top / "disk"], check=False).returncode != 0:
+            self.skipTest("this machine has no loop devices")
+        self.addCleanup(subprocess.run, ["umount", top / "disk"], check=True)
+        with Ring(BINARIES, nodes=1, folder=top / "disk") as ring:
+            ring.wait_healthy()
+            push_text(ring, 0, "served")
+            status = ring.anel("status", "--timeout-ms", "60000")
+            self.assertEqual((status.returncode, status.stdout.splitlines()[-1]), (0, "ring: healthy"))
+            return ring.log_tail(0, 1000), ring.anel("doctor", ring.data).stdout, status.stdout
+
+    def test_each_warns_once_of_ext4_without_a_journal(self):
+        for told in self.told_on("-O", "^has_journal"):
+            self.assertEqual(told.count("without a journal, so a power cut can lose acked messages"), 1, told)
+            self.assertIn("tune2fs -O has_journal /dev/loop", told)
+
+    def test_none_warns_of_ext4_with_one(self):
+        for told in self.told_on():
+            self.assertNotIn("power cut", told)
+
+
+if __name__ == "__main__":
+    enter_namespaces("--mount")
+    main()

@@ -1,0 +1,87 @@
+// New files appear whole or not at all, and leave nothing behind for long.
+#include "ring/ledger/disk/durable_file.hpp"
+
+#include <signal.h>
+
+#include <boost/test/unit_test.hpp>
+#include <cerrno>
+#include <set>
+
+#include "tests/unit/common/seed.hpp"
+#include "tests/unit/ledger/world/recording_disk.hpp"
+
+using namespace anel;
+using namespace anel::test;
+
+BOOST_AUTO_TEST_SUITE(a_new_file)
+
+namespace {
+
+std::size_t files_in(const std::filesystem::path& folder) {
+    return static_cast<std::size_t>(std::distance(std::filesystem::directory_iterator{folder}, {}));
+}
+
+/// All that a power cut may leave of the file with this name.
+std::set<std::string> texts_after(const PowerCut& cut, const std::string& name) {
+    testing::Dice dice{1};
+    std::set<std::string> texts;
+    for (const auto& outcome : cut.telling_outcomes([&](std::size_t limit) { return dice.roll(limit); }, 50)) {
+        const auto file = cut.image(outcome)->find(name);
+        texts.insert(file ? file->bytes : "no file");
+    }
+    return texts;
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(has_the_old_text_or_the_new_one_after_a_power_cut_and_the_new_one_once_it_is_made) {
+    RecordingDisk disk;
+    FileSystem files;
+    const auto path = disk.folder() / "state";
+    const auto check = [&](const std::string& before, const std::string& after) {
+        std::set<std::string> seen;
+        for (const auto& moment : disk.take_moments()) seen.merge(texts_after(moment.cut, "state"));
+        BOOST_TEST((seen == std::set{before, after}));
+        BOOST_TEST((texts_after(disk.cut_power(), "state") == std::set{after}));
+    };
+    const std::string first(2000, 'a');
+    const std::string second(3000, 'b');
+    disk.record();
+    BOOST_REQUIRE(create_file(files, path, first, 0600).value());
+    check("no file", first);
+    disk.record();
+    BOOST_REQUIRE(replace_file(files, path, second));
+    check(first, second);
+}
+
+BOOST_AUTO_TEST_CASE(does_not_take_a_name_that_is_taken_also_where_there_are_no_links) {
+    struct WithoutLinks : FileSystem {
+        int link(int, int, const char*) override { return errno = EPERM, -1; }
+    } without_links;
+    FileSystem with_links;
+    for (FileSystem* files : {&with_links, static_cast<FileSystem*>(&without_links)}) {
+        const Folder folder;
+        BOOST_TEST(create_file(*files, folder.path() / "key", "first", 0600).value());
+        BOOST_TEST(!create_file(*files, folder.path() / "key", "second", 0600).value());
+        BOOST_TEST(content_of(folder.path() / "key") == "first");
+        BOOST_TEST(files_in(folder.path()) == 1U);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(removes_that_of_a_dead_process_and_not_that_of_a_living_one) {
+    const Folder folder;
+    FileSystem files;
+    const auto fd = open_folder_of(files, folder.path() / "file").value();
+    const auto begin = [&] { return NewFile::create(files, fd.get(), {.kind = "test", .what = "a file"}).value(); };
+    BOOST_TEST(in_process([&] {
+                   const auto left = begin();
+                   return ::raise(SIGKILL);
+               }) == -SIGKILL);
+    BOOST_TEST(files_in(folder.path()) == 1U);
+    auto living = begin();
+    BOOST_TEST(begin().publish("other").value());
+    BOOST_TEST(living.publish("file").value());
+    BOOST_TEST(files_in(folder.path()) == 2U);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
