@@ -92,16 +92,21 @@ class Engine:
                 server.resume()
                 server.kill()
 
+    def request(self, subject, body=b"", headers=b""):
+        """What JetStream answers, through the first server. Empty: no answer came."""
+        sizes = f"{len(headers)} {len(headers) + len(body)}" if headers else len(body)
+        publish = f"{'HPUB' if headers else 'PUB'} {subject} answer {sizes}\r\n".encode() + headers + body
+        try:
+            with socket.create_connection((self.hosts[0], 4222), 5) as link, link.makefile("rb") as lines:
+                link.sendall(b'CONNECT {"verbose":false,"headers":true}\r\nSUB answer 1\r\n' + publish + b"\r\n")
+                return json.loads(next((line for line in lines if line.startswith(b"{")), "{}"))
+        except OSError:
+            return {}
+
     def remove_stream(self, stream):
         def is_gone():
-            try:
-                with socket.create_connection((self.hosts[0], 4222), 5) as link, link.makefile("rb") as lines:
-                    link.sendall(b'CONNECT {"verbose":false}\r\nSUB answer 1\r\n'
-                                 b"PUB $JS.API.STREAM.DELETE.%s answer 0\r\n\r\n" % stream.encode())
-                    answer = json.loads(next(line for line in lines if line.startswith(b"{")))
-            except OSError:
-                return False
-            return answer.get("success") or answer["error"]["code"] == 404
+            answer = self.request(f"$JS.API.STREAM.DELETE.{stream}")
+            return answer.get("success") or answer.get("error", {}).get("code") == 404
         wait_until(is_gone, "the stream is removed", step=0.1)
 
     def wait_leader(self, stream):
@@ -109,18 +114,20 @@ class Engine:
         return wait_until(lambda: self._leader(stream), "a server leads the stream")
 
     def _leader(self, stream):
-        for host in self.hosts:
-            try:
-                with urllib.request.urlopen(f"http://{host}:8222/jsz?streams=1", timeout=1) as answer:
-                    accounts = json.load(answer).get("account_details") or []
-            except OSError:
-                continue
-            for account in accounts:
-                for one in account.get("stream_detail") or []:
-                    name = one.get("cluster", {}).get("leader", "")
-                    if one["name"] == stream and name:
-                        return self.servers[int(name[1:])]
+        for server in self.servers:
+            name = self.replica(server, stream).get("cluster", {}).get("leader")
+            if name:
+                return self.servers[int(name[1:])]
         return None
+
+    def replica(self, server, stream):
+        """What this server's monitoring page says about its replica of the stream. Empty: nothing."""
+        try:
+            with urllib.request.urlopen(f"http://{self.hosts[server.id]}:8222/jsz?streams=1", timeout=1) as answer:
+                accounts = json.load(answer).get("account_details") or []
+        except OSError:
+            return {}
+        return next((one for account in accounts for one in account.get("stream_detail") or [] if one["name"] == stream), {})
 
 
 class EngineRing(Ring):
