@@ -9,6 +9,7 @@
 #include "common/try.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/folder_notes.hpp"
+#include "ring/replicated/log_search.hpp"
 
 namespace anel {
 namespace {
@@ -100,6 +101,10 @@ void LogLedger::follow() {
 }
 
 Result<void> LogLedger::take_delivered(Lock& lock, const ReplicatedLog::Entry& entry) {
+    if (auto placed = check_placed(entry); !placed) {
+        static_cast<void>(copy_.make_durable());  // the ring will continue from the folders; the node ends in any case
+        return placed;
+    }
     // An entry of this node may have been taken already, when the engine said yes.
     if (entry.position <= position_) return {};
     // Its writer has read another log than this node, so one of the two was overtaken.

@@ -15,6 +15,17 @@ constexpr std::uint64_t long_row = 16;
 
 }  // namespace
 
+Result<void> check_placed(const ReplicatedLog::Entry& entry) {
+    if (!entry.misplaced) return {};
+    return failure(
+        ErrorCode::folder_unusable,
+        fmt::format("the servers' replicas differ: one has stored an append at position {} that it should "
+                    "have refused, as happens in an upgrade from nats-server 2.10. Keep all folders, stop "
+                    "all nodes, finish the upgrade, run anel migrate on the folder with the most rounds, and "
+                    "take a new name in ANEL_LEDGER (SCALE.md, \"Upgrading the servers\")",
+                    entry.position));
+}
+
 Result<ReplicatedLog::Range> LogSearch::range() {
     while (true) {
         if (const auto answer = log_.range()) return *answer;
@@ -33,6 +44,7 @@ MaybeFound LogSearch::decode_at(std::uint64_t position, std::optional<Replicated
         if (tries > 0) env().sleep(search_again_after);
         read = log_.read(position);
     }
+    ANEL_TRY(check_placed(*read));
     const auto entry = decode_log_entry(read->bytes.bytes());
     if (!entry) return unreadable(ErrorCode::ledger_damaged);
     return FoundEntry{position, *entry, std::move(read->bytes)};

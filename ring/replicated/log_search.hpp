@@ -26,8 +26,12 @@ struct FoundEntry {
 };
 using MaybeFound = Result<std::optional<FoundEntry>>;
 
-/// Errors: `unreachable` if an entry cannot be read now, `ledger_damaged` if it cannot be decoded. An entry that the
-/// engine has removed for its age is taken to be what others say of it.
+/// `folder_unusable`: the entry is misplaced. No node may use such a log any more. Rounds that were acked after that
+/// entry do not count on its replica, so a node that continued there would give their sequences to other messages.
+[[nodiscard]] Result<void> check_placed(const ReplicatedLog::Entry& entry);
+
+/// Errors: `unreachable` if an entry cannot be read now, `ledger_damaged` if it cannot be decoded, and that of
+/// check_placed(). An entry that the engine has removed for its age is taken to be what others say of it.
 class LogSearch {
 public:
     enum class Node {

@@ -19,6 +19,9 @@ public:
     struct Entry {
         std::uint64_t position = 0;
         Blob bytes;
+        /// It was to be appended at another position, so the replica that has it should have refused it. From such an
+        /// entry on, the engine's replicas differ.
+        bool misplaced = false;
     };
     /// The entries that can still be read; `last` is below `first` if there are none.
     struct Range {

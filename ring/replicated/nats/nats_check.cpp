@@ -55,8 +55,9 @@ std::string fault_of(const ServerFacts& server) {
     std::pair<int, int> number{};
     std::sscanf(server.version.c_str(), "%d.%d", &number.first, &number.second);
     if (number < version_least) {
-        return fmt::format("the server {} runs nats-server {}: use {}.{} or newer, {}", server.name, server.version,
-                           version_least.first, version_least.second, unless);
+        return fmt::format(
+            "the server {} runs nats-server {}: use {}.{} or newer (SCALE.md, \"Upgrading the servers\"), {}",
+            server.name, server.version, version_least.first, version_least.second, unless);
     }
     if (server.syncs_always) return {};
     return fmt::format(

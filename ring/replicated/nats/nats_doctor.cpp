@@ -36,8 +36,8 @@ Result<std::optional<StreamFacts>> wait_for_stream(NatsConnection& connection, c
 Result<void> try_append(NatsConnection& connection, const EngineAddress& address, const StreamFacts& stream) {
     const auto about = ANEL_TRY(description_of(stream, address));
     const auto never = std::to_string(std::numeric_limits<std::int64_t>::max());
-    const auto answer = connection.request(
-        {.subject = log_subject_of(address, about.start.id), .headers = {{"Nats-Expected-Last-Sequence", never}}});
+    const auto answer =
+        connection.request({.subject = log_subject_of(address, about.start.id), .headers = {{expected_header, never}}});
     if (answer && answer->is_refusal()) return failure(ErrorCode::unreachable, refusal_in(*answer));
     return connection.try_subjects({}, {});
 }

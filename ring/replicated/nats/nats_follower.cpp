@@ -100,8 +100,9 @@ std::optional<ReplicatedLog::Entry> NatsFollower::take(NatsMessage message) {
     compared_ = heard_;
     next_ = delivery->position + 1;
     const auto bytes = as_bytes(text_of(message.get()));
-    return ReplicatedLog::Entry{delivery->position,
-                                {std::shared_ptr<natsMsg>{message.release(), natsMsg_Destroy}, bytes}};
+    const bool misplaced = is_misplaced(delivery->position, header_of(message.get(), expected_header));
+    return ReplicatedLog::Entry{
+        delivery->position, {std::shared_ptr<natsMsg>{message.release(), natsMsg_Destroy}, bytes}, misplaced};
 }
 
 void NatsFollower::check_consumer(ReplicatedLog& log) {

@@ -34,7 +34,7 @@ std::size_t NatsLog::entry_bytes_max() const {
 NatsLog::ReplyTo NatsLog::send(const Blob& entry, std::optional<std::uint64_t> position) {
     NatsOutgoing message{
         subject_, entry.text(), fmt::format("{}.{}", inbox_, ++calls_), {{"Nats-Expected-Stream", name_}}};
-    if (position) message.headers.emplace_back("Nats-Expected-Last-Sequence", std::to_string(*position));
+    if (position) message.headers.emplace_back(expected_header, std::to_string(*position));
     if (!answers_.publish(message)) return std::nullopt;
     return std::move(message.reply_to);
 }

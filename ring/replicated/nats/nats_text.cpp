@@ -33,6 +33,15 @@ std::string text_in(const nlohmann::json& object, const char* name) {
     return value.is_string() ? value.get<std::string>() : std::string{};
 }
 
+/// Empty if there is no such header.
+std::string_view header_in(std::string_view headers, std::string_view name) {
+    const auto start = fmt::format("\r\n{}: ", name);
+    const auto at = headers.find(start);
+    if (at == headers.npos) return {};
+    headers.remove_prefix(at + start.size());
+    return headers.substr(0, headers.find('\r'));
+}
+
 /// What is left of a limit.
 std::uint64_t left_of(std::uint64_t limit, std::uint64_t taken) { return limit - std::min(limit, taken); }
 
@@ -132,13 +141,22 @@ Result<StreamDescription> description_of(const StreamFacts& stream, const Engine
         fmt::format("the stream {} is not of this version of Anel; choose another name", stream_of(address)));
 }
 
+bool is_misplaced(std::uint64_t position, std::string_view expected) {
+    const auto after = parse_number(expected);
+    return after && *after + 1 != position;
+}
+
 std::optional<ReplicatedLog::Entry> entry_of(const JetStreamAnswer& got) {
     const auto& message = member(got.body, "message");
     std::string bytes;
-    if (!got.error.empty() || !message.is_object() || !append_from_base64(bytes, text_in(message, "data"))) {
+    std::string headers;
+    if (!got.error.empty() || !message.is_object() || !append_from_base64(bytes, text_in(message, "data")) ||
+        !append_from_base64(headers, text_in(message, "hdrs"))) {
         return std::nullopt;
     }
-    return ReplicatedLog::Entry{number_in(message, "seq"), Blob::copy(bytes)};
+    const auto position = number_in(message, "seq");
+    return ReplicatedLog::Entry{position, Blob::copy(bytes),
+                                is_misplaced(position, header_in(headers, expected_header))};
 }
 
 std::optional<std::uint64_t> room_of_account(const JetStreamAnswer& info, std::uint64_t replicas) {

@@ -71,6 +71,14 @@ struct StreamFacts {
 /// `bad_configuration`: the stream is not a ledger, or has another layout.
 [[nodiscard]] Result<StreamDescription> description_of(const StreamFacts& stream, const EngineAddress& address);
 
+/// The header with which an append names the position that it must follow. The servers store it with the entry.
+inline constexpr auto expected_header = "Nats-Expected-Last-Sequence";
+/// Whether an entry at this position was to be appended elsewhere. nats-server 2.10 replicates an append first, and then
+/// each replica checks it; in 2.15 only the leader checks, before it replicates. So a new follower stores what an old
+/// leader refuses.
+/// @param expected  the value of that header; empty: the entry has none
+[[nodiscard]] bool is_misplaced(std::uint64_t position, std::string_view expected);
+
 /// The entry in the answer to STREAM.MSG.GET; none: the answer is an error.
 [[nodiscard]] std::optional<ReplicatedLog::Entry> entry_of(const JetStreamAnswer& got);
 

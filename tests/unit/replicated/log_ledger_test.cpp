@@ -136,6 +136,37 @@ BOOST_AUTO_TEST_CASE(a_log_that_gets_shorter_ends_a_running_node_whatever_it_doe
     }
 }
 
+BOOST_FIXTURE_TEST_CASE(no_node_continues_on_a_replica_that_has_stored_a_refused_append, TwoMachines) {
+    one.lead();
+    one.must_write();
+    BOOST_TEST(two.tip().round.value == 1U);
+    two.stop();
+    const auto shared = engine.entries.size();
+    one.must_write();
+    one.stop();
+    // On this replica round 2 is one position late, and does not count. The second folder has all that does.
+    engine.entries.insert(engine.entries.begin() + static_cast<std::ptrdiff_t>(shared) - 1, engine.entries[shared - 2]);
+    engine.misplaced = shared;
+    for (auto* machine : {&one, &two}) {
+        const auto started = machine->start();
+        const auto error = started ? why(machine->ledger->read({})) : why(started);
+        BOOST_TEST(error.find("replicas differ") != std::string::npos, error);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_node_that_is_given_a_refused_append_ends_with_its_rounds_in_its_folder, TwoMachines) {
+    one.lead();
+    one.must_write();
+    {
+        const std::lock_guard lock{engine.mutex};
+        engine.entries.push_back(engine.entries.back());
+        engine.misplaced = engine.entries.size();
+    }
+    BOOST_REQUIRE(comes_true([&] { return one.has_failed.load(); }));
+    BOOST_TEST(one.failed.find("replicas differ") != std::string::npos, one.failed);
+    BOOST_TEST(test::output_of(one.folder.path()) == texts(1));
+}
+
 BOOST_FIXTURE_TEST_CASE(an_entry_that_is_missing_ends_the_node, TwoMachines) {
     one.lead();
     one.must_write();

@@ -24,6 +24,7 @@ public:
     double faults = 0;             ///< how likely something becomes of an append
     std::uint64_t barrier_at = 0;  ///< another node's entry is first at this position
     std::uint64_t unreadable = 0;  ///< this position cannot be read alone
+    std::uint64_t misplaced = 0;   ///< the entry at this position should have been refused
     std::atomic<std::size_t> entry_bytes_max = 1 << 20;
     std::atomic<std::uint64_t> starts = 1;  ///< of its servers; each ends all connections
     /// The next append gets no answer, and so many after it are refused. Only then it is taken, or vanishes.
@@ -116,7 +117,7 @@ public:
         const std::lock_guard lock{engine_.mutex};
         if (position < engine_.first || position > engine_.entries.size() || position == engine_.unreadable)
             return std::nullopt;
-        return Entry{position, engine_.entries.at(position - 1)};
+        return Entry{position, engine_.entries.at(position - 1), position == engine_.misplaced};
     }
     void follow_from(std::uint64_t position) override {
         const std::lock_guard lock{engine_.mutex};
@@ -127,7 +128,8 @@ public:
         do {
             std::unique_lock lock{engine_.mutex};
             if (!deaf && next_ <= engine_.entries.size()) {
-                const Entry entry{next_, engine_.entries[next_++ - 1]};
+                const Entry entry{next_, engine_.entries[next_ - 1], next_ == engine_.misplaced};
+                ++next_;
                 const auto act =
                     entry.position == before_delivery.position ? std::exchange(before_delivery, {}).act : nullptr;
                 lock.unlock();

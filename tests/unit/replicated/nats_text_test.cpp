@@ -3,6 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "common/base64.hpp"
+
 using namespace anel;
 
 BOOST_AUTO_TEST_SUITE(nats_text)
@@ -46,6 +48,22 @@ BOOST_AUTO_TEST_CASE(both_forms_of_a_delivery_are_read) {
         BOOST_TEST((delivery && delivery->position == 70 && delivery->number == 2), subject);
     }
     BOOST_TEST(!parse_delivery("$JS.FC.ANEL_a.c.1.70.2.99.0"));
+}
+
+BOOST_AUTO_TEST_CASE(an_entry_is_misplaced_if_it_is_not_right_after_the_position_that_it_expects) {
+    const auto misplaced = [](std::uint64_t position, std::string_view headers) {
+        std::string encoded;
+        append_base64(encoded, headers);
+        JetStreamAnswer got;
+        got.body["message"] = {{"seq", position}, {"hdrs", encoded}};
+        return entry_of(got).value().misplaced;
+    };
+    constexpr auto after_7 = "NATS/1.0\r\nNats-Expected-Last-Sequence: 7\r\nNats-Expected-Stream: ANEL_a\r\n\r\n";
+    BOOST_TEST(!misplaced(8, after_7));
+    BOOST_TEST(misplaced(9, after_7));
+    BOOST_TEST(misplaced(7, after_7));
+    BOOST_TEST(!misplaced(9, "NATS/1.0\r\nNats-Expected-Stream: ANEL_a\r\n\r\n"));
+    BOOST_TEST(!misplaced(9, ""));
 }
 
 BOOST_AUTO_TEST_CASE(each_copy_counts_in_an_account_unless_it_has_a_limit_for_that_many) {
