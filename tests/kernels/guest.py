@@ -1,4 +1,4 @@
-"""One of Debian's own kernels in QEMU, with busybox and the given programs, and without a network.
+"""One of Debian's own kernels in QEMU, with busybox and the given programs.
 
     with Guest(folder, "trixie", programs, disk="driver=file,filename=disk.img") as guest:
         code, lines = guest.run("uname -r")
@@ -25,7 +25,9 @@ os.environ["PATH"] += ":/usr/sbin:/sbin"
 QEMU = {"amd64": ["qemu-system-x86_64", "-cpu", "Nehalem"],
         "arm64": ["qemu-system-aarch64", "-machine", "virt", "-cpu", "neoverse-n1"]}
 CONSOLE = {"amd64": "ttyS0", "arm64": "ttyAMA0"}
-MODULES = ["virtio_pci", "virtio_blk", "virtio_console", "crc32c_generic", "crc32_generic", "ext4", "xfs", "btrfs", "f2fs"]
+MODULES = ["virtio_pci", "virtio_blk", "virtio_console", "virtio_net", "crc32c_generic", "crc32_generic", "ext4"]
+# With random addresses QEMU would have to translate the code of a program again at each of its starts.
+KERNEL_OPTIONS = "loglevel=5 panic=-1 mitigations=off cryptomgr.notests norandmaps"
 
 # Each line from the host is a script in base64. It runs with processes of its own, which all end with it.
 INIT = """#!/bin/busybox sh
@@ -53,6 +55,11 @@ def unpack(name, release, *packages):
     return folder
 
 
+def unpack_kernel(release, flavour="amd64"):
+    return unpack(f"kernel-{release}-{flavour}", f"{release}/{flavour.split('-')[0]}", "--with-needs", "busybox-static",
+                  f"linux-image-{flavour}")
+
+
 def copy_libraries(program, source, root):
     """Copies what the program needs to start, from below `source` to below `root`."""
     told = subprocess.check_output(["readelf", "--dynamic", "--program-headers", program], text=True)
@@ -66,12 +73,12 @@ def copy_libraries(program, source, root):
             copy_libraries(found, source, root)
 
 
-def copy_modules(kernel, version, root):
+def copy_modules(kernel, version, names, root):
     """Numbers them in the order in which they have to be loaded."""
     base = kernel / "usr" if (kernel / "usr/lib/modules" / version).is_dir() else kernel
     if not (base / "lib/modules" / version / "modules.dep").exists():
         subprocess.run(["depmod", "--basedir", base, version], check=True, stderr=subprocess.DEVNULL)
-    told = subprocess.run(["modprobe", "--dirname", base, "--set-version", version, "--show-depends", "--all", *MODULES],
+    told = subprocess.run(["modprobe", "--dirname", base, "--set-version", version, "--show-depends", "--all", *names],
                           capture_output=True, text=True, check=False).stdout  # a kernel need not have each of them
     (root / "modules").mkdir()
     for number, path in enumerate(dict.fromkeys(re.findall(r"insmod (\S+)", told))):
@@ -80,12 +87,14 @@ def copy_modules(kernel, version, root):
 
 
 class Guest:
-    def __init__(self, folder, release, programs, disk, flavour="amd64", libraries=pathlib.Path("/")):
+    def __init__(self, folder, release, programs, disk, flavour="amd64", libraries=pathlib.Path("/"), modules=(),
+                 devices=()):
         """folder: for its files; programs: paths, which it has in /bin; disk: QEMU's options of the drive /dev/vda;
-        flavour: as in the name of the kernel's package; libraries: the root that has those of the programs."""
+        flavour: as in the name of the kernel's package; libraries: the root that has those of the programs;
+        modules: of the kernel, beside MODULES; devices: more arguments for QEMU, without which there is no network."""
+        self.devices = devices
         self.folder, self.disk, self.architecture = pathlib.Path(folder), disk, flavour.split("-")[0]
-        kernel = unpack(f"kernel-{release}-{flavour}", f"{release}/{self.architecture}", "--with-needs", "busybox-static",
-                        f"linux-image-{flavour}")
+        kernel = unpack_kernel(release, flavour)
         [self.image] = glob.glob(f"{kernel}/boot/vmlinuz-*")
         self.version = self.image.split("vmlinuz-")[1]
         root = self.folder / "root"
@@ -94,7 +103,7 @@ class Guest:
             shutil.copy(program, root / "bin")
             if pathlib.Path(program).read_bytes().startswith(b"\x7fELF"):
                 copy_libraries(program, libraries, root)
-        copy_modules(kernel, self.version, root)
+        copy_modules(kernel, self.version, [*MODULES, *modules], root)
         (root / "init").write_text(INIT, encoding="ascii")
         (root / "init").chmod(0o755)
         subprocess.run("find . | cpio --quiet --create --format newc >../initramfs", shell=True, cwd=root, check=True)
@@ -107,7 +116,7 @@ class Guest:
             self.process = subprocess.Popen(
                 ["setpriv", "--pdeathsig", "KILL", *QEMU[self.architecture], "-m", "1024", "-nodefaults", "-no-reboot",
                  "-display", "none", "-serial", "file:console", "-kernel", self.image, "-initrd", "initramfs",
-                 "-append", f"console={CONSOLE[self.architecture]} loglevel=5 panic=-1 mitigations=off cryptomgr.notests",
+                 "-append", f"console={CONSOLE[self.architecture]} {KERNEL_OPTIONS}", *self.devices,
                  "-drive", f"if=virtio,{self.disk}", "-chardev", f"socket,id=port,fd={theirs.fileno()}",
                  "-device", "virtio-serial-pci", "-device", "virtserialport,chardev=port"],
                 cwd=self.folder, pass_fds=[theirs.fileno()])
@@ -124,8 +133,9 @@ class Guest:
     def console(self):
         return (self.folder / "console").read_text(errors="replace")[-4000:]
 
-    def run(self, script, on_line=lambda line: None):
-        """Runs a shell script, and calls `on_line` as soon as it prints a line. @return (exit code, lines)"""
+    def run(self, script, until=None):
+        """Runs a shell script. @return (exit code, lines); the code is None if the script has printed the line `until`,
+        and still runs."""
         self.port.write(base64.b64encode(script.encode()) + b"\n")
         self.port.flush()
         lines = []
@@ -133,8 +143,9 @@ class Guest:
             while line := self.port.readline().decode(errors="replace"):
                 if line.startswith("@exit "):
                     return int(line.split()[1]), lines[:-1] if lines[-1:] == [""] else lines
+                if line.rstrip("\n") == until:
+                    return None, lines
                 lines.append(line.rstrip("\n"))
-                on_line(lines[-1])
         except TimeoutError:
             pass
         raise TimedOut("\n".join(["the guest has ended or hangs", *lines[-20:], self.console()]))
