@@ -1,4 +1,5 @@
 # Debian's own kernels in QEMU.
 anel_test(power TIER full)
 anel_test(power_campaign TIER release)
+anel_test(power_nats TIER release)
 anel_test(arm64 TIER release COMPILES)
