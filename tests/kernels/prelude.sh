@@ -19,10 +19,12 @@ mark() { echo "$1 $2" | dd of=/dev/vda bs=4096 seek="$MARK_BLOCK" conv=sync,notr
 
 # wait_until PID COMMAND...: fails as soon as that process has ended, or after the timeout.
 wait_until() {
-    local process=$1 tries=$((TIMEOUT * 20))
+    local process=$1 start now _
+    IFS=. read -r start _ </proc/uptime
     shift
     until "$@"; do
-        kill -0 "$process" 2>/dev/null && [ $((tries -= 1)) -gt 0 ] || return 1
+        IFS=. read -r now _ </proc/uptime
+        kill -0 "$process" 2>/dev/null && [ $((now - start)) -lt "$TIMEOUT" ] || return 1
         usleep 50000
     done
 }
