@@ -215,8 +215,22 @@ Result<std::vector<ClientFile>> secret_client_files() { return with_secret_clien
 
 Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string& name,
                     const Certificate& certificate) {
-    const auto folder = ANEL_TRY(make_key_folder(files, folders, folders.anel.get(), clients_folder));
-    return write_key_file(files, folder.get(), file_of(name), text_of(certificate));
+    const int anel = folders.anel.get();
+    const auto write_into = [&](const std::string& folder_name) -> Result<bool> {
+        const auto folder = ANEL_TRY(make_key_folder(files, folders, anel, folder_name.c_str()));
+        return write_key_file(files, folder.get(), file_of(name), text_of(certificate));
+    };
+    if (ANEL_TRY(is_named(anel, clients_folder))) return write_into(clients_folder);
+    // The folder closes the ring. So it appears with its first key, or a crash could leave a ring that serves nobody.
+    const auto hidden = fmt::format(".{}.{:016x}", clients_folder, env().random());
+    const auto written = write_into(hidden);
+    if (written && files.rename(anel, hidden.c_str(), clients_folder) == 0) {
+        ANEL_TRY(fsync_folder(files, anel, ".anel"));
+        return true;
+    }
+    std::error_code ignored;
+    std::filesystem::remove_all(folders.path / ledger_folder / hidden, ignored);
+    return written ? write_into(clients_folder) : written;  // another first key may have been quicker
 }
 
 Result<bool> shut_out(FileSystem& files, const Folders& folders, const std::string& name) {

@@ -7,7 +7,8 @@
 
 #include "ring/inspect/backup.hpp"
 #include "ring/keys/key_files.hpp"
-#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/common/seed.hpp"
+#include "tests/unit/ledger/world/recording_disk.hpp"
 #include "tests/unit/why.hpp"
 
 using namespace anel;
@@ -36,6 +37,24 @@ struct stat status_of(const std::filesystem::path& path) {
 }
 
 }  // namespace
+
+BOOST_AUTO_TEST_CASE(no_power_cut_closes_a_ring_without_its_first_key) {
+    RecordingDisk disk;
+    FileSystem files;
+    auto folders = open_data_folder(disk.folder(), std::nullopt).value();
+    BOOST_REQUIRE(make_inner_folders(files, folders));
+    disk.record();
+    BOOST_REQUIRE(let_in(files, folders, "alice", pair_of('a')).value());
+    testing::Dice dice{1};
+    for (const auto& [cut, vouched] : disk.take_moments()) {
+        for (const auto& outcome : cut.telling_outcomes([&](std::size_t limit) { return dice.roll(limit); }, 20)) {
+            const auto clients = cut.image(outcome)->find(".anel/clients");
+            BOOST_TEST((!clients || clients->find("alice.key")));
+        }
+    }
+    const auto after = disk.cut_power();
+    BOOST_TEST(after.image(after.oldest())->find(".anel/clients/alice.key"));
+}
 
 BOOST_AUTO_TEST_CASE(nodes_that_make_their_key_pair_at_once_all_get_the_same) {
     const Folder folder;
