@@ -19,6 +19,7 @@ using SharedFile = std::shared_ptr<SimFile>;
 /// A file or a folder.
 struct SimFile {
     static constexpr std::size_t sector_bytes = 512;
+    static constexpr const char* no_name = "a file without a name";
     using Names = std::map<std::string, SharedFile, std::less<>>;
     /// `name` leads to `file`, or to nothing, and `from` is gone.
     struct NameChange {
@@ -30,7 +31,7 @@ struct SimFile {
 
     /// What processes are told in place of the inode number. It is the same in each run, and after a power cut.
     std::uint64_t identity = 0;
-    std::string name = "a file without a name";  ///< the last one that it got, for the trace
+    std::string name = no_name;  ///< the last one that it got, for the trace
     bool is_folder = false;
 
     std::string bytes;   ///< as processes see them
