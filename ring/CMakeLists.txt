@@ -21,6 +21,7 @@ add_subdirectory(replicated)
 add_subdirectory(feed)
 add_subdirectory(daemon)
 add_subdirectory(status)
+add_subdirectory(command)
 
 add_executable(aneld aneld.cpp shared.cpp)
 target_link_libraries(aneld PRIVATE ring_daemon ring_feed ring_ledger ring_replicated ring_status fmt::fmt spdlog::spdlog)

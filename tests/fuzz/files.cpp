@@ -7,9 +7,9 @@
 #include <filesystem>
 #include <fstream>
 
-#include "client/command/read/rows.hpp"
 #include "client/outbox/outbox_file.hpp"
 #include "common/certificate.hpp"
+#include "ring/command/read/rows.hpp"
 #include "ring/core/output_format.hpp"
 #include "ring/daemon/settings.hpp"
 #include "ring/keys/key_set.hpp"

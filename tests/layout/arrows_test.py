@@ -33,7 +33,7 @@ ARROWS = {
     "ring/daemon": [*LEDGER, "ring/keys", "ring/reading", "ring/keeping", "ring/transport", "ring/replicated"],
     "ring": [],
     "client": [],  # the library, which people build into their programs
-    "client/command": ["client", "ring"],
+    "ring/command": ["client", "ring"],
 }
 # Headers and symbols of sockets, files, clocks, threads, loggers, the environment and chance.
 IMPURE_HEADERS = ["zmq*", "spdlog/*", "fstream", "iostream", "filesystem", "thread", "mutex", "atomic", "future",
@@ -67,7 +67,7 @@ def wrong_arrows(root):
         ours = [header for header in headers if (root / header).exists()]
         allowed = ["common", room, *ARROWS[room]]
         refused = [one for one in ours if ".." in one or not any(is_in(one, folder) for folder in allowed)
-                   or room == "client" and is_in(one, "client/command")]
+                   or room == "ring" and is_in(one, "ring/command")]
         if room == "ring/core":
             refused += matching(headers, IMPURE_HEADERS)
         if room == "common":
@@ -104,8 +104,9 @@ class Arrows(unittest.TestCase):
         wrong = [("ring/core", "zmq.hpp"), ("ring/core", "thread"), ("ring/core", "common/random_number.hpp"),
                  ("ring/core", "ring/ledger/a.hpp"), ("common", "ring/core/a.hpp"), ("common", "mutex"),
                  ("ring/ledger", "ring/transport/a.hpp"), ("ring/ledger/disk", "ring/ledger/a.hpp"),
-                 ("ring/daemon", "ring/status/a.hpp"), ("client", "ring/core/a.hpp"), ("client", "client/command/a.hpp"),
-                 ("client/command", "tests/a.hpp"), ("ring/core", "ring/core/../ledger/a.hpp")]
+                 ("ring/daemon", "ring/status/a.hpp"), ("client", "ring/core/a.hpp"), ("ring", "ring/command/a.hpp"), ("ring", "client/a.hpp"),
+                 ("ring/daemon", "client/a.hpp"),
+                 ("ring/command", "tests/a.hpp"), ("ring/core", "ring/core/../ledger/a.hpp")]
         for number, (room, header) in enumerate([*wrong, ("ring/core", "common/a.hpp")]):
             (root / room).mkdir(parents=True, exist_ok=True)
             (root / room / f"{number}.cpp").write_text(f"#include <{header}>\n")

@@ -3,8 +3,8 @@
 #include <fstream>
 #include <iterator>
 
-#include "client/command/export/export_folder.hpp"
 #include "common/try.hpp"
+#include "ring/command/export/export_folder.hpp"
 #include "tests/unit/client/disk.hpp"
 #include "tests/unit/temporary_folder.hpp"
 

@@ -1,5 +1,5 @@
 // The order of a log's files that were made and written within one tick of the file system's clock.
-#include "client/command/send/log_folder.hpp"
+#include "ring/command/send/log_folder.hpp"
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>

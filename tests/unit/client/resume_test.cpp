@@ -4,7 +4,7 @@
 #include <fstream>
 #include <memory>
 
-#include "client/command/send/state_file.hpp"
+#include "ring/command/send/state_file.hpp"
 #include "tests/unit/client/disk.hpp"
 #include "tests/unit/client/world.hpp"
 

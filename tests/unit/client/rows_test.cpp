@@ -1,10 +1,10 @@
 // What `anel read` and `anel export` print for a message, and the times that they are given.
-#include "client/command/read/rows.hpp"
+#include "ring/command/read/rows.hpp"
 
 #include <boost/test/unit_test.hpp>
 
-#include "client/command/read/time_text.hpp"
 #include "common/utc_time.hpp"
+#include "ring/command/read/time_text.hpp"
 #include "ring/core/output_format.hpp"
 
 using namespace anel;

@@ -1,0 +1,45 @@
+# The program `anel`. It stands above all other rooms, and above the client library.
+
+# The parts of the commands that need no socket, for the unit tests.
+add_library(anel_command STATIC
+  listening.cpp
+  export/export_folder.cpp
+  read/client_filter.cpp read/cursor_file.cpp read/rows.cpp read/time_text.cpp
+  send/log_folder.cpp send/state.cpp send/state_file.cpp
+  status/status_view.cpp)
+target_link_libraries(anel_command PUBLIC anel_flags common ring_inspect fmt::fmt nlohmann_json::nlohmann_json PkgConfig::xxhash)
+
+# Asking nodes for their status: `anel status` and `anel doctor` do it.
+add_library(anel_ask STATIC status/ask_nodes.cpp)
+target_link_libraries(anel_ask PUBLIC anel_command PRIVATE anel_client PkgConfig::zmq)
+
+# `anel doctor` reads the ledger and the settings of a node.
+add_library(anel_doctor STATIC
+  doctor/clock.cpp doctor/keys.cpp doctor/network.cpp doctor/running.cpp
+  doctor/volume.cpp)
+target_link_libraries(anel_doctor PUBLIC anel_command ring_inspect ring_settings PRIVATE anel_ask ring_replicated)
+
+# A ring of processes on this machine: `anel up` runs one, and the bench measures one.
+add_library(anel_local_ring STATIC
+  commands.cpp up/children.cpp up/local_ring.cpp)
+target_link_libraries(anel_local_ring PUBLIC anel_command PRIVATE anel_client anel_ask)
+
+add_executable(anel
+  backup.cpp command_line.cpp completion.cpp key.cpp key_change.cpp
+  main.cpp repair.cpp rotate.cpp verify.cpp
+  prune.cpp reader_names.cpp
+  doctor/command.cpp
+  export/export.cpp
+  mirror/command.cpp mirror/mirror.cpp
+  send/command.cpp send/follower.cpp send/line_reader.cpp
+  send/one_source.cpp send/plain.cpp send/resuming.cpp send/rotation.cpp
+  send/summary.cpp send/takeover.cpp
+  status/status.cpp
+  up/demo.cpp up/up.cpp
+  read/options.cpp read/read.cpp)
+target_sources(anel PRIVATE read/chosen_source.cpp signing/prove.cpp signing/sign.cpp
+                            signing/verify_signed.cpp)
+target_link_libraries(anel PRIVATE ring_signing)
+target_link_libraries(anel PRIVATE
+  anel_client anel_local_ring anel_ask anel_doctor ring_inspect ring_keeping CLI11::CLI11
+  PkgConfig::zmq nlohmann_json::nlohmann_json)

@@ -1,0 +1,80 @@
+#include "ring/command/commands.hpp"
+
+#include <fmt/format.h>
+#include <signal.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdlib>
+#include <filesystem>
+#include <thread>
+
+namespace anel::command {
+namespace {
+
+volatile std::sig_atomic_t signal_seen = 0;
+
+void remember(int) { signal_seen = 1; }
+
+std::string default_nodes() {
+    // PORT alone says nothing, because many programs use that name.
+    const auto port = variable("ANEL_DATA").empty() ? "" : variable("PORT");
+    return "127.0.0.1:" + (port.empty() ? "5000..5004" : port);
+}
+
+}  // namespace
+
+std::string variable(const char* name) {
+    const char* value = std::getenv(name);
+    return value == nullptr ? "" : value;
+}
+
+void add_nodes_option(Command& command, std::string& nodes) {
+    nodes = default_nodes();
+    auto& option =
+        command.add("--nodes", &nodes, "Comma-separated list of host:port; host:5000..5004 means five ports", "LIST");
+    option.variable = "ANEL_NODES";
+    option.show_default = true;
+}
+
+void add_key_option(Command& command, std::string& key_file) {
+    command.add("--key", &key_file, "This client's key file from anel key new", "FILE").variable = "ANEL_KEY";
+}
+
+std::string default_data_folder() {
+    if (auto folder = variable("ANEL_DATA"); !folder.empty()) return folder;
+    std::error_code ignored;
+    return std::filesystem::is_directory("shared_data", ignored) ? "shared_data" : ".";
+}
+
+int fail(const char* command, const std::string& text, int exit_code) {
+    fmt::print(stderr, "anel {}: {}\n", command, text);
+    return exit_code;
+}
+
+int fail(const char* command, const Error& error) {
+    const bool usage = error.code == ErrorCode::bad_configuration || error.code == ErrorCode::folder_unusable;
+    return fail(command, error.text, usage ? exit_usage : exit_incomplete);
+}
+
+bool signalled() { return signal_seen != 0; }
+
+void catch_signals() {
+    struct sigaction action {};
+    action.sa_handler = remember;
+    sigemptyset(&action.sa_mask);
+    sigaction(SIGINT, &action, nullptr);
+    sigaction(SIGTERM, &action, nullptr);
+}
+
+void sleep_for(std::chrono::duration<double> time) {
+    using std::chrono::steady_clock;
+    // It sleeps in slices, because a signal does not end the sleep of a thread.
+    constexpr std::chrono::duration<double> slice = std::chrono::milliseconds{50};
+    const auto until = steady_clock::now() + time;
+    for (auto left = time; left.count() > 0 && !signalled(); left = until - steady_clock::now()) {
+        std::this_thread::sleep_for(std::min(left, slice));
+    }
+}
+
+}  // namespace anel::command

@@ -1,0 +1,62 @@
+// The subcommands of `anel`, and what they have in common.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <string>
+
+#include "common/result.hpp"
+#include "ring/command/command_line.hpp"
+
+namespace anel::command {
+
+// Exit codes that all commands have (docs/OPERATIONS.md, section 8). The others are defined with their command.
+inline constexpr int exit_success = 0;
+inline constexpr int exit_incomplete = 1;
+inline constexpr int exit_usage = 2;
+
+/// In the order of --help.
+[[nodiscard]] std::vector<Command> all_commands();
+Command send_command();
+Command read_command();
+Command watch_command();
+Command status_command();
+Command up_command();
+Command demo_command();
+Command completion_command();
+Command export_command();
+Command mirror_command();
+Command verify_command();
+Command sign_command();
+Command prove_command();
+Command repair_command();
+Command backup_command();
+Command rotate_command();
+Command prune_command();
+Command migrate_command();
+Command doctor_command();
+Command key_command();
+Command reader_command();
+
+/// Adds `--nodes`. Its default is ANEL_NODES; else in a node's container that node, and elsewhere the five ports of the
+/// demonstration.
+void add_nodes_option(Command& command, std::string& nodes);
+/// Adds `--key`. Its default is ANEL_KEY.
+void add_key_option(Command& command, std::string& key_file);
+/// The value of a variable of the environment; empty if it is not set.
+[[nodiscard]] std::string variable(const char* name);
+/// The folder of output.txt if none is named: ANEL_DATA, else ./shared_data, else the current folder.
+[[nodiscard]] std::string default_data_folder();
+
+/// Prints "anel COMMAND: text" to standard error, and returns `exit_code`.
+int fail(const char* command, const std::string& text, int exit_code);
+/// The same, with the exit code that fits the error: usage for a bad argument or folder, else incomplete.
+int fail(const char* command, const Error& error);
+
+/// Whether SIGINT or SIGTERM has come since catch_signals().
+[[nodiscard]] bool signalled();
+void catch_signals();
+/// Sleeps for this long, or until signalled() is true.
+void sleep_for(std::chrono::duration<double> time);
+
+}  // namespace anel::command

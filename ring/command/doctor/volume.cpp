@@ -1,0 +1,148 @@
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/vfs.h>
+
+#include <cerrno>
+#include <cstring>
+
+#include "ring/command/doctor/checks.hpp"
+#include "ring/ledger/check_start.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
+#include "ring/ledger/disk/folder_trouble.hpp"
+#include "ring/ledger/disk/power_cut_risk.hpp"
+#include "ring/reading/opened_ledger.hpp"
+#include "ring/replicated/local_copy.hpp"
+
+namespace anel::command::doctor {
+namespace {
+
+constexpr std::uint64_t mib = 1024 * 1024;
+/// With less free space than this a node may refuse to start: an epoch needs a few KiB, and a checkpoint a few files.
+constexpr std::uint64_t free_bytes_min = 1 * mib;
+constexpr std::uint64_t free_files_min = 16;
+/// With room for fewer segments, space soon runs out: a node reserves some ahead, and keeps segments until a checkpoint
+/// covers them.
+constexpr std::uint64_t free_segments_min = 4;
+
+/// From linux/magic.h. File systems that a ledger cannot use are named by the ledger's own check.
+std::string file_system_named(long magic) {
+    switch (static_cast<std::uint64_t>(magic) & 0xffffffffU) {
+        case 0xef53: return "ext4";
+        case 0x58465342: return "xfs";
+        case 0x9123683e: return "btrfs";
+        case 0x01021994: return "tmpfs";
+        case 0x794c7630: return "overlayfs";
+        case 0x2fc12fc1: return "zfs";
+        case 0xf2f52010: return "f2fs";
+        default: return fmt::format("file system {:#x}", static_cast<std::uint64_t>(magic) & 0xffffffffU);
+    }
+}
+
+Finding kind_of(const std::string& folder, const Folders& folders) {
+    struct statfs system {};
+    struct stat status {};
+    if (::fstatfs(folders.data.get(), &system) != 0 || ::fstat(folders.data.get(), &status) != 0) {
+        return {Level::fail, "volume", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
+    }
+    const auto kind = file_system_named(static_cast<long>(system.f_type));
+    const auto owner = fmt::format("{}, owner uid {}, mode {:o}", kind, status.st_uid, status.st_mode & 07777U);
+    return {Level::ok, "volume", folder, owner};
+}
+
+Finding room_of(const std::string& folder, FileSystem& files, const Folders& folders, const Settings& settings) {
+    struct statvfs mount {};
+    if (::fstatvfs(folders.data.get(), &mount) != 0) {
+        return {Level::fail, "space", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
+    }
+    // A quota may be used up although there is free space.
+    if (try_room(files, folders.data.get(), free_bytes_min) == EDQUOT) {
+        return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).text};
+    }
+    const std::uint64_t bytes = mount.f_bavail * mount.f_frsize;
+    const auto free = fmt::format("{} MiB free", bytes / mib);
+    if (bytes < free_bytes_min) {
+        return {Level::fail, "space", folder, free + ": make room; a node may refuse to start"};
+    }
+    // Some file systems (btrfs) make files as long as there is room, and report 0.
+    if (mount.f_files != 0 && mount.f_favail < free_files_min) {
+        return {Level::fail, "space", folder,
+                fmt::format("only {} more files can be made: remove some", mount.f_favail)};
+    }
+    if (bytes < free_segments_min * settings.node.segment_bytes) {
+        return {Level::warn, "space", folder,
+                fmt::format("{}, less than {} segments of the journal (ANEL_SEGMENT_BYTES): make room soon", free,
+                            free_segments_min)};
+    }
+    return {Level::ok, "space", folder, free};
+}
+
+/// Tests the features of the file system that a ledger needs.
+Finding trial_in(const std::string& folder, FileSystem& files, const Folders& folders) {
+    Folders beside{.path = folders.path, .data = {}, .anel = {}, .journal = {}, .checkpoint = {}};
+    beside.anel = Descriptor{::openat(folders.data.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (const auto fit = try_file_system(files, beside); !fit) {
+        return {Level::fail, "file system", folder, fit.error().text};
+    }
+    return {Level::ok, "file system", folder, "supports links, reserving space, shared maps and syncs"};
+}
+
+Finding without_ledger(const std::string& folder, FileSystem& files, const Folders& folders) {
+    const auto output = Output::open(files, folders, false);
+    const auto size = output && *output ? (*output)->size() : Result<std::uint64_t>{0};
+    if (!output || !size) return {Level::fail, "ledger", folder, (output ? size.error() : output.error()).text};
+    if (*size > 0) {
+        return {Level::fail, "ledger", folder,
+                fmt::format("none, and {} has {} bytes: if .anel was removed, put it back; otherwise move the file "
+                            "away, or continue after it with anel repair --adopt {}",
+                            Output::name, *size, folder)};
+    }
+    return {Level::ok, "ledger", folder, "none yet; the first node makes it"};
+}
+
+Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& settings) {
+    const auto failed = [&](const Error& error) -> Finding {
+        return {Level::fail, "ledger", folder,
+                (settings.ledger.empty() ? error : advised_for_copy(error, folder)).text};
+    };
+    const auto opened = open_to_look(files, folder);
+    if (!opened) return failed(opened.error());
+    for (const auto& checked : {check_format(folder, opened->file.identity(), settings.node.format),
+                                settings.ledger.empty() ? check_follows_no_log(opened->folders) : Result<void>{},
+                                check_start(files, opened->folders, opened->file, opened->mark, opened->output)}) {
+        if (checked) continue;
+        if (!settings.ledger.empty() && checked.error().code == ErrorCode::modified_externally &&
+            LocalCopy::is_whole_copy(folder).value_or(false)) {
+            return {Level::ok, "ledger", folder, "a copy; the node takes it over when it starts"};
+        }
+        return failed(checked.error());
+    }
+    return {Level::ok, "ledger", folder, "untouched, as far as a starting node checks (anel verify reads all of it)"};
+}
+
+}  // namespace
+
+Finding check_file_system(const std::string& folder) {
+    FileSystem files;
+    const auto folders = open_data_folder(folder, std::nullopt);
+    return folders ? trial_in(folder, files, *folders) : Finding{Level::fail, "volume", folder, folders.error().text};
+}
+
+Findings check_volume(const Settings& settings) {
+    FileSystem files;
+    const auto& folder = settings.data;
+    auto folders = open_data_folder(folder, std::nullopt);
+    if (!folders) return {{Level::fail, "volume", folder, folders.error().text}};
+    Findings findings{kind_of(folder, *folders), room_of(folder, files, *folders, settings),
+                      trial_in(folder, files, *folders)};
+    if (const auto risk = power_cut_risk(folder); !risk.empty())
+        findings.push_back({Level::warn, "power cut", folder, risk});
+    const auto inner = open_inner_folders(*folders);
+    if (!inner) findings.push_back({Level::fail, "ledger", folder, inner.error().text});
+    else if (!*inner) findings.push_back(without_ledger(folder, files, *folders));
+    else findings.push_back(ledger_in(folder, files, settings));
+    return findings;
+}
+
+}  // namespace anel::command::doctor

@@ -1,0 +1,117 @@
+// `anel prune`: retention by hand.
+#include "ring/keeping/prune.hpp"
+
+#include <fmt/format.h>
+
+#include <chrono>
+
+#include "common/reading/source.hpp"
+#include "ring/command/commands.hpp"
+#include "ring/command/print_json.hpp"
+#include "ring/daemon/clock.hpp"
+#include "ring/daemon/settings.hpp"
+#include "ring/ledger/disk/folder_lock.hpp"
+
+namespace anel::command {
+namespace {
+
+struct PruneFlags {
+    std::string folder = default_data_folder();
+    std::string bytes;
+    std::string days;
+    bool dry_run = false;
+    bool json = false;
+};
+
+/// They are written as for a node. The environment counts only without flags: its other limit would remove more than the
+/// flag asks for.
+Result<KeepLimits> keep_limits_of(PruneFlags flags) {
+    if (flags.bytes.empty() && flags.days.empty()) {
+        flags.bytes = variable("ANEL_KEEP_BYTES");
+        flags.days = variable("ANEL_KEEP_DAYS");
+    }
+    Values given;
+    if (!flags.bytes.empty()) given["keep_bytes"] = flags.bytes;
+    if (!flags.days.empty()) given["keep_days"] = flags.days;
+    const auto settings = ANEL_TRY(resolve_settings({{"flag or environment", given}}));
+    if (settings.keep.any()) return settings.keep;
+    return failure(ErrorCode::bad_configuration, "no limit is set: give --keep-bytes or --keep-days");
+}
+
+Result<PruneReport> prune_by_hand(const PruneFlags& flags) {
+    using namespace std::chrono_literals;
+    const PruneOptions options{.limits = ANEL_TRY(keep_limits_of(flags)),
+                               .now_us = moment_now().wall_us,
+                               .dry_run = flags.dry_run,
+                               .pause = [] {
+                                   sleep_for(10ms);
+                                   return true;
+                               }};
+    const auto locked = ANEL_TRY(open_folder_to_read(flags.folder));
+    ANEL_TRY(share_folder_lock(locked.data.get(), locked));
+    FileSystem files;
+    // A file that was finished just now, by `anel rotate` for example, gets its checkpoint a moment later.
+    const PruneOptions trial{.limits = options.limits, .now_us = options.now_us, .dry_run = true};
+    for (const auto until = steady_now() + 2s; steady_now() < until; sleep_for(20ms)) {
+        if (ANEL_TRY(prune(files, flags.folder, trial)).obstacle != PruneReport::Obstacle::checkpoint) break;
+    }
+    return prune(files, flags.folder, options);
+}
+
+/// Empty: the folder is within its limits.
+std::string obstacle_text(const PruneReport& report) {
+    switch (report.obstacle) {
+        case PruneReport::Obstacle::none: break;
+        case PruneReport::Obstacle::reader: return report.held_text();
+        case PruneReport::Obstacle::checkpoint:
+            return fmt::format(
+                "{} stays until a checkpoint has passed it: run this again when the ring has finished "
+                "the next file",
+                finished_name(report.oldest));
+        case PruneReport::Obstacle::unfinished:
+            return "output.txt alone is beyond the limit, and only finished files are removed: run anel rotate, and "
+                   "then this again";
+    }
+    return {};
+}
+
+int run_prune(const PruneFlags& flags) {
+    const auto report = prune_by_hand(flags);
+    if (!report) return fail("prune", report.error());
+    const auto obstacle = obstacle_text(*report);
+    auto removed = nlohmann::json::array();
+    for (const auto& [number, bytes, first, last] : report->removed) {
+        const auto name = finished_name(number);
+        removed.push_back({{"file", name}, {"bytes", bytes}, {"first", first.value}, {"last", last.value}});
+        if (flags.json) continue;
+        fmt::print("{} {}: {} bytes, {}\n", flags.dry_run ? "would remove" : "removed", name, bytes,
+                   first <= last ? sequences_text(first, last) : "no messages");
+    }
+    if (flags.json) {
+        print_json({{"removed", removed}, {"kept_bytes", report->kept_bytes}, {"within_limits", obstacle.empty()}});
+    } else {
+        fmt::print("{} bytes {} kept\n", report->kept_bytes, flags.dry_run ? "would be" : "are");
+    }
+    return obstacle.empty() ? exit_success : fail("prune", obstacle, exit_incomplete);
+}
+
+}  // namespace
+
+Command prune_command() {
+    auto flags = std::make_shared<PruneFlags>();
+    Command command{"prune", "Remove the oldest finished files of the output", [flags] { return run_prune(*flags); }};
+    command.add("folder", &flags->folder, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
+    command.add("--keep-bytes", &flags->bytes, "Keep at most this much output and index, such as 20GiB", "BYTES");
+    command.add("--keep-days", &flags->days, "Keep the files of the last N days that have messages", "N");
+    command.add("--dry-run", &flags->dry_run, "Only say what would be removed");
+    command.add("--json", &flags->json, "Print the report as JSON");
+    command.footer =
+        "The ring may be running. Only whole finished files go, and none that a named reader has not read.\n"
+        "If neither limit is given, those of ANEL_KEEP_BYTES and ANEL_KEEP_DAYS count.\n"
+        "Exit code: 0 the folder is within the limits, 1 it is not, because of a reader for example, or a file cannot\n"
+        "be removed, 2 usage, or there is no ledger.\n\n"
+        "Example:\n  anel prune shared_data --keep-days 30 --dry-run";
+    return command;
+}
+
+}  // namespace anel::command

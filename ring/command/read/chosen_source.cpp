@@ -1,0 +1,37 @@
+#include "ring/command/read/chosen_source.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "client/feed_source.hpp"
+#include "client/options.hpp"
+#include "ring/command/commands.hpp"
+#include "ring/reading/folder_source.hpp"
+
+namespace anel::command {
+
+void add_where_option(Command& command, std::vector<std::string>& where) {
+    command.add("where", &where,
+                "The data folder (default: ANEL_DATA, shared_data or .), or the feeds of nodes, written as for --nodes",
+                "FOLDER|HOST:PORT");
+}
+
+Result<ChosenSource> open_source(const std::vector<std::string>& words, const std::string& key_file) {
+    const auto where = words.empty() ? default_data_folder() : fmt::format("{}", fmt::join(words, ","));
+    const std::filesystem::path path{where};
+    const auto folder = path.filename() == Output::name ? (path.has_parent_path() ? path.parent_path() : ".") : path;
+    if (std::error_code ignored; std::filesystem::is_directory(folder, ignored)) {
+        return ChosenSource{std::make_unique<FolderSource>(folder), folder};
+    }
+    const auto feeds = client::parse_nodes(where);
+    if (!feeds) {
+        return failure(
+            ErrorCode::bad_configuration,
+            fmt::format("{}: there is no such folder; allowed: a data folder, or host:port of each feed", where));
+    }
+    const auto key = key_file.empty() ? std::nullopt : std::optional<std::filesystem::path>{key_file};
+    auto source = ANEL_TRY(client::FeedSource::open(*feeds, key));
+    return ChosenSource{std::move(source), std::nullopt};
+}
+
+}  // namespace anel::command

@@ -1,0 +1,62 @@
+// `anel rotate`: finishes output.txt now. It begins and ends a session under a client id that is reserved for this.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "client/client.hpp"
+#include "common/client_protocol.hpp"
+#include "common/random_number.hpp"
+#include "ring/command/commands.hpp"
+
+namespace anel::command {
+namespace {
+
+struct RotateOptions {
+    std::string nodes;
+    std::string key_file;
+    double retry_for_s = 30;
+};
+
+int run(const RotateOptions& options) {
+    auto nodes = client::parse_nodes(options.nodes);
+    if (!nodes) return fail("rotate", "--nodes: " + nodes.error().text, exit_usage);
+    client::Options wanted{.nodes = std::move(*nodes),
+                           .client_id = fmt::format("{}{:016x}", rotate_prefix, random_number())};
+    if (!options.key_file.empty()) wanted.key_file = options.key_file;
+    const auto started = client::Client::start(std::move(wanted));
+    if (!started) return fail("rotate", started.error().text, exit_usage);
+    // A client says bye only after its welcome, and that comes when the round of its hello is durable.
+    const std::chrono::duration<double> patience{std::clamp(options.retry_for_s, 0.0, 1e9)};
+    if ((*started)->close(std::chrono::ceil<std::chrono::milliseconds>(patience), client::Farewell::bye)) {
+        return exit_success;
+    }
+    const auto why = (*started)->trouble();
+    if (why.starts_with(name_of(RejectCode::wrong_name)) || why.find("needs a key") != why.npos) {
+        return fail("rotate",
+                    fmt::format("{}. Rotating needs a key for the client ids {}*: make one with anel key new rotate, "
+                                "and pass it with --key",
+                                why, rotate_prefix),
+                    exit_incomplete);
+    }
+    return fail("rotate", fmt::format("{}; output.txt may not be finished", why.empty() ? "no answer in time" : why),
+                exit_incomplete);
+}
+
+}  // namespace
+
+Command rotate_command() {
+    auto options = std::make_shared<RotateOptions>();
+    Command command{"rotate", "Finish output.txt now, and continue in a new file", [options] { return run(*options); }};
+    add_nodes_option(command, options->nodes);
+    add_key_option(command, options->key_file);
+    command.add("--retry-for", &options->retry_for_s, "Give up after waiting this long for the ring", "SECONDS")
+        .show_default = true;
+    command.footer =
+        "Afterwards every message that was acked before is in a finished file, such as output.000001.txt.\n"
+        "An empty output.txt stays as it is. If clients need keys, use the one from: anel key new rotate\n\n"
+        "Exit code: 0 done and durable, 1 refused, or no answer in time (it is safe to run it again), 2 usage.\n\n"
+        "Example:\n  anel rotate && anel export shared_data rows";
+    return command;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,277 @@
+// `anel send --resume` and `--follow`: notes each portion of the source in the state file, and then pushes it.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+#include "common/escape.hpp"
+#include "common/lines.hpp"
+#include "ring/command/commands.hpp"
+#include "ring/command/print_json.hpp"
+#include "ring/command/send/line_source.hpp"
+#include "ring/command/send/takeover.hpp"
+#include "ring/daemon/clock.hpp"
+
+namespace anel::command {
+namespace {
+
+/// Each line of the state file has all portions without an ack, so their number has a limit.
+constexpr std::size_t open_portions_max = 16;
+constexpr std::chrono::milliseconds ring_wait{100};
+/// How long it waits for the source before it looks for signals and notes acks. It does not look at the source then.
+constexpr std::chrono::milliseconds wait_while_idle{250};
+constexpr std::chrono::milliseconds wait_before_acks{50};
+constexpr double tell_trouble_after_s = 5;
+/// After a signal, a follower reads on for at most so long, and then every sender waits as long for its acks.
+constexpr double time_after_signal_s = 2;
+
+std::string escaped_for_state(std::string_view text) {
+    std::string escaped;
+    append_escaped(escaped, text);
+    return escaped;
+}
+
+/// The state of a first run.
+SendState fresh_state(const SendOptions& options) {
+    const auto log = std::filesystem::path{options.follow}.filename().string();
+    const auto source = (options.resume ? "--resume" : "--follow " + log) + (options.split_at_nul ? " -z" : "");
+    return {.client_id = escaped_for_state(options.id), .source = escaped_for_state(source)};
+}
+
+/// `--restart-at` changes the state and sends nothing. So it cannot be left in a command that is run again and again.
+Result<void> restart_at(const SendOptions& options, StateFile& file) {
+    auto state = fresh_state(options);
+    if (options.restart_at != "acked") {
+        const auto line = parse_number(options.restart_at);
+        if (!line || *line == 0)
+            return failure(ErrorCode::bad_configuration,
+                           "--restart-at: allowed: acked, or the number of a line, from 1");
+        state.skip_lines = *line - 1;
+        // This notes which file is meant, because the log may be rotated before the next run.
+        if (!options.resume) ANEL_TRY(open_follower(options, state));
+    } else if (file.saved() && file.saved()->source == state.source &&
+               (file.saved()->instance != Instance{} || file.saved()->restarts)) {
+        state = *file.saved();
+        state.place = {};
+        state.former_ledgers = {};
+    } else {
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("--restart-at acked: the state file {} knows no acks of this source", file.name()));
+    }
+    state.restarts = true;
+    ANEL_TRY(file.save(state));
+    if (!options.quiet) tell_sender("noted, and nothing was sent. Now run the command without --restart-at");
+    return {};
+}
+
+class ResumingSender {
+public:
+    ResumingSender(const SendOptions& options, StateFile& file, SendState& state, LineSource& source)
+        : options_{options}, file_{file}, state_{state}, source_{source} {}
+
+    /// @return the exit code
+    int run() {
+        if (const auto started = start(); !started) {
+            const auto code = started.error().code;
+            if (code == ErrorCode::bad_configuration) return fail("send", started.error());
+            return fail("send", started.error().text,
+                        code == ErrorCode::modified_externally ? exit_send_unknown : exit_send_refused);
+        }
+        const auto pushed = push_all();
+        const auto finished = finish();
+        print_summary();
+        int code = source_.possible_losses() > 0 ? exit_send_unknown : exit_success;
+        if (!pushed) code = fail("send", pushed.error().text, std::max(code, exit_send_refused));
+        if (!finished) code = fail("send", finished.error().text, exit_send_unknown);
+        return code;
+    }
+
+private:
+    using Clock = std::chrono::steady_clock;
+
+    Result<void> start() {
+        const auto waiting = [&](const client::Client& greeting) -> Result<void> {
+            ANEL_TRY(keep_up());
+            if (!signalled() && !gives_up(greeting)) return {};
+            return failure(ErrorCode::unreachable, "nothing was sent" + why_stuck(greeting));
+        };
+        auto wanted = ANEL_TRY(client_options(options_));
+        client_ = ANEL_TRY(Takeover{std::move(wanted), file_, state_, waiting}.run());
+        ANEL_TRY(source_.catch_up());
+        const auto standing = client_->standing();
+        state_.instance = state_.tried.back();
+        state_.tried.pop_back();
+        state_.birth = standing.birth;
+        state_.count = state_.durable = first_ = standing.durable;
+        state_.portions.clear();
+        state_.restarts = false;
+        piece_bytes_ = standing.message_bytes;
+        note_acks();
+        return file_.save(state_);
+    }
+
+    Result<void> push_all() {
+        while (note_acks()) {
+            if (must_stop_reading()) {
+                return failure(ErrorCode::io_failed,
+                               "stopped before the end of the input; the same command sends the rest");
+            }
+            const bool has_room = state_.portions.size() < open_portions_max ? client_->wait_for_room(ring_wait)
+                                                                             : client_->flush(ring_wait);
+            if (gives_up(*client_)) return failure(ErrorCode::unreachable, "stopped before the end of the input");
+            if (!has_room) {
+                ANEL_TRY(keep_up());
+                continue;
+            }
+            const auto wait = file_.saved()->portions.empty() ? wait_while_idle : wait_before_acks;
+            const auto lines = ANEL_TRY(source_.next(piece_bytes_, wait));
+            if (!note_acks()) break;
+            if (!lines.messages.empty()) state_.portions.push_back(lines.portion);
+            ANEL_TRY(file_.save(state_));
+            const auto taken = client_->post(lines.messages, options_.timestamp.value_or(moment_now().wall_us));
+            if (!taken || taken->count() < lines.messages.size()) {
+                if (client_->ended()) break;
+                return failure(ErrorCode::too_large, "a node takes only smaller messages than the first one did");
+            }
+            if (ANEL_TRY(source_.has_ended())) return {};
+        }
+        return {};
+    }
+
+    bool must_stop_reading() {
+        if (!signalled()) return false;
+        if (!reads_on_since_) reads_on_since_ = Clock::now();
+        return options_.resume || seconds_since(*reads_on_since_) >= time_after_signal_s;
+    }
+
+    /// Waits for the last acks. An error says why some did not come.
+    Result<void> finish() {
+        std::optional<Clock::time_point> signal_seen;
+        while (!client_->flush(ring_wait) && note_acks()) {
+            if (signalled() && !signal_seen) signal_seen = Clock::now();
+            if (signal_seen ? seconds_since(*signal_seen) >= time_after_signal_s
+                            : seconds_since(last_progress_) >= options_.retry_for_s)
+                break;
+        }
+        const auto ended = client_->standing().ended;
+        const auto why = why_stuck(*client_);
+        (void)client_->close({});
+        note_acks();
+        ANEL_TRY(file_.save(state_));
+        if (ended) return session_is_over(*ended, state_, file_);
+        if (state_.portions.empty()) return {};
+        return failure(ErrorCode::unreachable,
+                       fmt::format("{} messages have no ack{}\nwhat to do: run the same command again; it sends what "
+                                   "is missing, exactly once",
+                                   state_.noted().value - state_.durable.value, why));
+    }
+
+    Result<void> keep_up() {
+        ANEL_TRY(source_.keep_up());
+        return options_.resume ? Result<void>{} : file_.save(state_);
+    }
+
+    /// @return whether the client can go on.
+    bool note_acks() {
+        const auto standing = client_->standing();
+        if (standing.durable > state_.durable || state_.portions.empty()) {
+            last_progress_ = Clock::now();
+            if (std::exchange(told_trouble_, false)) tell_sender("the ring answers again");
+        }
+        state_.settle(standing.durable);
+        state_.place = standing.place;
+        state_.former_ledgers = standing.former_ledgers;
+        return !standing.ended;
+    }
+
+    /// A follower never does. It says once that it waits.
+    bool gives_up(const client::Client& waiting) {
+        const auto waited = seconds_since(last_progress_);
+        if (options_.resume) return waited >= options_.retry_for_s && (!client_ || client_->unsettled() > 0);
+        if (waited >= std::min(tell_trouble_after_s, options_.retry_for_s) && (!client_ || client_->unsettled() > 0) &&
+            !std::exchange(told_trouble_, true))
+            tell_sender("waiting for the ring" + why_stuck(waiting));
+        return false;
+    }
+
+    static std::string why_stuck(const client::Client& waiting) {
+        const auto trouble = waiting.trouble();
+        if (!trouble.starts_with("other_ledger")) return trouble.empty() ? "" : ": " + trouble;
+        return ": " + trouble +
+               ". If the source is meant to go to that ring now, run this command once with --restart-at acked, or "
+               "with --restart-at 1 for all its lines";
+    }
+
+    static double seconds_since(Clock::time_point then) {
+        return std::chrono::duration<double>(Clock::now() - then).count();
+    }
+
+    void print_summary() const {
+        const auto durable = state_.durable.value - first_.value;
+        const auto lines = state_.files.empty() ? 0 : state_.durable_lines(state_.files.back());
+        if (options_.json) {
+            print_json_line(
+                {{"client_id", options_.id},
+                 {"state", file_.name()},
+                 {"durable", durable},
+                 {"last_line", lines},
+                 {"last_sequence", durable == 0 ? nlohmann::json() : nlohmann::json(state_.place.sequence.value)},
+                 {"possible_losses", source_.possible_losses()},
+                 {"seconds", seconds_since(begun_)}});
+        } else if (!options_.quiet) {
+            fmt::print("{} durable, up to line {}, after {:.3f} s\n", durable, lines, seconds_since(begun_));
+        }
+    }
+
+    const SendOptions& options_;
+    StateFile& file_;
+    SendState& state_;
+    LineSource& source_;
+    std::unique_ptr<client::Client> client_;
+    std::size_t piece_bytes_ = 0;
+    ClientSequence first_;  ///< the count with which this run began
+    Clock::time_point begun_ = Clock::now();
+    Clock::time_point last_progress_ = begun_;
+    std::optional<Clock::time_point> reads_on_since_;  ///< when a signal was noticed
+    bool told_trouble_ = false;
+};
+
+Result<int> send_with_state(const SendOptions& options) {
+    ANEL_TRY(client_options(options).and_then(client::check));
+    const auto path =
+        options.state.empty() ? ANEL_TRY(default_state_path(options.id)) : std::filesystem::path{options.state};
+    auto file = ANEL_TRY(StateFile::open(path));
+    const auto fresh = fresh_state(options);
+    auto state = file.saved().value_or(fresh);
+    if (state.client_id != fresh.client_id) {
+        return failure(ErrorCode::bad_configuration, fmt::format("state file {} belongs to client id '{}', not '{}'",
+                                                                 file.name(), state.client_id, fresh.client_id));
+    }
+    if (!options.restart_at.empty()) return restart_at(options, file).map([] { return exit_success; });
+    if (state.source != fresh.source && state.noted().value == 0 && !state.restarts) {
+        // Nothing was sent, perhaps because the name of the log was mistyped.
+        state.source = fresh.source;
+        state.files.clear();
+        state.looked = false;
+    } else if (state.source != fresh.source) {
+        return refuse_to_guess(fmt::format("client id '{}' has sent with {}, not with {}, as the state file {} says",
+                                           state.client_id, state.source, fresh.source, file.name()),
+                               "give each source its own --id",
+                               "--restart-at 1 sends all of this source; --restart-at N goes on at line N");
+    }
+    catch_signals();
+    const auto source = ANEL_TRY(options.resume ? open_one_source(options, state) : open_follower(options, state));
+    return ResumingSender{options, file, state, *source}.run();
+}
+
+}  // namespace
+
+int send_resuming(const SendOptions& options) {
+    const auto code = send_with_state(options);
+    return code ? *code : fail("send", code.error());
+}
+
+}  // namespace anel::command

@@ -1,0 +1,111 @@
+#include "ring/command/send/state_file.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <cctype>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <utility>
+
+#include "client/target_of_links.hpp"
+#include "common/lines.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
+
+namespace anel::command {
+namespace {
+
+constexpr std::uint64_t state_bytes_max = 256 * 1024;
+constexpr std::uint64_t foreign_state_bytes = 64 * 1024 * 1024;  ///< a file of this size is not read: it is no state
+
+tl::unexpected<Error> refuse_state(const std::filesystem::path& path, std::string_view why) {
+    return failure(ErrorCode::bad_configuration, fmt::format("state file {}: {}", path.string(), why));
+}
+
+std::error_code make_durable_folders(const std::filesystem::path& folder) {
+    std::error_code ignored;
+    if (folder.empty() || std::filesystem::exists(folder, ignored) || !folder.has_relative_path()) return {};
+    if (const auto error = make_durable_folders(folder.parent_path())) return error;
+    return make_durable_folder(folder);
+}
+
+}  // namespace
+
+Result<StateFile> StateFile::open(const std::filesystem::path& path) {
+    const auto unwritable = [&](const std::string& why) {
+        return refuse_state(path, fmt::format("cannot be written: {}; name another place with --state", why));
+    };
+    if (!path.has_filename()) return refuse_state(path, "allowed: the name of a file");
+    StateFile file;
+    file.path_ = client::target_of_links(path);
+    if (const auto error = make_durable_folders(file.path_.parent_path())) return unwritable(error.message());
+    file.lock_ = Descriptor{::open((file.name() + ".lock").c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0666)};
+    if (!file.lock_.valid()) return unwritable(std::strerror(errno));
+    if (::flock(file.lock_.get(), LOCK_EX | LOCK_NB) != 0) {
+        if (errno != EWOULDBLOCK) return unwritable(std::strerror(errno));
+        return refuse_state(path, "another anel send is using it; run one at a time, or give each its own --id");
+    }
+    ANEL_TRY(file.read_last());
+    return file;
+}
+
+Result<void> StateFile::read_last() {
+    constexpr auto no_state = "it is damaged, or is something else; move it away, or name another file with --state";
+    const Descriptor file{::open(path_.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+    if (!file.valid() && errno == ENOENT) return {};
+    if (!file.valid()) return refuse_state(path_, fmt::format("cannot be read: {}", std::strerror(errno)));
+    const auto status = ANEL_TRY(status_of(file.get(), name()));
+    if (!status.is_regular || status.bytes > foreign_state_bytes) return refuse_state(path_, no_state);
+    Bytes bytes(status.bytes);
+    bytes.resize(ANEL_TRY(read_at(file.get(), bytes, 0, name())));
+    // A torn line was never synced, so nothing of it was pushed. If a later damage hides a line that was, the ledger's
+    // count lies beyond the state, and that is refused.
+    std::vector<std::string_view> lines;
+    for (auto rest = as_text(bytes); !rest.empty();) lines.push_back(take_until('\n', rest));
+    for (; !lines.empty() && !saved_; lines.pop_back()) saved_ = parse_state(lines.back());
+    if (!saved_ && !bytes.empty()) return refuse_state(path_, no_state);
+    return {};
+}
+
+Result<void> StateFile::save(const SendState& state) {
+    if (!last_save_ || (file_.valid() && saved_ == state)) return last_save_;
+    const auto line = line_of_state(state);
+    last_save_ = file_.valid() && bytes_ < state_bytes_max ? append(line) : replace(line);
+    if (last_save_) saved_ = state;
+    return last_save_;
+}
+
+Result<void> StateFile::append(const std::string& line) {
+    FileSystem files;
+    const auto what = "the state file " + name();
+    ANEL_TRY(write_all(files, file_.get(), {as_bytes(line)}, bytes_, "send_state.write", what));
+    if (::fdatasync(file_.get()) != 0) return io_failure("sync " + what, errno);
+    bytes_ += line.size();
+    return {};
+}
+
+Result<void> StateFile::replace(const std::string& line) {
+    FileSystem files;
+    file_ = ANEL_TRY(replace_file(files, path_, line));
+    bytes_ = line.size();
+    return {};
+}
+
+Result<std::filesystem::path> default_state_path(std::string_view client_id) {
+    std::string name;
+    for (const char one : client_id) {
+        const auto byte = static_cast<unsigned char>(one);
+        const bool plain = (byte < 0x80 && std::isalnum(byte) != 0) || one == '-' || one == '_' || one == '.';
+        name += plain ? std::string(1, one) : fmt::format("%{:02X}", byte);
+    }
+    for (const auto& [variable, below] : {std::pair{"XDG_STATE_HOME", "anel"}, {"HOME", ".local/state/anel"}}) {
+        const char* folder = std::getenv(variable);
+        if (folder != nullptr && *folder == '/') return std::filesystem::path{folder} / below / (name + ".state");
+    }
+    return failure(ErrorCode::bad_configuration, "HOME is not set, so name the state file with --state");
+}
+
+}  // namespace anel::command

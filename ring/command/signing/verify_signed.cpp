@@ -1,0 +1,73 @@
+#include "ring/command/signing/verify_signed.hpp"
+
+#include <fmt/format.h>
+
+#include "ring/command/commands.hpp"
+#include "ring/command/report_json.hpp"
+#include "ring/signing/heads_folder.hpp"
+#include "ring/signing/proof.hpp"
+
+namespace anel::command {
+namespace {
+
+nlohmann::json stretches_as_json(const std::vector<signing::Stretch>& stretches) {
+    auto all = nlohmann::json::array();
+    for (const auto& stretch : stretches) {
+        all.push_back({{"first", stretch.first.value}, {"last", stretch.last.value}});
+        if (!stretch.why.empty()) all.back()["why"] = stretch.why;
+    }
+    return all;
+}
+
+}  // namespace
+
+Result<signing::PublicKey> public_key_from(const std::string& given) {
+    if (const auto key = signing::PublicKey::parse(given)) return *key;
+    const auto text = signing::read_whole(given);
+    if (const auto key = signing::PublicKey::parse(text.value_or(""))) return *key;
+    // The line does not repeat what was given, which may be the secret key.
+    return failure(ErrorCode::bad_configuration,
+                   fmt::format("--public-key: {}; allowed: NAME+ID+KEY, as anel sign --new-key printed it, or the file "
+                               "that ends in .pub",
+                               text ? "the file has no public key" : "it is no key, and no file that can be read"));
+}
+
+nlohmann::json heads_as_json(const signing::HeadsReport& report) {
+    const auto& newest = report.newest;
+    return {{"count", report.heads},
+            {"origin", json_of(newest ? std::optional{newest->origin.text()} : std::nullopt)},
+            {"last", json_of(newest ? std::optional{newest->last().value} : std::nullopt)},
+            {"vouched", stretches_as_json(report.vouched)},
+            {"unvouched", stretches_as_json(report.unvouched)},
+            {"differing", stretches_as_json(report.differing)},
+            {"refused", report.refused},
+            {"strays", report.strays},
+            {"bytes_before", report.bytes_before},
+            {"bytes_after", report.bytes_after}};
+}
+
+int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOutput output) {
+    constexpr std::size_t proof_bytes_max = 1024 * 1024 * 1024;  // escapes and base64 make a message much longer
+    const auto text = signing::read_whole(file, proof_bytes_max);
+    if (!text) return fail("verify", "--proof " + text.error().text, exit_usage);
+    const auto proof = signing::open_proof(*text, key);
+    if (!proof) {
+        const auto why = fmt::format("{}: {}", file, proof.error().text);
+        if (output == ProofOutput::json) print_json({{"clean", false}, {"difference", why}});
+        return fail("verify", why, exit_incomplete);
+    }
+    const auto origin = proof->head.origin.text();
+    if (output == ProofOutput::json) {
+        print_json({{"clean", true},
+                    {"difference", nullptr},
+                    {"origin", origin},
+                    {"sequence", proof->sequence().value},
+                    {"text", proof->leaf}});
+    } else if (output == ProofOutput::text) {
+        fmt::print("proved: {} has signed this as sequence {} of the tree {}\n{}", key.name(), proof->sequence().value,
+                   origin, proof->leaf);
+    }
+    return exit_success;
+}
+
+}  // namespace anel::command

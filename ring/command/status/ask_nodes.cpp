@@ -1,0 +1,95 @@
+#include "ring/command/status/ask_nodes.hpp"
+
+#include <array>
+#include <future>
+#include <zmq.hpp>
+
+#include "client/address.hpp"
+#include "client/dealer.hpp"
+#include "client/resolver.hpp"
+#include "common/client_protocol.hpp"
+#include "ring/keys/key_files.hpp"
+
+namespace anel::command {
+namespace {
+
+struct Asked {
+    NodeAnswer answer;
+    bool wrong_way = false;  ///< as in Dealer::Gone
+};
+
+void read_answer(const zmq::message_t& frame, NodeAnswer& answer) {
+    const auto reply = decode_reply({frame.data<std::byte>(), frame.size()});
+    const auto* status = reply && *reply ? std::get_if<StatusReply>(&**reply) : nullptr;
+    if (status == nullptr) {
+        answer.problem = reply ? "its answer is not a status" : reply.error().text;
+        return;
+    }
+    auto json = nlohmann::json::parse(status->json, nullptr, false);
+    if (json.is_object()) answer.status = std::move(json);
+    else answer.problem = "its status is not a JSON object";
+}
+
+/// libzmq connects again and again until the time is over, and the question is asked on each connection.
+Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, const std::optional<client::Key>& key) {
+    Asked asked{{address, std::nullopt, no_answer}};
+    const auto endpoint = client::resolve_now(*client::parse_address(address));
+    if (!endpoint) return {{address, std::nullopt, endpoint.error().text}};
+    try {
+        client::Dealer dealer{context, key};
+        dealer.open(*endpoint, [](zmq::socket_t&) {});
+        const auto request = encode(StatusRequest{});
+        const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds{timeout_ms};
+        for (std::chrono::milliseconds left{timeout_ms}; left.count() > 0;
+             left = std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now())) {
+            std::array<zmq::pollitem_t, 2> items{
+                {{dealer.socket().handle(), 0, ZMQ_POLLIN, 0}, {dealer.monitor().handle(), 0, ZMQ_POLLIN, 0}}};
+            zmq::poll(items, left);
+            if (zmq::message_t frame; dealer.socket().recv(frame, zmq::recv_flags::dontwait)) {
+                read_answer(frame, asked.answer);
+                break;
+            }
+            while (const auto event = dealer.next_event()) {
+                const auto* gone = std::get_if<client::Dealer::Gone>(&*event);
+                if (gone == nullptr) (void)dealer.socket().send(zmq::buffer(request), zmq::send_flags::dontwait);
+                else if (gone->kind == client::Dealer::Gone::handshake) asked.answer.problem = gone->why;
+                else if (gone->kind == client::Dealer::Gone::wrong_way)
+                    return {{address, std::nullopt, gone->why}, true};
+            }
+        }
+    } catch (const zmq::error_t& error) {
+        asked.answer.problem = error.what();
+    }
+    return asked;
+}
+
+std::optional<client::Key> key_in(const std::filesystem::path& data) {
+    auto found = data.empty() ? std::nullopt : read_status_certificate(data);
+    if (!found) return std::nullopt;
+    return client::Key{found->public_key, found->secret_key, found->metadata["server"], {}};
+}
+
+}  // namespace
+
+Result<StatusAccess> status_access(const std::filesystem::path& data, const std::string& key_file) {
+    if (key_file.empty()) return StatusAccess{data};
+    return client::read_key(key_file).map([&](client::Key key) { return StatusAccess{data, std::move(key)}; });
+}
+
+std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int timeout_ms, const StatusAccess& access) {
+    zmq::context_t context{1};
+    const auto key = access.key ? access.key : key_in(access.data);
+    const auto ask_one = [&](const std::string& address) {
+        auto asked = ask(context, address, timeout_ms, key);
+        // The folder may be that of another ring than the one that is asked.
+        if (asked.wrong_way && key && !access.key) asked = ask(context, address, timeout_ms, std::nullopt);
+        return asked.answer;
+    };
+    std::vector<std::future<NodeAnswer>> asked;
+    for (const auto& address : addresses) asked.push_back(std::async(std::launch::async, ask_one, address));
+    std::vector<NodeAnswer> answers;
+    for (auto& one : asked) answers.push_back(one.get());
+    return answers;
+}
+
+}  // namespace anel::command
