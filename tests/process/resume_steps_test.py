@@ -47,8 +47,8 @@ class Steps(Sending):
     def test_no_line_is_pushed_before_its_file_and_its_note_are_on_the_disk(self):
         resume = ("--resume", "--file", "app.log")
         self.write(2)
-        # The syncs of a run: the state with the new instance, the state with its birth, the source, the portion.
-        for number, file in (3, "app.log"), (4, "tea.state"):
+        # After the new state file, the syncs of a run are: the state with its birth, the source, the portion.
+        for number, file in (2, "app.log"), (3, "tea.state"):
             sender = self.start_traced("-e", f"inject=fdatasync:error=EIO:when={number}", mode=resume)
             self.assertNotEqual(sender.wait(), 0)
             self.assertRegex(self.said(), f"cannot sync .*{file}: Input/output error")
