@@ -21,7 +21,6 @@ EXT4 = "mkfs.ext4 -q -F -b 4096 -E lazy_itable_init=0,lazy_journal_init=0"
 FILE_SYSTEMS = {
     "ext4": (EXT4, "-t ext4"),
     "ext4 data=writeback": (EXT4, "-t ext4 -o data=writeback"),
-    "ext4 fast_commit": (EXT4 + " -O fast_commit", "-t ext4"),
     "btrfs": ("mkfs.btrfs -q -f", "-t btrfs -o commit=3600"),
     "XFS": ("mkfs.xfs -q -f", "-t xfs"),
     "f2fs": ("mkfs.f2fs -q -f", "-t f2fs"),

@@ -31,9 +31,6 @@ class Rows:
     def test_every_promise_holds_with_data_writeback(self):
         self.check_cuts("ext4 data=writeback", 20)
 
-    def test_every_promise_holds_with_fast_commit(self):
-        self.check_cuts("ext4 fast_commit", 20)
-
 
 class Debian12(Rows, CutsTest):
     RELEASE = "bookworm"

@@ -29,6 +29,10 @@ class PowerCutRisk(unittest.TestCase):
             self.assertEqual(told.count("without a journal, so a power cut can lose acked messages"), 1, told)
             self.assertIn("tune2fs -O has_journal /dev/loop", told)
 
+    def test_each_warns_once_of_fast_commit(self):
+        for told in self.told_on("-O", "fast_commit"):
+            self.assertEqual(told.count("with fast_commit, so a power cut can lose acked messages"), 1, told)
+
     def test_none_warns_of_ext4_with_one(self):
         for told in self.told_on():
             self.assertNotIn("power cut", told)

@@ -46,7 +46,7 @@ void FolderWatch::saw(const Program& program, const FileCall& call, const Shared
         const bool decides = offset_of_word(call) == 0 && *call.word >> 63U == 0 && read_segment_head(file->bytes);
         if (decides) decided(program, file, *call.word);
     } else if (call.kind == FileCall::write) {
-        // After a power cut ext4 with fast_commit cannot replay that, and is not mounted.
+        // Not every file system can sync or recover such a file (docs/decisions/0049).
         if (file->name == SimFile::no_name)
             throw Violation{"S2: " + program.name + " writes a file that never had a name"};
         const auto base = bases_.find(file->identity);
