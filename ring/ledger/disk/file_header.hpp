@@ -2,6 +2,8 @@
 // checksum (`crc`) of the fields that follow. Those fields depend on the kind.
 #pragma once
 
+#include <fmt/format.h>
+
 #include <cstddef>
 
 #include "ring/ledger/disk/bytes.hpp"
@@ -14,6 +16,14 @@ namespace anel {
 template <class Header>
 [[nodiscard]] std::uint32_t crc_of_header(const Header& header) {
     return crc32c(bytes_of(header).subspan(offsetof(Header, crc) + sizeof header.crc));
+}
+
+/// Accepts only the version that this program writes, so the checksum need not cover it. `unsupported`.
+[[nodiscard]] inline Result<void> check_version(std::uint32_t found, std::uint32_t known, std::string_view what) {
+    if (found == known) return {};
+    return failure(ErrorCode::unsupported,
+                   fmt::format("{} has format version {}, this program knows {}: use the {} program that wrote it",
+                               what, found, known, found > known ? "newer" : "older"));
 }
 
 /// Reads the header at `offset` and checks nothing. If the file is too short for it, `magic` is empty.

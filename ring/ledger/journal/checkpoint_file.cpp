@@ -58,10 +58,7 @@ Result<std::optional<Checkpoint>> read_one(FileSystem& files, const Folders& fol
     auto fd = ANEL_TRY(open_existing(files, folders.checkpoint.get(), std::to_string(round), O_RDONLY));
     if (!fd.valid()) return std::nullopt;
     const auto header = ANEL_TRY(read_header<CheckpointHeader>(fd.get(), 0, what));
-    if (header.magic == checkpoint_magic && header.version > checkpoint_version) {
-        return failure(ErrorCode::unsupported,
-                       fmt::format("{} was written by a newer program: use that program", what));
-    }
+    if (header.magic == checkpoint_magic) ANEL_TRY(check_version(header.version, checkpoint_version, what));
     if (header.magic != checkpoint_magic || header.crc != crc_of_header(header) || header.end.round.value != round ||
         header.ledger != ledger.value) {
         return std::nullopt;

@@ -32,11 +32,7 @@ Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Fold
     if (header.magic != ledger_magic) {
         return ledger_damaged("{} is not the file of a ledger: {}", what, remedy::good_copy);
     }
-    if (header.version != ledger_version) {
-        return unusable(
-            fmt::format("{} was written by {} program (format version {}, this one knows {}): use that program", what,
-                        header.version > ledger_version ? "a newer" : "an older", header.version, ledger_version));
-    }
+    ANEL_TRY(check_version(header.version, ledger_version, what));
     if (header.crc != crc_of_header(header) || header.identity.format > OutputFormat::jsonl) {
         return ledger_damaged("{} is damaged (its checksum is wrong): {}", what, remedy::good_copy);
     }

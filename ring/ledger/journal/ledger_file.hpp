@@ -41,7 +41,7 @@ class LedgerFile {
 public:
     static constexpr std::size_t named_segment_word = 0;
 
-    /// None: there is no such file. `folder_unusable` if another version of this program made it, `ledger_damaged`.
+    /// None: there is no such file. `unsupported` if another version of this program made it, `ledger_damaged`.
     [[nodiscard]] static Result<std::optional<LedgerFile>> open(FileSystem& files, const Folders& folders,
                                                                 bool writable);
 

@@ -70,11 +70,7 @@ Result<std::unique_ptr<Segment>> Segment::open(FileSystem& files, int journal, S
     if (header.magic != segment_magic) {
         return ledger_damaged("{} is not a segment of a journal: {}", what, remedy::good_copy);
     }
-    if (header.version != segment_version) {
-        return failure(ErrorCode::unsupported,
-                       fmt::format("{} has format version {}, this program knows {}: use the program that wrote it",
-                                   what, header.version, segment_version));
-    }
+    ANEL_TRY(check_version(header.version, segment_version, what));
     if (header.crc != crc_of_header(header) || header.number != number.value || header.ledger != ledger.value) {
         return ledger_damaged("the header of {} is damaged or belongs to another ledger: {}", what, remedy::good_copy);
     }

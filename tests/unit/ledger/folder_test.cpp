@@ -387,15 +387,20 @@ BOOST_AUTO_TEST_CASE(a_data_folder_of_another_format_is_refused) {
     has(refusal(options, ErrorCode::folder_unusable), "classic");
 }
 
-BOOST_AUTO_TEST_CASE(a_data_folder_written_by_a_newer_program_is_refused) {
-    const Folder folder;
-    static_cast<void>(must_open(options_for(folder)));
-    {
-        std::fstream file{folder.path() / ".anel/ledger"};
-        file.seekp(4096 + 8);
-        file.put('\xff');
+BOOST_AUTO_TEST_CASE(each_file_of_an_older_or_a_newer_version_is_refused_with_the_same_code) {
+    for (const auto& [name, header] : {std::pair{"ledger", 4096}, {"journal/1", 4096}, {"checkpoint/1", 0}}) {
+        for (const auto& [version, program] : {std::pair{'\x01', "older program"}, {'\xff', "newer program"}}) {
+            BOOST_TEST_INFO_SCOPE(name);
+            const Folder folder;
+            {
+                auto ledger = must_open(options_for(folder));
+                must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
+                must_checkpoint(*ledger, 1);
+            }
+            std::fstream{folder.path() / ".anel" / name}.seekp(header + 8).put(version);
+            has(refusal(options_for(folder), ErrorCode::unsupported), program);
+        }
     }
-    has(refusal(options_for(folder), ErrorCode::folder_unusable), "newer program");
 }
 
 BOOST_AUTO_TEST_CASE(an_output_that_is_not_empty_is_adopted_only_when_told) {
