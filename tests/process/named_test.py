@@ -21,6 +21,15 @@ class Named(ReadingTest):
         listed = json.loads(self.must("reader", "list", "--data", data, "--json"))["readers"]
         return {one["name"]: one["sequence"] for one in listed}
 
+    def test_a_name_cannot_begin_beyond_the_end(self):
+        ring = self.filled(1)
+        for where in ring.places():
+            self.assert_fails(run("read", where, "--reader", "v", "--sequence", "10.."), 2,
+                              "cannot begin with sequence 10: the ledger ends with sequence 8")
+        self.assertEqual(self.places(ring.data), {})
+        self.must("read", ring.data, "--reader", "v", "--sequence", "9..")
+        self.assertEqual(self.places(ring.data), {"v": 8})
+
     def test_a_name_goes_on_where_it_stopped_in_the_folder_and_at_the_feed_until_it_is_removed(self):
         ring = self.filled(1)
         billing = ["--reader", "billing", "--raw"]

@@ -128,7 +128,7 @@ private:
             ANEL_TRY(go_back(*options_.last_messages));
         Tailer tailer{*options_.source, selection_};
         if (!ANEL_TRY(insist([&] { return tailer.start(read_slice); }))) return {};
-        if (named_ && !ANEL_TRY(take_name(tailer.cursor()))) return {};
+        if (named_ && !ANEL_TRY(take_name(tailer.cursor(), tailer.extent()))) return {};
         shown_ = tailer.cursor();
         const auto& found = tailer.extent();
         if (shown_->sequence > found.end) saved_ = shown_;  // a place that does not exist is not worth keeping
@@ -295,8 +295,14 @@ private:
     }
 
     /// Makes the name if it is new, and finds out whether its place can be kept. @return false: the program has to stop
-    ReadResult<bool> take_name(const Cursor& start) {
+    ReadResult<bool> take_name(const Cursor& start, const Extent& extent) {
         const bool is_new = !named_->place();
+        // The folder would store its own end instead. Only a reader that comes from another replica may be ahead.
+        if (start.sequence > extent.end && !(extent.is_copy && (start.hash != 0 || !is_new))) {
+            return read_failure(ReadFault::malformed,
+                                fmt::format("the reader {} cannot begin with sequence {}: {}", named_->name(),
+                                            start.sequence.next().value, not_there(extent)));
+        }
         if (!ANEL_TRY(insist([&] { return named_->keep(start, read_slice); }))) return false;
         if (is_new) {
             warn(fmt::format("the reader {} is new, and begins with sequence {}", named_->name(),
