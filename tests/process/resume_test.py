@@ -152,6 +152,9 @@ class Resume(Sending):
         first = self.start_welcomed(mode=STREAM)
         self.write(1, expected=False)
         self.assertIn("another anel send is using it", self.send(code=2))
+        # NFS refuses an exclusive lock on a read-only descriptor. The mode of its link in /proc tells which it is.
+        lock, = (fd for fd in os.scandir(f"/proc/{first.pid}/fd") if os.path.realpath(fd).endswith(".lock"))
+        self.assertTrue(os.lstat(lock).st_mode & 0o200)
         self.assertIn("knows nothing of it", self.send("--state", "../other", code=2))
         first.communicate(b"mine\n")
         self.assertEqual((first.returncode, self.ring.output().messages), (0, [b"mine"]))

@@ -42,7 +42,8 @@ Result<StateFile> StateFile::open(const std::filesystem::path& path) {
     StateFile file;
     file.path_ = client::target_of_links(path);
     if (const auto error = make_durable_folders(file.path_.parent_path())) return unwritable(error.message());
-    file.lock_ = Descriptor{::open((file.name() + ".lock").c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0666)};
+    // NFS gives an exclusive lock only to a descriptor that may write.
+    file.lock_ = Descriptor{::open((file.name() + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666)};
     if (!file.lock_.valid()) return unwritable(std::strerror(errno));
     if (::flock(file.lock_.get(), LOCK_EX | LOCK_NB) != 0) {
         if (errno != EWOULDBLOCK) return unwritable(std::strerror(errno));
