@@ -26,14 +26,13 @@ void print_report(const BackupReport& report, const BackupFlags& flags) {
                     {"output_bytes", report.output_bytes},
                     {"segments", report.segments},
                     {"checkpoint", json_of(report.checkpoint)},
-                    {"changed", json_of(report.check.changed)},
-                    {"lost", json_of(report.check.lost)}});
+                    {"findings", json_of(report.check.findings)}});
         return;
     }
     fmt::print("copied: {} rounds, {} messages, {} bytes of output, {} segments of the journal\n",
                report.last_round.value, report.last_sequence.value, report.output_bytes, report.segments);
     if (report.sound()) {
-        const auto* state = report.check.gap ? "has all that is left" : "is whole";
+        const auto* state = report.check.has(FindingKind::file_missing) ? "has all that is left" : "is whole";
         if (was_moved(flags.folder)) return fmt::print("read back: the copy {}\n", state);
         const auto* use = report.is_of_follower ? "A node with ANEL_LEDGER starts on it as it is. For a ring of its own"
                                                 : "To use it";
@@ -47,7 +46,9 @@ int run(const BackupFlags& flags) {
     if (!report) return fail("backup", report.error());
     print_report(*report, flags);
     warn_if_moved("backup", flags.folder);
-    if (report->check.gap) fmt::print(stderr, "anel backup: in the copy as in the original, {}\n", *report->check.gap);
+    if (const auto* gap = report->check.find(FindingKind::file_missing)) {
+        fmt::print(stderr, "anel backup: in the copy as in the original, {}\n", gap->line());
+    }
     if (!report->sound()) return fail("backup", unsound_copy_of(flags.folder).value());
     return exit_success;
 }

@@ -20,29 +20,11 @@ struct RepairFlags {
     bool json = false;
 };
 
-/// [[first round, last round], ...]
-nlohmann::json rounds_of(const std::vector<IndexDamage>& damages) {
-    auto all = nlohmann::json::array();
-    for (const auto& damage : damages) all.push_back({damage.first.value, damage.last.value});
-    return all;
-}
-
 nlohmann::json report_as_json(const RepairReport& report) {
-    return {{"rewritten", json_of(report.rewritten)},
-            {"lost", json_of(report.lost)},
-            {"changed", json_of(report.changed)},
-            {"unchecked", json_of(report.unchecked)},
-            {"after", report.after ? json_of({*report.after}) : nlohmann::json::array()},
-            {"appended_at", json_of(report.appended_at)},
-            {"sums_lost_from", json_of(report.sums_lost_from)},
-            {"index_rewritten", rounds_of(report.index_rewritten)},
-            {"index_lost", rounds_of(report.index_lost)},
+    return {{"findings", json_of(report.findings)},
             {"archives_put_aside", report.archives_put_aside},
-            {"output_missing", report.output_missing},
-            {"output_replaced", report.output_replaced},
-            {"ledger_copied", report.ledger_copied},
-            {"journal_from", report.journal_from},
-            {"output_end", report.output_end},
+            {"exact_from", report.exact_from},
+            {"output_bytes", report.output_bytes},
             {"last_round", report.last_round.value},
             {"last_sequence", report.last_sequence.value},
             {"adopted", report.adopted},
@@ -74,9 +56,9 @@ int run(const RepairFlags& flags) {
         print_json(json);
     } else {
         for (const auto& line : describe(*report, options)) fmt::print("{}\n", line);
-        if (flags.adopt && report->ledger_copied) print_restored_keys(options.folder);
+        if (flags.adopt && report->has(FindingKind::ledger_copied)) print_restored_keys(options.folder);
     }
-    return report->adopted || !report->needs_adoption() ? exit_success : exit_cannot;
+    return report->adopted || !(report->needs_adoption() || report->needs_operator()) ? exit_success : exit_cannot;
 }
 
 }  // namespace

@@ -6,14 +6,18 @@
 
 #include "common/ids.hpp"
 #include "ring/command/print_json.hpp"
-#include "ring/ledger/disk/byte_range.hpp"
+#include "ring/inspect/audit.hpp"
 
 namespace anel::command {
 
-/// [[begin, end], ...]
-inline nlohmann::json json_of(const std::vector<ByteRange>& ranges) {
+inline nlohmann::json json_of(const std::vector<AuditFinding>& findings) {
     auto all = nlohmann::json::array();
-    for (const auto& range : ranges) all.push_back({range.begin, range.end});
+    for (const auto& finding : findings) {
+        nlohmann::json one{{"kind", name_of(finding.kind)}, {"fault", finding.is_fault}, {"text", finding.line()}};
+        if (finding.bytes.end != 0) one["bytes"] = {finding.bytes.begin, finding.bytes.end};
+        if (finding.first.value != 0) one["sequences"] = {finding.first.value, finding.last.value};
+        all.push_back(std::move(one));
+    }
     return all;
 }
 

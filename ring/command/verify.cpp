@@ -28,8 +28,7 @@ struct VerifyFlags {
 nlohmann::json report_as_json(const AuditReport& report) {
     return {{"clean", !report.difference},
             {"difference", json_of(report.difference)},
-            {"faults", json_of(report.faults)},
-            {"unreadable", report.unreadable},
+            {"findings", json_of(report.findings)},
             {"last_round", report.last_round.value},
             {"last_sequence", report.last_sequence.value},
             {"output_bytes", report.output_bytes},
@@ -39,7 +38,7 @@ nlohmann::json report_as_json(const AuditReport& report) {
             {"removed_files", report.removed_files},
             {"removed_bytes", report.removed_bytes},
             {"exact_from", report.exact_from},
-            {"block_bytes_end", report.block_bytes_end},
+            {"checked_from", report.checked_from},
             {"adopted_bytes", report.adopted_bytes},
             {"segments", report.segments},
             {"rounds", report.rounds},
@@ -50,7 +49,6 @@ nlohmann::json report_as_json(const AuditReport& report) {
             {"filler_bytes", report.filler_bytes},
             {"sessions", report.sessions},
             {"counted_rounds", report.counted_rounds},
-            {"trailing_bytes", report.trailing_bytes},
             {"last_round_pending", report.last_round_pending}};
 }
 
@@ -63,6 +61,7 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
     if (std::error_code ignored; key && !report && report.error().code == ErrorCode::folder_unusable &&
                                  std::filesystem::is_directory(folder, ignored)) {
         AuditReport lost;
+        lost.add({.text = report.error().text});
         lost.difference = report.error().text;
         report = std::move(lost);
     }
@@ -72,10 +71,7 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
         auto audited = signing::audit_heads(folder, flags.heads, *key, ProgressLine{"verify"}.callback());
         if (!audited) return fail("verify", "--heads " + audited.error().text, exit_usage);
         of_heads = std::move(*audited);
-        if (const auto difference = of_heads->difference()) {
-            if (report->difference && report->unreadable.empty()) report->unreadable = {*report->difference};
-            report->difference = difference;
-        }
+        if (const auto difference = of_heads->difference()) report->difference = difference;
     }
     if (flags.json) {
         auto json = report_as_json(*report);

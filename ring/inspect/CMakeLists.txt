@@ -1,7 +1,6 @@
 # For programs that look at a ledger without being a node: verify, repair and backup.
 add_library(ring_inspect STATIC
   audit.cpp
-  audit_index.cpp
   audit_output.cpp
   audit_report.cpp
   audit_sessions.cpp

@@ -4,114 +4,134 @@
 
 #include <algorithm>
 
-#include "ring/inspect/audit_index.hpp"
 #include "ring/inspect/audit_output.hpp"
 #include "ring/inspect/audit_sessions.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/folder_notes.hpp"
-#include "ring/reading/folder_reader.hpp"
 
 namespace anel {
 namespace {
 
-/// One pass over the ledger. It ends at the first difference.
+/// One pass over the ledger.
 class Auditor {
 public:
-    Auditor(const LedgerView& view, Output& output, AuditScope scope, const Progress& progress)
-        : scope_{scope}, progress_{progress}, view_{view}, output_{output} {}
+    Auditor(const LedgerView& view, Output& output, AuditScope scope, AuditReport& report)
+        : scope_{scope}, view_{view}, output_{output}, report_{report} {}
 
-    /// `fenced`: the ring has moved on meanwhile, so start again. Any other error is a difference.
-    Result<void> run() {
-        const auto& identity = view_.file.identity();
-        report_.adopted_bytes = identity.adopted_bytes;
-        if (scope_ != AuditScope::all_of_any_copy) ANEL_TRY(check_files(view_.folders, view_.file, output_.file()));
-        const auto kept = ANEL_TRY(find_kept_journal(view_));
-        checkpoint_ = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
-        if (checkpoint_ ? checkpoint_->mark != kept.mark : kept.mark.has_value()) {
-            const auto now = ANEL_TRY(view_.newest_mark());
-            if (now == kept.mark) return checkpoint_is_damaged(view_.folders);
-            return fenced("another checkpoint was made meanwhile");
-        }
-        if (checkpoint_) {
-            report_.checkpoint = checkpoint_->mark.round;
-        }
-        ANEL_TRY(follow_output(kept.newest));
-        if (kept.newest.value == 0) {
-            report_.output_bytes = identity.base_offset;
-            return {};
-        }
-        if (scope_ != AuditScope::journal) ANEL_TRY(check_series());
-        ANEL_TRY(walk(kept));
-        if (scope_ == AuditScope::journal || !kept.mark) return {};
-        const auto damage = ANEL_TRY(check_index(view_, output_.file(), {1}, kept.mark->round));
-        if (damage.empty()) return {};
-        return modified_externally("{}: put it back, or {}", describe(damage.front()),
-                                   remedy::repair(view_.folders.path));
+    /// `fenced`: the ring has moved on meanwhile, so start again. Any other error is damage that ends the pass.
+    Result<void> run(const Progress& progress) {
+        report_.adopted_bytes = at_.output_end = journal_begin_.offset = view_.file.identity().adopted_bytes;
+        kept_ = ANEL_TRY(find_kept_journal(view_));
+        ANEL_TRY(follow_output());
+        check_identities();
+        ANEL_TRY(read_checkpoint());
+        if (scope_ != AuditScope::journal) ANEL_TRY(audit_series(output_, report_));
+        // The journal comes first, because a running ring trims it while the older text is read.
+        ANEL_TRY(check_journal());
+        if (scope_ == AuditScope::journal) return {};
+        return audit_older_text(view_, output_, kept_.mark, journal_begin_, progress, report_);
     }
-    [[nodiscard]] AuditReport& report() { return report_; }
 
 private:
-    Result<void> output_differs(std::string_view what) const {
-        return modified_externally("{}: {}", what, remedy::repair(view_.folders.path));
-    }
-
     /// The output may have moved to new files since it was opened.
-    Result<void> follow_output(SegmentNumber newest) {
-        if (newest.value == 0) return {};
-        auto segment = ANEL_TRY(view_.open_segment(newest, Access::read));
+    Result<void> follow_output() {
+        if (kept_.newest.value == 0 || !output_.has_newest()) return {};
+        auto segment = ANEL_TRY(view_.open_segment(kept_.newest, Access::read));
         if (!segment) return fenced("the newest segment was trimmed meanwhile");
-        return output_.file().open_up_to(segment->header().output);
+        return output_.open_up_to(segment->header().output);
     }
 
-    Result<void> check_series() {
-        auto series = ANEL_TRY(output_.check_series());
-        report_.files = series.files;
-        report_.archives = series.archives;
-        report_.slow_archives = series.archives_without_table;
-        report_.removed_files = series.removed_files;
-        report_.removed_bytes = series.removed_bytes;
-        const auto& fault = series.missing ? series.missing : series.longer;
-        return fault ? modified_externally("{}", *fault) : Result<void>{};
+    void check_identities() {
+        const auto& identity = view_.file.identity();
+        const bool is_fault = scope_ != AuditScope::all_of_any_copy;
+        if (!same_file(view_.file.present(), identity.file)) {
+            report_.add({.kind = FindingKind::ledger_copied, .is_fault = is_fault, .text = ".anel is a copy"});
+        }
+        if (!output_.has_newest()) return report_.add({.kind = FindingKind::output_missing, .text = "no output.txt"});
+        if (!same_file(output_.identity(), output_of(identity, output_.newest()))) {
+            report_.add({.kind = FindingKind::output_replaced, .is_fault = is_fault, .text = "output.txt is a copy"});
+        }
+        if (!report_.is_restored()) return;
+        // The words with which a node would refuse the folder also say what to do.
+        if (const auto same = check_files(view_.folders, view_.file, output_); !same) {
+            report_.findings.front().text = same.error().text;
+        }
     }
 
-    Result<void> walk(const KeptJournal& kept) {
-        kept_from_ = ANEL_TRY(output_.file().begin());
-        SessionAudit sessions{kept.lowest.value == 1};
-        JournalWalk segments{view_, kept.lowest};
-        while (Segment* segment = ANEL_TRY(segments.next())) {
-            if (segment->number() == kept.lowest) ANEL_TRY(check_older_text(*segment));
-            ANEL_TRY(check_segment(*segment, segments.at_newest(), sessions));
+    Result<void> read_checkpoint() {
+        checkpoint_ = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
+        if (checkpoint_) report_.checkpoint = checkpoint_->mark.round;
+        if (checkpoint_ ? checkpoint_->mark == kept_.mark : !kept_.mark) return {};
+        if (ANEL_TRY(view_.newest_mark()) != kept_.mark) return fenced("another checkpoint was made meanwhile");
+        note_sessions(checkpoint_is_damaged(view_.folders).value().text);
+        return {};
+    }
+
+    Result<void> check_journal() {
+        kept_from_ = ANEL_TRY(output_.begin());
+        SessionAudit sessions{kept_.lowest.value == 1};
+        JournalWalk segments{view_, kept_.lowest};
+        Segment* newest = nullptr;
+        while (kept_.newest.value != 0 && !segments.at_newest()) {
+            newest = ANEL_TRY(segments.next());
+            if (newest->number() == kept_.lowest) ANEL_TRY(begin_with(*newest));
+            ANEL_TRY(check_segment(*newest, segments.at_newest(), sessions));
         }
         report_.last_round = at_.round;
         report_.last_sequence = at_.sequence;
         report_.output_bytes = at_.output_end;
+        report_.checked_from = report_.exact_from = std::max(journal_begin_.offset, kept_from_);
         report_.sessions = sessions.sessions();
         report_.counted_rounds = sessions.counted_rounds();
-        auto size = ANEL_TRY(output_.file().size());
-        report_.trailing_bytes = size > at_.output_end ? size - at_.output_end : 0;
+        report_.awaits_recovery = newest != nullptr && newest->from_earlier_boot();
+        if (kept_.mark && at_.round < kept_.mark->round) {
+            return ledger_damaged(
+                "the journal ends with round {}, and a checkpoint has round {}: the files in {}/.anel are from "
+                "different times: {}",
+                at_.round.value, kept_.mark->round.value, view_.folders.path.string(), remedy::good_copy);
+        }
+        // A single round may have been edited. But if several differ and none matches, a repair must overwrite nothing.
+        if (!has_own_text_ && foreign_rounds_ > 1) {
+            return modified_externally(
+                "{}/output.txt has other text where the journal's rounds belong: something was inserted or removed "
+                "before byte {}, or the file and .anel are from different times: put the right file back, or begin a "
+                "new ledger (OPERATIONS.md, section 7)",
+                view_.folders.path.string(), journal_begin_.offset);
+        }
+        return check_end(newest);
+    }
+
+    Result<void> begin_with(Segment& lowest) {
+        // Without a checkpoint of this round or a later one, nobody knows the sessions.
+        if (lowest.base_round() > report_.checkpoint.value_or(Round{})) return checkpoint_is_damaged(view_.folders);
+        at_ = ANEL_TRY(lowest.position_at(0));
+        at_.output_end = lowest.header().gap_begin;
+        journal_begin_ = {at_.round, at_.sequence, at_.output_end};
         return {};
     }
 
-    /// Checks the text that is older than the journal.
-    Result<void> check_older_text(Segment& segment) {
-        at_ = ANEL_TRY(segment.position_at(0));
-        at_.output_end = segment.header().gap_begin;
-        report_.exact_from = std::max(segment.header().gap_begin, kept_from_);
-        const auto mark = checkpoint_ && scope_ != AuditScope::journal ? checkpoint_->mark : CheckpointMark{};
-        report_.block_bytes_end = mark.output_end;
-        auto blocks = ANEL_TRY(output_.check_blocks(view_.files, view_.folders, mark, {}, progress_));
-        report_.faults = std::move(blocks.faults);
-        if (blocks.sums_end) {
-            return modified_externally(
-                ".anel/blocks was removed or shortened: it has no checksums for the output from byte {} on: put it "
-                "back, or {}",
-                *blocks.sums_end, remedy_for(view_.folders, remedy::adopt(view_.folders.path)));
+    /// A round is decided before its text is written. So if nothing more was decided after the size was read, text
+    /// after the last round is not the ring's, even if the ring is running.
+    Result<void> check_end(Segment* newest) {
+        const ByteRange after{at_.output_end, ANEL_TRY(output_.size())};
+        if (after.end <= after.begin) return {};
+        const auto text = fmt::format("{} bytes follow the last round", after.end - after.begin);
+        if (report_.awaits_recovery || report_.is_restored()) {
+            report_.add({.kind = FindingKind::trailing,
+                         .is_fault = false,
+                         .bytes = after,
+                         .text = text + ": a power cut or a restore has left them"});
+            return {};
         }
-        if (!report_.faults.empty()) {
-            return output_differs(fmt::format("the output differs somewhere in bytes {} to {} (checksum of the MiB)",
-                                              report_.faults[0].begin, report_.faults[0].end));
+        if (newest != nullptr && ANEL_TRY(newest->slots()) > at_.slots) return {};
+        if (ANEL_TRY(find_kept_journal(view_)).newest != (newest != nullptr ? newest->number() : SegmentNumber{})) {
+            return {};
         }
+        const auto& folder = view_.folders.path;
+        report_.add({.kind = FindingKind::appended,
+                     .bytes = after,
+                     .text = text + ", and the ring did not write them",
+                     .hint = remedy::cut_off(folder, after.begin - output_.newest().base)});
         return {};
     }
 
@@ -124,50 +144,70 @@ private:
     Result<void> check_segment(Segment& segment, bool newest, SessionAudit& sessions) {
         ++report_.segments;
         const auto& header = segment.header();
-        const std::string name = fmt::format(".anel/journal/{}", header.number);
-        if (!continues(header)) return modified_externally("{} does not continue the segment before it", name);
+        if (!continues(header)) {
+            return modified_externally(".anel/journal/{} does not continue the segment before it", header.number);
+        }
         auto slots = ANEL_TRY(segment.slots());
         // The text of these rounds may be in a new file that got its name only after the audit began.
-        if (slots > 0) ANEL_TRY(output_.file().open_up_to(header.output));
+        if (slots > 0 && output_.has_newest()) ANEL_TRY(output_.open_up_to(header.output));
         ANEL_TRY(check_filler(header, newest && slots == 0));
         at_ = ANEL_TRY(segment.position_at(0));
-        ahead_.forget();
+        records_.forget();
         ANEL_TRY(compare_checkpoint(sessions));
+        const Round indexed = kept_.mark && scope_ != AuditScope::journal ? kept_.mark->round : Round{};
+        auto index = at_.round < indexed ? ANEL_TRY(IndexReader::open(view_.files, view_.folders, header.output))
+                                         : IndexReader{};
         for (std::uint64_t slot = 1; slot <= slots; ++slot) {
-            auto record = ANEL_TRY(segment.next(ahead_));
-            ANEL_TRY(check_round(segment, record, sessions, newest && slot == slots));
+            const auto record = ANEL_TRY(segment.next(records_));
+            if (!ANEL_TRY(counts(segment, slot, record))) break;
             at_ = position_after(record.header, at_);
+            if (report_.rounds++ == 0) report_.first_round = at_.round;
+            report_.messages += record.header.count;
+            if (const auto fault =
+                    sessions.take(at_.round, {record.header.first}, record.header.count, record.changes)) {
+                note_sessions(fmt::format("round {}: {}", at_.round.value, *fault));
+            }
+            ANEL_TRY(check_round(segment, record, newest && slot == slots));
+            if (at_.round <= indexed) ANEL_TRY(check_entry(index, header.output, index_entry(record.header, {})));
             ANEL_TRY(compare_checkpoint(sessions));
         }
         return {};
     }
 
-    Result<void> check_round(const Segment& segment, const Record& record, SessionAudit& sessions, bool last) {
+    /// Whether a record counts. After a reboot there may be a last record that nobody decided. If a restored output.txt
+    /// has other text in its place, it does not count.
+    Result<bool> counts(const Segment& segment, std::uint64_t slot, const Record& record) {
+        const bool certain = !segment.from_earlier_boot() || segment.final_slots() || slot <= segment.decided();
+        if (certain || !report_.is_restored() || ANEL_TRY(output_.size()) <= record.header.output_offset) return true;
+        return !ANEL_TRY(difference(record.text, record.header.output_offset));
+    }
+
+    Result<void> check_round(const Segment& segment, const Record& record, bool last) {
         const auto& header = record.header;
-        ++report_.rounds;
-        report_.messages += header.count;
-        if (report_.first_round.value == 0) {
-            report_.first_round = {header.round};
-        }
-        if (const auto fault = sessions.take({header.round}, {header.first}, header.count, record.changes)) {
-            return modified_externally("round {}: {}", header.round, *fault);
-        }
-        if (header.output_offset < kept_from_) return {};
-        auto found = ANEL_TRY(output_.difference(record.text, header.output_offset));
+        if (record.text.empty() || header.output_offset < kept_from_) return {};
+        auto found = ANEL_TRY(difference(record.text, header.output_offset));
         // The last round may have been decided just now. Its text gets 200 ms to appear.
-        for (int attempt = 0; found && last && attempt < 20; ++attempt) {
+        for (int attempt = 0; found && last && !report_.is_restored() && attempt < 20; ++attempt) {
             env().sleep(std::chrono::milliseconds{10});
-            found = ANEL_TRY(output_.difference(record.text, header.output_offset));
+            found = ANEL_TRY(difference(record.text, header.output_offset));
+        }
+        const bool is_foreign = found && ANEL_TRY(contradicts(record.text, header.output_offset));
+        if (!found || at_.output_end <= ANEL_TRY(output_.size())) {
+            has_own_text_ = has_own_text_ || !is_foreign;
+            foreign_rounds_ += is_foreign ? 1 : 0;
         }
         if (!found) return {};
         // A holder that is paused or dead leaves a part of the text. Only a power cut may leave other bytes.
-        if (last &&
-            (segment.from_earlier_boot() || !ANEL_TRY(output_.contradicts(record.text, header.output_offset)))) {
-            report_.last_round_pending = true;
-            return {};
-        }
-        return output_differs(
-            fmt::format("byte {} of the output is not what round {} wrote there", found->begin, header.round));
+        report_.last_round_pending = last && (segment.from_earlier_boot() || !is_foreign);
+        report_.add({.kind = FindingKind::differs,
+                     .is_fault = !report_.last_round_pending,
+                     .file = segment.header().output.number,
+                     .bytes = *found,
+                     .first = {header.first},
+                     .last = at_.sequence,
+                     .first_round = at_.round,
+                     .last_round = at_.round});
+        return {};
     }
 
     Result<void> check_filler(const SegmentHeader& header, bool perhaps_unwritten) {
@@ -175,56 +215,95 @@ private:
         ++report_.filler_lines;
         report_.filler_bytes += header.base_offset - header.gap_begin;
         const auto compare = [&](std::string_view part, std::uint64_t offset) -> Result<void> {
-            const auto found = ANEL_TRY(output_.difference(part, offset));
-            if (found && !perhaps_unwritten) {
-                return output_differs(fmt::format("byte {} of the output should be blank (gap before segment {})",
-                                                  found->begin, header.number));
+            if (const auto found = ANEL_TRY(difference(part, offset))) {
+                report_.add({FindingKind::differs, !perhaps_unwritten, header.output.number, *found});
             }
             return {};
         };
         return for_each_filler(header.gap_begin, header.base_offset, compare);
     }
 
+    Result<void> check_entry(IndexReader& index, const OutputFile& file, const IndexEntry& wanted) {
+        const auto from_record = [](const IndexEntry& one) {
+            return std::tie(one.first, one.wall_us, one.output_offset, one.hash, one.count, one.text_bytes,
+                            one.text_crc);
+        };
+        const auto entry = ANEL_TRY(index.first_intact(wanted.round, wanted.round));
+        if (entry && from_record(*entry) == from_record(wanted)) return {};
+        report_.add({.kind = FindingKind::index_differs,
+                     .file = file.number,
+                     .first_round = wanted.round,
+                     .last_round = wanted.round});
+        return {};
+    }
+
     Result<void> compare_checkpoint(SessionAudit& sessions) {
-        if (!checkpoint_ || checkpoint_->mark.round != at_.round || compared_) return {};
-        compared_ = true;
+        if (!checkpoint_ || checkpoint_->mark.round != at_.round || std::exchange(compared_, true)) return {};
         const auto& mark = checkpoint_->mark;
         if (mark.hash != at_.hash || mark.sequence != at_.sequence) {
             return modified_externally("checkpoint {} does not agree with the journal", mark.round.value);
         }
-        if (const auto fault = sessions.compare(checkpoint_->snapshot)) return modified_externally("{}", *fault);
+        if (auto fault = sessions.compare(checkpoint_->snapshot)) note_sessions(std::move(*fault));
         return {};
     }
 
+    /// Only the first fault is noted, because later ones mostly follow from it.
+    void note_sessions(std::string text) {
+        if (!report_.has(FindingKind::sessions)) report_.add({.kind = FindingKind::sessions, .text = std::move(text)});
+    }
+
+    /// Compares the output at `offset` with `text`: the range from the first byte that differs to the last; none: all
+    /// agree, or their file is removed.
+    Result<std::optional<ByteRange>> difference(std::string_view text, std::uint64_t offset) {
+        auto actual = as_text(ANEL_TRY(text_.get(read_, offset, text.size())));
+        if (actual != text) {
+            text_.forget();  // it may have been written since it was read
+            actual = as_text(ANEL_TRY(text_.get(read_, offset, text.size())));
+        }
+        if (actual == text || ANEL_TRY(output_.is_removed(ByteRange{offset, offset + text.size()})))
+            return std::nullopt;
+        const auto first = std::mismatch(actual.begin(), actual.end(), text.begin(), text.end()).second;
+        auto last = text.end();
+        if (actual.size() == text.size()) {
+            last = std::mismatch(actual.rbegin(), actual.rend(), text.rbegin()).second.base();
+        }
+        return ByteRange{offset + static_cast<std::uint64_t>(first - text.begin()),
+                         offset + static_cast<std::uint64_t>(last - text.begin())};
+    }
+
+    /// Whether the output has other bytes where `text` belongs. Missing bytes and zeros do not count: a write that is
+    /// not finished, or a power cut, leaves those.
+    Result<bool> contradicts(std::string_view text, std::uint64_t offset) {
+        const auto there = ANEL_TRY(text_.get(read_, offset, text.size()));
+        const auto fits = [](std::byte found, std::byte wanted) { return found == wanted || found == std::byte{0}; };
+        return !std::equal(there.begin(), there.end(), as_bytes(text).begin(), fits);
+    }
+
     AuditScope scope_;
-    const Progress& progress_;
     LedgerView view_;
-    OutputAudit output_;
-    AuditReport report_;
-    std::optional<Checkpoint> checkpoint_;
+    Output& output_;
+    AuditReport& report_;
+    KeptJournal kept_;
+    std::optional<Checkpoint> checkpoint_;  ///< the newest whose sessions can be read
     bool compared_ = false;
+    TextEnd journal_begin_;
     Position at_;
     std::uint64_t kept_from_ = 0;  ///< the output before this offset was removed
-    ReadAhead ahead_;
+    bool has_own_text_ = false;    ///< the text of some round is where it belongs
+    unsigned foreign_rounds_ = 0;  ///< rounds in whose place the output has other text
+    ReadAhead records_;
+    ReadAhead text_;
+    ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read(into, at); };
 };
 
-/// Reads all messages as any reader would, and notes those that are damaged.
-void read_messages(const std::filesystem::path& folder, AuditReport& report, const Progress& progress) {
-    constexpr std::size_t lines_max = 20;
-    constexpr std::size_t portion_bytes = 256 * 1024;
-    FolderReader reader{folder};
-    const auto extent = reader.find({});
-    if (!extent && !report.difference) report.difference = extent.error().text;
-    if (!extent) return;
-    const std::uint64_t before = extent->oldest.value - 1;
-    for (Cursor cursor{.sequence = {before}}; cursor.sequence < extent->end && report.unreadable.size() < lines_max;) {
-        progress("reading", cursor.sequence.value - before, extent->end.value - before);
-        const auto portion = reader.read(cursor, portion_bytes);
-        if (!portion && portion.error().fault != ReadFault::removed) report.unreadable.push_back(portion.error().text);
-        if (!portion && portion.error().resume <= cursor.sequence.next()) break;
-        cursor = portion ? portion->next : Cursor{.sequence = {portion.error().resume.value - 1}};
+AuditReport concluded(AuditReport report, const Result<void>& pass) {
+    if (!pass) {
+        report.failure = pass.error();
+        report.add({.kind = FindingKind::damaged, .text = pass.error().text});
     }
-    if (!report.difference && !report.unreadable.empty()) report.difference = report.unreadable.front();
+    const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);
+    if (fault != report.findings.end()) report.difference = fault->line();
+    return report;
 }
 
 }  // namespace
@@ -232,26 +311,19 @@ void read_messages(const std::filesystem::path& folder, AuditReport& report, con
 Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope, const Progress& progress) {
     FileSystem files;
     auto opened = open_to_look(files, folder);
-    if (!opened && opened.error().code == ErrorCode::folder_unusable) return forward_error(opened);
-    if (!opened) {
-        AuditReport report;
-        report.difference = std::move(opened.error().text);
-        return report;
-    }
-    return audit(files, *opened, scope, progress);
+    if (opened) return audit(opened->view(files), opened->output, scope, progress);
+    if (opened.error().code == ErrorCode::folder_unusable) return forward_error(opened);
+    return concluded({}, forward_error(opened));
 }
 
-Result<AuditReport> audit(FileSystem& files, OpenedLedger& opened, AuditScope scope, const Progress& progress) {
+Result<AuditReport> audit(const LedgerView& view, Output& output, AuditScope scope, const Progress& progress) {
     constexpr int attempts = 20;
     for (int attempt = 0; attempt < attempts; ++attempt) {
-        Auditor auditor{opened.view(files), opened.output, scope, progress};
-        auto result = auditor.run();
-        if (!result && result.error().code == ErrorCode::fenced) continue;
-        if (!result) {
-            auditor.report().difference = result.error().text;
-        }
-        if (scope != AuditScope::journal) read_messages(opened.folders.path, auditor.report(), progress);
-        return std::move(auditor.report());
+        AuditReport report;
+        const auto pass = Auditor{view, output, scope, report}.run(progress);
+        if (!pass && pass.error().code == ErrorCode::fenced) continue;
+        const auto explained = explain_findings(view, output, report);
+        return concluded(std::move(report), pass ? explained : pass);
     }
     return failure(ErrorCode::io_failed, "the journal changes faster than it can be read; try again");
 }

@@ -1,6 +1,10 @@
-// `anel verify`: compares output.txt with the ledger, byte for byte. It only reads, so the ring may be running.
+// The one checker of a ledger. A pass compares the output with the journal, the index and the checkpoint, and lists what
+// it finds. `anel verify` prints the list, `repair` acts on it, and `backup` and `doctor` ask it.
+//
+// It only reads, so the ring may be running.
 #pragma once
 
+#include <algorithm>
 #include <filesystem>
 #include <optional>
 
@@ -11,7 +15,44 @@
 
 namespace anel {
 
+enum class FindingKind {
+    ledger_copied,    ///< `.anel` is not the one that was made here
+    output_replaced,  ///< output.txt is not the ledger's own file
+    output_missing,   ///< there is no output.txt
+    file_missing,     ///< a finished file is missing between others
+    file_extra,       ///< a finished file has text that the ledger does not know
+    differs,          ///< text is not what the journal has
+    changed,          ///< text that is older than the journal is not what its checksum says
+    unchecked,        ///< such text has no checksum, or is the rest of a round that was cut
+    lost,             ///< such text is missing
+    appended,         ///< somebody else wrote after the last round
+    trailing,         ///< text after the last round that a power cut or a restore may have left
+    index_differs,    ///< entries of rounds that the journal has are damaged or missing
+    index_lost,       ///< older entries are, so readers cannot get those rounds
+    sessions,         ///< the sessions of the journal and of the checkpoint do not add up
+    damaged,          ///< the pass could not go on
+};
+
+struct AuditFinding {
+    FindingKind kind = FindingKind::damaged;
+    bool is_fault = true;    ///< false: a sound ledger may look like this
+    std::uint64_t file = 0;  ///< of the output; 0: it is about no single one
+    ByteRange bytes{};       ///< as offsets of the output
+    Sequence first{};        ///< of the messages in these bytes; 0: there are none, or they are not known
+    Sequence last{};
+    Round first_round{};
+    Round last_round{};
+    std::string text{};  ///< what is wrong
+    std::string hint{};  ///< what to do, unless the text says that
+
+    [[nodiscard]] std::string line() const { return hint.empty() ? text : text + ": " + hint; }
+};
+
 struct AuditReport {
+    std::vector<AuditFinding> findings;
+    std::optional<std::string> difference;  ///< the line of the first fault; none: all is well
+    std::optional<Error> failure;           ///< why the pass ended early. The figures are of a part only then
+
     std::uint64_t segments = 0;
     std::uint64_t rounds = 0;    ///< whose records are kept and were read
     std::uint64_t messages = 0;  ///< of those rounds
@@ -19,24 +60,38 @@ struct AuditReport {
     Round last_round;            ///< the last decided round; 0: none
     Sequence last_sequence;
     std::optional<Round> checkpoint;
-    std::uint64_t output_bytes = 0;     ///< length of the output up to the last round
-    std::uint64_t adopted_bytes = 0;    ///< text that was there before the ledger was made
-    std::uint64_t files = 1;            ///< files of the output that exist
-    std::uint64_t archives = 0;         ///< how many of them are compressed
-    std::uint64_t slow_archives = 0;    ///< how many of those have no seek table
-    std::uint64_t removed_files = 0;    ///< the oldest files, which were removed
-    std::uint64_t removed_bytes = 0;    ///< length of the removed files together
-    std::uint64_t exact_from = 0;       ///< from this byte on, output was compared with the records
-    std::uint64_t block_bytes_end = 0;  ///< up to this byte, output was compared with a checksum for each MiB
-    std::uint64_t filler_lines = 0;     ///< lines of blanks that power cuts left
+    std::uint64_t output_bytes = 0;   ///< length of the output up to the last round
+    std::uint64_t adopted_bytes = 0;  ///< text that was there before the ledger was made
+    std::uint64_t files = 1;          ///< files of the output that exist
+    std::uint64_t archives = 0;       ///< how many of them are compressed
+    std::uint64_t slow_archives = 0;  ///< how many of those have no seek table
+    std::uint64_t removed_files = 0;  ///< the oldest files, which were removed
+    std::uint64_t removed_bytes = 0;  ///< length of the removed files together
+    std::uint64_t checked_from = 0;   ///< from this byte on, output was compared with checksums or records
+    std::uint64_t exact_from = 0;     ///< from this byte on, with the records
+    std::uint64_t filler_lines = 0;   ///< lines of blanks that power cuts left
     std::uint64_t filler_bytes = 0;
-    std::uint64_t sessions = 0;             ///< client ids seen in the records
-    std::uint64_t counted_rounds = 0;       ///< whose messages were counted against all sessions they changed
-    std::uint64_t trailing_bytes = 0;       ///< after the last round: written meanwhile, or left by a power cut
-    bool last_round_pending = false;        ///< decided, not yet in output.txt: the next holder writes it
-    std::vector<ByteRange> faults;          ///< where text that is older than the journal differs, in whole MiB
-    std::vector<std::string> unreadable;    ///< a line for each of the first runs of messages that cannot be read
-    std::optional<std::string> difference;  ///< the first difference, and what to do; none: all is well
+    std::uint64_t sessions = 0;        ///< client ids seen in the records
+    std::uint64_t counted_rounds = 0;  ///< whose messages were counted against all sessions they changed
+    bool last_round_pending = false;   ///< decided, not yet in output.txt: the next holder writes it
+    bool awaits_recovery = false;      ///< no ring has run since the machine started
+
+    /// Adds a finding, or extends the last one if this continues it.
+    void add(AuditFinding finding);
+    [[nodiscard]] const AuditFinding* find(FindingKind kind) const {
+        const auto found = std::ranges::find(findings, kind, &AuditFinding::kind);
+        return found == findings.end() ? nullptr : &*found;
+    }
+    /// Whether there is a finding of any of these kinds.
+    [[nodiscard]] bool has(std::same_as<FindingKind> auto... kinds) const { return ((find(kinds) != nullptr) || ...); }
+    [[nodiscard]] std::vector<ByteRange> ranges(FindingKind kind) const;
+
+    [[nodiscard]] bool is_restored() const { return has(FindingKind::ledger_copied, FindingKind::output_replaced); }
+    /// Readers can get all that the ring wrote, from the output or at least from the journal.
+    [[nodiscard]] bool has_all_text() const {
+        using enum FindingKind;
+        return !has(output_missing, lost, changed, unchecked, index_lost, damaged);
+    }
 };
 
 enum class AuditScope {
@@ -45,13 +100,15 @@ enum class AuditScope {
     journal,          ///< only the text that the journal still has; older text may be gone
 };
 /// Audits the ledger of a folder. An error means that there is nothing to audit: no folder, no ledger, or no right to
-/// read it. Whatever is wrong with a ledger is reported as a difference.
+/// read it. Whatever is wrong with a ledger is a finding.
 [[nodiscard]] Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope = AuditScope::all,
                                         const Progress& progress = no_progress);
 /// Audits a ledger that is already open. The ring may have moved on since.
-[[nodiscard]] Result<AuditReport> audit(FileSystem& files, OpenedLedger& opened, AuditScope scope = AuditScope::all,
+[[nodiscard]] Result<AuditReport> audit(const LedgerView& view, Output& output, AuditScope scope = AuditScope::all,
                                         const Progress& progress = no_progress);
 
+/// As in the enumeration.
+[[nodiscard]] std::string_view name_of(FindingKind kind);
 /// The report for people, line by line. It says which part was compared byte by byte, and which by checksums.
 [[nodiscard]] std::vector<std::string> describe(const AuditReport& report);
 

@@ -4,122 +4,166 @@
 
 #include <algorithm>
 
-#include "ring/ledger/disk/crc32c.hpp"
+#include "common/reading/source.hpp"
+#include "ring/ledger/disk/errors.hpp"
 
 namespace anel {
+namespace {
 
-Result<std::optional<ByteRange>> OutputAudit::difference(std::string_view text, std::uint64_t offset) {
-    auto actual = as_text(ANEL_TRY(ahead_.get(read_, offset, text.size())));
-    if (actual != text) {
-        ahead_.forget();  // it may have been written since it was read
-        actual = as_text(ANEL_TRY(ahead_.get(read_, offset, text.size())));
+/// Checks the old text of one file.
+class FileAudit {
+public:
+    FileAudit(const Output& output, const OutputFile& file, std::uint64_t size, AuditReport& report)
+        : output_{output}, file_{file}, file_end_{file.base + size}, report_{report} {}
+
+    /// @param must_have_sum  false before the first checkpoint, which makes the checksum of adopted text
+    Result<void> check(const TextPart& part, bool must_have_sum) {
+        const auto [begin, end] = part.bytes;
+        const std::uint64_t there = std::clamp(file_end_, begin, end);
+        if (there < end || !part.crc) {
+            if (must_have_sum) add(FindingKind::unchecked, {begin, there}, part);
+            add(FindingKind::lost, {there, end}, part);
+        } else if (ANEL_TRY(crc_of_text(ahead_, read_, part.bytes)) != part.crc &&
+                   !ANEL_TRY(output_.is_removed(file_))) {
+            add(FindingKind::changed, part.bytes, part);
+        }
+        return {};
     }
-    if (actual == text || ANEL_TRY(output_.is_removed(ByteRange{offset, offset + text.size()}))) return std::nullopt;
-    const auto first = std::mismatch(actual.begin(), actual.end(), text.begin(), text.end()).second;
-    auto last = text.end();
-    if (actual.size() == text.size()) {
-        last = std::mismatch(actual.rbegin(), actual.rend(), text.rbegin()).second.base();
+
+private:
+    void add(FindingKind kind, const ByteRange& bytes, const TextPart& part) {
+        if (bytes.begin == bytes.end) return;
+        AuditFinding finding{.kind = kind, .file = file_.number, .bytes = bytes};
+        if (part.entry && part.entry->count > 0) {
+            finding.first = part.entry->first;
+            finding.last = part.entry->last();
+        }
+        report_.add(std::move(finding));
     }
-    return std::optional{ByteRange{offset + static_cast<std::uint64_t>(first - text.begin()),
-                                   offset + static_cast<std::uint64_t>(last - text.begin())}};
+
+    const Output& output_;
+    const OutputFile& file_;
+    std::uint64_t file_end_;  ///< as it is now
+    AuditReport& report_;
+    ReadAhead ahead_;
+    /// It stays within the file. Reading the next one would close this one, which may be removed by then.
+    ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) {
+        return output_.read(into.first(std::min<std::uint64_t>(into.size(), output_.end_of(file_.number) - at)), at);
+    };
+};
+
+void explain_finding(AuditFinding& finding, const Output& output, const std::filesystem::path& folder) {
+    using enum FindingKind;
+    finding.hint = remedy::repair(folder);
+    const auto [begin, end] = finding.bytes;
+    const auto sequences = finding.first.value == 0 ? "" : sequences_text(finding.first, finding.last);
+    if (finding.kind == index_differs || finding.kind == index_lost) {
+        finding.text = fmt::format("{} is damaged or missing (rounds {} to {})", index_name(finding.file),
+                                   finding.first_round.value, finding.last_round.value);
+        finding.hint = "put it back, or " + finding.hint;
+    } else if (finding.kind == differs) {
+        finding.text = sequences.empty() ? fmt::format("byte {} of the output should be blank", begin)
+                                         : fmt::format("{}: byte {} of the output is not what round {} wrote there",
+                                                       sequences, begin, finding.first_round.value);
+    } else {
+        const auto& file = output.series()[finding.file - 1];
+        const auto* what = finding.kind == changed ? "was changed in"
+                           : finding.kind == lost  ? "lacks"
+                                                   : "has no checksum that fits";
+        finding.text = fmt::format("{}{}{} {} its bytes {} to {}", sequences,
+                                   sequences.empty() ? "" : " cannot be read: ", output.name_of(file), what,
+                                   begin - file.base, end - file.base);
+    }
 }
 
-Result<bool> OutputAudit::contradicts(std::string_view text, std::uint64_t offset) const {
-    Bytes there(text.size());
-    there.resize(ANEL_TRY(output_.read(there, offset)));
-    const auto fits = [](std::byte found, std::byte wanted) { return found == wanted || found == std::byte{0}; };
-    return !std::equal(there.begin(), there.end(), as_bytes(text).begin(), fits);
-}
+}  // namespace
 
-Result<SeriesAudit> OutputAudit::check_series() const {
-    SeriesAudit found;
+Result<void> audit_series(const Output& output, AuditReport& report) {
     std::optional<std::uint64_t> gone;
     // The newest first: files that are being removed from the oldest on never look like a gap that way.
-    for (auto number = output_.newest().number - 1; number > 0; --number) {
-        const auto& file = output_.series()[number - 1];
-        const auto size = ANEL_TRY(output_.size_of(file));
+    for (auto number = output.newest().number - 1; number > 0; --number) {
+        const auto& file = output.series()[number - 1];
+        const auto size = ANEL_TRY(output.size_of(file));
         const auto name = finished_name(file.number);
-        const std::uint64_t bytes = output_.end_of(file.number) - file.base;
-        if (size) {
-            ++found.files;
-        } else {
+        const std::uint64_t bytes = output.end_of(file.number) - file.base;
+        if (!size) {
             gone = file.number;
-            ++found.removed_files;
-            found.removed_bytes += bytes;
+            ++report.removed_files;
+            report.removed_bytes += bytes;
+            continue;
         }
-        if (size && gone) {
-            found.missing = fmt::format("{} is missing between others: put it back, or remove those before it too",
-                                        finished_name(*gone));
-            found.removed_files = found.removed_bytes = 0;  // these count only the oldest ones
+        ++report.files;
+        if (const auto missing = std::exchange(gone, std::nullopt)) {
+            report.add({.kind = FindingKind::file_missing,
+                        .text = finished_name(*missing) + " is missing between others",
+                        .hint = "put it back, or remove those before it too"});
+            report.removed_files = report.removed_bytes = 0;  // these count only the oldest ones
         }
-        // It may be shorter after a power cut, before the ring has started again. The comparison of its text finds
-        // that.
-        if (const auto end = size ? ANEL_TRY(output_.archive_end(file)) : std::nullopt) {
-            ++found.archives;
-            found.archives_without_table += end->has_table ? 0 : 1;
+        // It may be shorter after a power cut, before the ring has started again. The check of its text finds that.
+        if (const auto end = ANEL_TRY(output.archive_end(file))) {
+            ++report.archives;
+            report.slow_archives += end->has_table ? 0 : 1;
             if (*size < bytes || (*size == bytes && end->is_clean)) continue;
-            found.longer = fmt::format(
-                "{0} has more than the ring wrote, or is damaged after its text: put a good copy back, or unpack it "
-                "(zstd -dc {0} | head -c {1} > {2} && rm {0})",
-                archive_name(file.number), bytes, name);
-        } else if (size && *size > bytes) {
-            found.longer = fmt::format("{} has {} bytes, the ring wrote {}: cut off the rest (truncate -s {} {})", name,
-                                       *size, bytes, bytes, name);
+            const auto archive = archive_name(file.number);
+            report.add(
+                {.kind = FindingKind::file_extra,
+                 .text = archive + " has more than the ring wrote, or is damaged after its text",
+                 .hint = fmt::format("put a good copy back, or unpack it (zstd -dc {0} | head -c {1} > {2} && rm {0})",
+                                     archive, bytes, name)});
+        } else if (*size > bytes) {
+            report.add({.kind = FindingKind::file_extra,
+                        .text = fmt::format("{} has {} bytes, the ring wrote {}", name, *size, bytes),
+                        .hint = fmt::format("cut off the rest (truncate -s {} {})", bytes, name)});
         }
     }
-    return found;
+    return {};
 }
 
-Result<std::optional<std::uint32_t>> OutputAudit::front_crc(FileSystem& files, const Folders& folders,
-                                                            std::uint64_t begin) {
-    if (begin % block_bytes == 0) return std::optional{std::uint32_t{0}};
-    const auto first = std::find_if(output_.series().begin(), output_.series().end(),
-                                    [&](const OutputFile& file) { return file.base == begin; });
-    return read_series_front(files, folders.anel.get(), first->number);
+Result<void> audit_older_text(const LedgerView& view, const Output& output, const std::optional<CheckpointMark>& mark,
+                              const TextEnd& journal_begin, const Progress& progress, AuditReport& report) {
+    const auto kept_from = ANEL_TRY(output.begin());
+    const auto gaps = mark.value_or(CheckpointMark{}).gaps;
+    for (const auto& file : output.series()) {
+        if (file.base < kept_from || file.base > journal_begin.offset) continue;
+        const bool is_newest = file.number == output.newest().number;
+        const bool is_older = output.end_of(file.number) <= journal_begin.offset;
+        const auto end = is_older ? end_before(output.series()[file.number]) : journal_begin;
+        // In this order, because retention removes the index after the text.
+        auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, file));
+        const auto size =
+            is_newest ? std::optional{ANEL_TRY(output.size()) - file.base} : ANEL_TRY(output.size_of(file));
+        if (!size) continue;
+        FileAudit text{output, file, *size, report};
+        const auto check = [&](const TextPart& part) {
+            progress("checking", part.bytes.end - kept_from, journal_begin.offset - kept_from);
+            return text.check(part, mark.has_value());
+        };
+        const auto bad_entry = [&](Round round) {
+            report.add(
+                {.kind = FindingKind::index_lost, .file = file.number, .first_round = round, .last_round = round});
+            return Result<void>{};
+        };
+        ANEL_TRY(walk_index(index, file, {std::min(end.round, journal_begin.round), end.sequence, end.offset}, gaps,
+                            {check, bad_entry}));
+    }
+    if (mark) report.checked_from = kept_from;
+    return {};
 }
 
-Result<std::optional<std::uint32_t>> OutputAudit::crc_of(const ByteRange& range, const Overlay& overlay,
-                                                         std::uint32_t crc) {
-    for (std::uint64_t begin = range.begin; begin < range.end;) {
-        const std::uint64_t end = std::min(range.end, begin + block_bytes);
-        part_.resize(end - begin);
-        auto got = ANEL_TRY(output_.read(part_, begin));
-        const std::uint64_t from = std::max(begin, overlay.begin);
-        const std::uint64_t to = std::min(end, overlay.begin + overlay.bytes.size());
-        const std::uint64_t there = begin + got;
-        if (there < end && (from > there || to < end)) return std::optional<std::uint32_t>{};
-        if (from < to) {
-            std::memcpy(part_.data() + (from - begin), overlay.bytes.data() + (from - overlay.begin), to - from);
-        }
-        crc = crc32c(part_, crc);
-        begin = end;
+Result<void> explain_findings(const LedgerView& view, const Output& output, AuditReport& report) {
+    using enum FindingKind;
+    for (auto& finding : report.findings) {
+        if (finding.file != 0) explain_finding(finding, output, view.folders.path);
     }
-    return std::optional{crc};
-}
-
-Result<BlocksAudit> OutputAudit::check_blocks(FileSystem& files, const Folders& folders, const CheckpointMark& mark,
-                                              const Overlay& overlay, const Progress& progress) {
-    const std::uint64_t end = mark.output_end;
-    BlocksAudit found;
-    const std::uint64_t finished = end / block_bytes;
-    auto sums = ANEL_TRY(read_block_sums(files, folders, finished));
-    if (sums.size() < finished) {
-        found.sums_end = sums.size() * block_bytes;
-    }
-    const auto kept_from = ANEL_TRY(output_.begin());
-    const auto front = ANEL_TRY(front_crc(files, folders, kept_from));
-    for (std::uint64_t block = kept_from / block_bytes; block * block_bytes < end; ++block) {
-        const ByteRange range{std::max(block * block_bytes, kept_from), std::min((block + 1) * block_bytes, end)};
-        const auto before = range.begin == block * block_bytes ? std::optional{std::uint32_t{0}} : front;
-        if (range.begin >= range.end || !before) continue;
-        const bool has_sum = block == finished || block < sums.size();
-        if (!has_sum ||
-            ANEL_TRY(crc_of(range, overlay, *before)) != (block == finished ? mark.block_crc : sums[block])) {
-            if (!ANEL_TRY(output_.is_removed(range))) add_range(found.faults, range);
-        }
-        progress("checking", range.end - kept_from, end - kept_from);
-    }
-    return found;
+    if (!report.has(index_differs, index_lost)) return {};
+    // Even the file that `output` knows as output.txt may have been finished since, and removed with its index.
+    const auto now = ANEL_TRY(Output::open(view.files, view.folders, false));
+    std::erase_if(report.findings, [&](const AuditFinding& finding) {
+        const bool needs_index =
+            finding.kind == index_differs || finding.kind == index_lost || finding.kind == unchecked;
+        return needs_index && now && now->is_removed(OutputFile{.number = finding.file}).value_or(false);
+    });
+    return {};
 }
 
 }  // namespace anel

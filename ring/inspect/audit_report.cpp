@@ -1,17 +1,55 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "ring/inspect/audit.hpp"
 
 namespace anel {
 
+void AuditReport::add(AuditFinding finding) {
+    auto* last = findings.empty() ? nullptr : &findings.back();
+    const bool is_alike = last != nullptr && finding.file != 0 && last->file == finding.file &&
+                          last->kind == finding.kind && last->is_fault == finding.is_fault;
+    const bool has_bytes = finding.bytes.end != 0;
+    if (!is_alike ||
+        (has_bytes ? last->bytes.end != finding.bytes.begin : last->last_round.next() != finding.first_round)) {
+        return findings.push_back(std::move(finding));
+    }
+    last->bytes.end = finding.bytes.end;
+    if (last->first.value == 0) last->first = finding.first;
+    if (last->first_round.value == 0) last->first_round = finding.first_round;
+    last->last = std::max(last->last, finding.last);
+    last->last_round = std::max(last->last_round, finding.last_round);
+}
+
+std::vector<ByteRange> AuditReport::ranges(FindingKind kind) const {
+    std::vector<ByteRange> all;
+    for (const auto& finding : findings) {
+        if (finding.kind == kind) all.push_back(finding.bytes);
+    }
+    return all;
+}
+
+std::string_view name_of(FindingKind kind) {
+    constexpr std::array names{"ledger_copied", "output_replaced", "output_missing", "file_missing", "file_extra",
+                               "differs",       "changed",         "unchecked",      "lost",         "appended",
+                               "trailing",      "index_differs",   "index_lost",     "sessions",     "damaged"};
+    static_assert(names.size() == static_cast<std::size_t>(FindingKind::damaged) + 1);
+    return names[static_cast<std::size_t>(kind)];
+}
+
 std::vector<std::string> describe(const AuditReport& report) {
+    constexpr std::size_t faults_max = 20;
     std::vector<std::string> lines;
     const auto say = [&lines](std::string line) { lines.push_back(std::move(line)); };
-    // An audit ends at the first difference, so its figures would be of a part only.
     if (report.difference) {
-        lines = report.unreadable;
+        for (const auto& finding : report.findings) {
+            if (!finding.is_fault || finding.line() == *report.difference) continue;
+            // The error that ended the pass is the last finding, and must not be cut off.
+            if (lines.size() < faults_max || finding.kind == FindingKind::damaged) say(finding.line());
+            else if (lines.size() == faults_max) say("... and more, which --json lists");
+        }
         say(fmt::format("DIFFERS: {}", *report.difference));
         return lines;
     }
@@ -38,11 +76,11 @@ std::vector<std::string> describe(const AuditReport& report) {
                         report.removed_bytes));
     }
     say(fmt::format("exact to the byte: output from byte {} to {}", report.exact_from, report.output_bytes));
-    if (report.block_bytes_end > 0 && report.exact_from > 0) {
-        say(fmt::format("exact to the MiB: output from byte {} to {}", report.removed_bytes, report.block_bytes_end));
+    if (report.checked_from < report.exact_from) {
+        say(fmt::format("by checksums: output from byte {} to {}", report.checked_from, report.exact_from));
     }
-    if (const auto from = std::max(report.block_bytes_end, report.removed_bytes); from < report.exact_from) {
-        say(fmt::format("not covered: output from byte {} to {}", from, report.exact_from));
+    if (report.removed_bytes < report.checked_from) {
+        say(fmt::format("not covered: output from byte {} to {}", report.removed_bytes, report.checked_from));
     }
     if (report.adopted_bytes > 0) {
         say(fmt::format("adopted: the first {} bytes were there before this folder's journal began",
@@ -57,10 +95,7 @@ std::vector<std::string> describe(const AuditReport& report) {
         say(fmt::format("round {} is decided and not yet in output.txt: the next holder writes it",
                         report.last_round.value));
     }
-    if (report.trailing_bytes > 0) {
-        say(fmt::format("{} bytes follow the last round: written meanwhile, or left by a power cut",
-                        report.trailing_bytes));
-    }
+    if (const auto* trailing = report.find(FindingKind::trailing)) say(trailing->text);
     say("clean: output and ledger agree");
     return lines;
 }

@@ -11,7 +11,6 @@
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/output/block_sums.hpp"
 #include "ring/reading/opened_ledger.hpp"
 #include "ring/reading/reader_names.hpp"
 
@@ -96,7 +95,6 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders&
     // Retention removes an index after its text. So any text that is still there afterwards has its index in the copy.
     ANEL_TRY(copy_index(files, from, to, series, moment.index));
     if (series.back().number < newest.number) series.push_back(newest);
-    std::vector<SeriesEntry> entries;
     // The newest first: if the oldest files are removed meanwhile, the copy begins later, and has no gap.
     for (auto number = series.size(); number > 0; --number) {
         const auto& one = series[number - 1];
@@ -114,19 +112,12 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders&
             ANEL_TRY(
                 copy_bytes(files, read, bytes, {}, to.data.get(), last ? Output::name : finished_name(one.number)));
         }
-        if (one.number == 1) continue;
-        const auto front = ANEL_TRY(read_series_front(files, from.anel.get(), one.number));
-        entries.push_back({one, front});
     }
-    return write_series(files, to.anel.get(), entries);
+    return write_series(files, to.anel.get(), series);
 }
 
 Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView& view, Output& output,
                        const Folders& to, const Progress& progress) {
-    const auto blocks = ANEL_TRY(open_existing(files, view.folders.anel.get(), "blocks", O_RDONLY));
-    if (blocks.valid()) {
-        ANEL_TRY(copy_whole(files, blocks.get(), to.anel.get(), "blocks"));
-    }
     ANEL_TRY(copy_output(files, moment, view.folders, output, to, progress));
     ANEL_TRY(copy_keys(files, view.folders, to));
     ANEL_TRY(copy_shared_keys(files, view.folders, to));
@@ -176,12 +167,8 @@ Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std:
     ANEL_TRY(make_inner_folders(files, to));
     ANEL_TRY(copy_journal(files, moment, to));
     ANEL_TRY(copy_rest(files, moment, view, from.output, to, progress));
-    auto check = ANEL_TRY(repair({.folder = target,
-                                  .mode = RepairMode::adopt,
-                                  .dry_run = true,
-                                  .progress = progress,
-                                  .files = nullptr,
-                                  .boot = {}}));
+    auto check = ANEL_TRY(audit(target, AuditScope::all_of_any_copy, progress));
+    if (check.failure) return tl::unexpected{*check.failure};
     const bool is_of_follower = ANEL_TRY(follows_log(from.folders));
     return BackupReport{.checkpoint = moment.kept.mark ? std::optional{moment.kept.mark->round} : std::nullopt,
                         .segments = moment.segments.size(),

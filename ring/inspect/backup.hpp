@@ -14,10 +14,10 @@ struct BackupReport {
     Sequence last_sequence;
     std::uint64_t output_bytes = 0;
     bool is_of_follower = false;  ///< the folder is one machine's copy of a replicated ledger
-    RepairReport check;           ///< what a repair of the copy would find
+    AuditReport check;            ///< of the copy
 
     /// Nothing is missing or changed in the copy.
-    [[nodiscard]] bool sound() const { return check.has_all_text() && check.index_lost.empty(); }
+    [[nodiscard]] bool sound() const { return check.has_all_text(); }
 };
 
 /// The error for a copy of this folder that is not sound: `modified_externally`.

@@ -4,60 +4,81 @@
 
 #include <algorithm>
 
-#include "ring/inspect/audit_index.hpp"
 #include "ring/keys/shared_key_files.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/folder_notes.hpp"
-#include "ring/ledger/output/block_sums.hpp"
 #include "ring/reading/reader_names.hpp"
 
 namespace anel {
 namespace {
 
-/// Enters all files of the output in the new ledger, and makes checksums of their text. Up to the last file that was
-/// removed, it copies what the old ledger knew.
-Result<BlockSums> copy_series(const LedgerView& old, const Folders& fresh, const Output& output, std::uint64_t end) {
-    std::uint64_t kept_from = 0;  // after the last removed file
-    for (const auto& file : output.series()) {
-        if (ANEL_TRY(output.is_removed(file))) kept_from = output.end_of(file.number);
-    }
-    std::vector<SeriesEntry> entries;
-    BlockSums sums{0, 0};
-    Bytes part;
-    for (OutputFile file : output.series()) {
-        const bool newest = file.number == output.newest().number;
-        if (newest) file.identity = output.identity();
-        if (file.number > 1) {
-            auto front = file.base > kept_from
-                             ? std::optional{sums.partial()}
-                             : ANEL_TRY(read_series_front(old.files, old.folders.anel.get(), file.number));
-            if (file.base == kept_from) {
-                sums = BlockSums{kept_from, front.value_or(0)};
-                front = sums.partial();  // even if it was unknown: the next sum must start from the same value
-            }
-            entries.push_back({file, front});
+/// Makes the checksums of one file agree with its text as it is now. Each round whose text is changed or lost becomes one
+/// without messages, so that readers find a gap in the sequences, and are told. A sequence never names other bytes than
+/// those that were acked.
+Result<void> accept_text(FileSystem& files, const Folders& fresh, const Output& output, const OutputFile& file,
+                         const TextEnd& end, std::vector<TextSum>& gaps) {
+    const ReadAt read = [&](std::span<std::byte> into, std::uint64_t at) { return output.read(into, at); };
+    ReadAhead ahead;
+    IndexWriter changed;
+    IndexEntry before{.first = file.base_sequence.next(),
+                      .wall_us = file.begun_us,
+                      .output_offset = file.base,
+                      .rising_from = {file.base_round + 1},
+                      .round = {}};
+    const auto accept = [&](const TextPart& part) -> Result<void> {
+        const auto crc = ANEL_TRY(crc_of_text(ahead, read, part.bytes));
+        if (!crc) return modified_externally("{} was shortened while it was repaired", output.name_of(file));
+        if (part.entry) before = *part.entry;
+        else gaps.push_back({part.bytes, *crc});
+        if (!part.entry || crc == part.crc) return {};
+        before.count = 0;
+        before.text_crc = *crc;
+        changed.add(file, before);
+        return {};
+    };
+    const auto replace_entry = [&](Round round) {
+        before = {.first = before.last().next(),
+                  .wall_us = before.wall_us,
+                  .output_offset = before.output_end(),
+                  .rising_from = before.rising_from,
+                  .round = round};
+        changed.add(file, before);
+        return Result<void>{};
+    };
+    auto index = ANEL_TRY(IndexReader::open(files, fresh, file));
+    ANEL_TRY(walk_index(index, file, end, {}, {accept, replace_entry}));
+    return changed.write(files, fresh);
+}
+
+/// Gives the new ledger its series and its index. @return the checksums of its gaps
+Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders& fresh, const Output& output,
+                                           const LedgerEnd& end, std::uint64_t output_end) {
+    auto series = output.series();
+    series.back().identity = output.identity();
+    ANEL_TRY(write_series(old.files, fresh.anel.get(), series));
+    const auto index = ANEL_TRY(hold_index(old.files, old.folders, output.newest()));
+    ANEL_TRY(copy_index(old.files, old.folders, fresh, series, index));
+    ANEL_TRY(end.index.write(old.files, fresh));
+    std::vector<TextSum> gaps;
+    for (const auto& file : series) {
+        const auto file_end = file.number < series.back().number ? end_before(series[file.number])
+                                                                 : TextEnd{end.at.round, end.at.sequence, output_end};
+        if (!ANEL_TRY(output.is_removed(file))) {
+            ANEL_TRY(accept_text(old.files, fresh, output, file, file_end, gaps));
+            continue;
         }
-        const std::uint64_t file_end = newest ? end : output.end_of(file.number);
-        while (sums.offset() < file_end && file_end > kept_from) {
-            part.resize(std::min(block_bytes, file_end - sums.offset()));
-            auto got = ANEL_TRY(output.read(part, sums.offset()));
-            if (got < part.size()) {
-                return modified_externally("output.txt was shortened while it was repaired");
-            }
-            sums.add(part);
-        }
+        // The file may be put back.
+        std::ranges::copy_if(end.gaps, std::back_inserter(gaps), [&](const TextSum& gap) {
+            return gap.bytes.begin >= file.base && gap.bytes.end <= file_end.offset;
+        });
     }
-    ANEL_TRY(write_series(old.files, fresh.anel.get(), entries));
-    return sums;
+    return gaps;
 }
 
 Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId id, const Output& output,
                           const LedgerEnd& end, std::uint64_t output_end) {
-    const auto fresh_sums = ANEL_TRY(copy_series(old, fresh, output, output_end));
-    auto sums = ANEL_TRY(read_block_sums(old.files, old.folders, fresh_sums.first_finished()));
-    sums.resize(fresh_sums.first_finished());  // lost ones do not matter: the files that they were for are removed
-    sums.insert(sums.end(), fresh_sums.finished().begin(), fresh_sums.finished().end());
+    auto gaps = ANEL_TRY(accept_output(old, fresh, output, end, output_end));
     const auto tail = ANEL_TRY(output.tail_hash(output_end));
     SegmentHeader header;
     header.ledger = id.value;
@@ -79,16 +100,11 @@ Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId 
                                .hash = end.at.hash,
                                .tail_hash = tail,
                                .rising_from = end.entry.rising_from},
-                              fresh_sums.partial()};
+                              std::move(gaps)};
     auto segment = ANEL_TRY(NewFile::create(old.files, fresh.journal.get(), {.kind = "repair", .what = "a segment"}));
     write_in_place(segment.fd());
     ANEL_TRY(segment.append({Segment::first_pages(header)}));
     ANEL_TRY(segment.publish(std::to_string(header.number)));
-    ANEL_TRY(put_block_sums(old.files, fresh, 0, sums));
-    const auto index = ANEL_TRY(hold_index(old.files, old.folders, output.newest()));
-    ANEL_TRY(copy_index(old.files, old.folders, fresh, output.series(), index));
-    ANEL_TRY(end.index.write(old.files, fresh));
-    ANEL_TRY(adopt_index(old.files, fresh, output, end.at.round));
     return write_checkpoint(old.files, fresh, id, {.mark = mark, .snapshot = end.sessions});
 }
 

@@ -18,6 +18,7 @@ struct LedgerEnd {
     Snapshot sessions;                   ///< after that round
     IndexWriter index;                   ///< of the rounds in its journal
     IndexEntry entry;                    ///< of the last of those
+    std::vector<TextSum> gaps;           ///< of its newest checkpoint
     std::uint64_t unnumbered_bytes = 0;  ///< text after the last round that is kept
 };
 

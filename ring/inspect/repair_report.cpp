@@ -1,47 +1,48 @@
 #include <fmt/format.h>
 
+#include "common/reading/source.hpp"
 #include "ring/inspect/repair.hpp"
-#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/folder_notes.hpp"
 
 namespace anel {
 namespace {
 
-using Lines = std::vector<std::string>;
-
-void say_ranges(Lines& lines, const char* what, const std::vector<ByteRange>& ranges) {
-    for (const auto& range : ranges) {
-        lines.push_back(fmt::format("{}: the output from byte {} to {} ({} bytes)", what, range.begin, range.end,
-                                    range.end - range.begin));
+/// A finding, and what the repair does about it.
+std::string line_of(const AuditFinding& finding, const RepairReport& report, const RepairOptions& options) {
+    const bool adopts = options.mode == RepairMode::adopt;
+    const bool wrote = !options.dry_run && (adopts || report.may_rewrite());
+    const auto* from_journal = wrote ? "rewritten from the journal" : "the journal has";
+    const auto of_bytes = [&](std::string_view what) {
+        const auto [begin, end] = finding.bytes;
+        return fmt::format("{}: the output from byte {} to {} ({} bytes{})", what, begin, end, end - begin,
+                           finding.first.value == 0 ? "" : ", " + sequences_text(finding.first, finding.last));
+    };
+    switch (finding.kind) {
+        using enum FindingKind;
+        case ledger_copied: return "restored: .anel is a copy, not the one that was made here";
+        case output_replaced: return "restored: output.txt is not the ledger's own file";
+        case output_missing: return "missing: output.txt";
+        case differs: return of_bytes(from_journal);
+        case changed: return of_bytes(adopts ? "changed, accepted as it is" : "changed, older than the journal");
+        case unchecked: return of_bytes(adopts ? "accepted unchecked" : "cannot be checked any more");
+        case lost:
+            if (!adopts) return of_bytes("lost, older than the journal");
+            return of_bytes(options.dry_run ? "lost, would become blanks" : "lost, blanks from now on");
+        case appended: return of_bytes("after the last round, and not the ring's");
+        case trailing:
+            return of_bytes(report.is_restored()
+                                ? "after the last round, kept: clients may send the acked parts of it again"
+                                : "after the last round, never acked: it becomes blanks");
+        case index_differs: return fmt::format("{}: {}", from_journal, finding.text);
+        case index_lost:
+            return (adopts ? "accepted, so readers cannot get these rounds: " : "older than the journal: ") +
+                   finding.text;
+        case file_missing:
+        case file_extra:
+        case sessions:
+        case damaged: break;
     }
-}
-
-void say_files(const RepairReport& report, Lines& lines) {
-    if (report.ledger_copied) {
-        lines.push_back("restored: .anel is a copy, not the one that was made here");
-    }
-    if (report.output_missing) {
-        lines.push_back("missing: output.txt");
-    } else if (report.output_replaced) {
-        lines.push_back("restored: output.txt is not the ledger's own file");
-    }
-    for (const auto& name : report.archives_put_aside) {
-        lines.push_back(fmt::format("unpacked: a damaged archive; it is kept as {}, which may be removed", name));
-    }
-    if (report.sums_lost_from) {
-        lines.push_back(
-            fmt::format("missing: checksums (.anel/blocks) of the output from byte {} on", *report.sums_lost_from));
-    }
-}
-
-void say_after(const ByteRange& after, const RepairReport& report, Lines& lines) {
-    if (report.appended_at) {
-        say_ranges(lines, "after the last round, and not the ring's", {after});
-    } else if (report.restored()) {
-        say_ranges(lines, "after the last round, kept: clients may send the acked parts of it again", {after});
-    } else {
-        say_ranges(lines, "after the last round, never acked: it becomes blanks", {after});
-    }
+    return finding.line();
 }
 
 std::string ending(const RepairReport& report, const RepairOptions& options) {
@@ -53,16 +54,16 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
                 start_on_backup);
         }
         const std::string accept = fmt::format("anel repair --adopt {}", options.folder.string());
-        if (report.appended_at) {
+        if (const auto* appended = report.find(FindingKind::appended)) {
             return fmt::format(
                 "somebody else wrote after the last round, and the ring does not write over it: {}; or keep it there: "
                 "{}",
-                remedy::cut_off(options.folder, *report.appended_at), accept);
+                appended->hint, accept);
         }
         return fmt::format(
             "CANNOT be restored from the journal, which begins at byte {}: put the old bytes back, or accept the file "
             "as it is: {}",
-            report.journal_from, accept);
+            report.exact_from, accept);
     }
     if (report.first_ledger) {
         return fmt::format("{}adopted: a new ledger with output format {} begins after that text",
@@ -75,6 +76,7 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
         return fmt::format("adopted: a new ledger continues {}; the old one is in {}, which may be removed", after,
                            (options.folder / *report.old_ledger).string());
     }
+    if (report.needs_operator()) return "CANNOT be put right by a repair: do what the lines about finished files say";
     if (!report.needs_rewrite()) return "nothing to do";
     return options.dry_run ? "can be repaired" : "repaired";
 }
@@ -82,29 +84,11 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
 }  // namespace
 
 std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options) {
-    Lines lines;
-    const bool adopted = options.mode == RepairMode::adopt;
-    const bool wrote = !options.dry_run && (adopted || report.may_rewrite());
-    say_files(report, lines);
-    say_ranges(lines, wrote ? "rewritten from the journal" : "the journal has", report.rewritten);
-    say_ranges(lines,
-               !adopted          ? "lost, older than the journal"
-               : options.dry_run ? "lost, would become blanks"
-                                 : "lost, blanks from now on",
-               report.lost);
-    say_ranges(lines, adopted ? "changed, accepted as it is" : "changed, older than the journal (checksum of the MiB)",
-               report.changed);
-    say_ranges(lines, adopted ? "accepted unchecked" : "cannot be checked any more", report.unchecked);
-    for (const auto& damage : report.index_rewritten) {
-        lines.push_back(
-            fmt::format("{}: {}", wrote ? "rewritten from the journal" : "the journal has", describe(damage)));
+    std::vector<std::string> lines;
+    for (const auto& finding : report.findings) lines.push_back(line_of(finding, report, options));
+    for (const auto& name : report.archives_put_aside) {
+        lines.push_back(fmt::format("unpacked: a damaged archive; it is kept as {}, which may be removed", name));
     }
-    for (const auto& damage : report.index_lost) {
-        lines.push_back(fmt::format("{}: {}",
-                                    adopted ? "accepted, so readers cannot get these rounds" : "older than the journal",
-                                    describe(damage)));
-    }
-    if (report.after) say_after(*report.after, report, lines);
     lines.push_back(ending(report, options));
     return lines;
 }

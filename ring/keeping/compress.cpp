@@ -15,8 +15,8 @@
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
+#include "ring/ledger/journal/text_sums.hpp"
 #include "ring/ledger/output/archive.hpp"
-#include "ring/ledger/output/block_sums.hpp"
 #include "ring/reading/opened_ledger.hpp"
 
 namespace anel {
@@ -40,7 +40,9 @@ public:
           data_{ledger.folders.data.get()},
           go_on_{go_on},
           file_{ledger.output.series()[number - 1]},
-          bytes_{ledger.output.end_of(number) - file_.base},
+          end_{end_before(ledger.output.series()[number])},
+          gaps_{ledger.mark->gaps},
+          bytes_{end_.offset - file_.base},
           plain_name_{finished_name(number)},
           archive_name_{archive_name(number)} {}
 
@@ -89,8 +91,10 @@ private:
             return is_damaged(fmt::format("it has {} bytes, the ring wrote {}", size, bytes_));
         }
         ArchiveEncoder encoder;
+        Bytes part;
         for (std::uint64_t at = 0; at < bytes_; at += archive_frame_bytes) {
-            const auto part = ANEL_TRY(next_part(at));
+            ANEL_TRY(check_wanted());
+            part.resize(std::min<std::uint64_t>(archive_frame_bytes, bytes_ - at));
             ANEL_TRY(read_at(plain_.get(), part, at, plain_name_));
             const auto frame = ANEL_TRY(encoder.frame(part));
             ANEL_TRY(append(frame));
@@ -114,28 +118,23 @@ private:
         return {};
     }
 
-    /// Unpacks the archive, and compares it with the checksums that the ledger made from its records. The first and the
-    /// last MiB are shared with other files; the series has the checksums of their parts.
+    /// Unpacks the archive, and compares it with the checksums that the ledger made from its records.
     Result<void> check_text() {
-        const int anel = folders_.anel.get();
-        const auto front =
-            file_.number == 1 ? std::optional{0U} : ANEL_TRY(read_series_front(files_, anel, file_.number));
-        const auto back = ANEL_TRY(read_series_front(files_, anel, file_.number + 1));
-        const std::uint64_t blocks = (file_.base + bytes_) / block_bytes;
-        const auto known = ANEL_TRY(read_block_sums(files_, folders_, blocks));
-        if (!front || !back || known.size() < blocks) return is_damaged(".anel lacks checksums of its text");
-
+        auto index = ANEL_TRY(IndexReader::open(files_, folders_, file_));
         auto reader = ANEL_TRY(ArchiveReader::open(archive_->fd(), archive_name_, bytes_));
-        BlockSums sums{file_.base, *front};
-        for (std::uint64_t at = 0; at < bytes_; at += archive_frame_bytes) {
-            const auto part = ANEL_TRY(next_part(at));
-            const auto got = ANEL_TRY(reader.read(archive_->fd(), part, at));
-            if (got < part.size()) return io_failure("read back " + archive_name_, EIO);
-            sums.add(part);
-        }
-        const bool is_same = sums.partial() == *back &&
-                             std::ranges::equal(sums.finished(), std::span{known}.subspan(sums.first_finished()));
-        return is_same ? Result<void>{} : is_damaged("its text is not what the ring wrote");
+        const ReadAt read = [&](std::span<std::byte> into, std::uint64_t at) -> Result<std::size_t> {
+            ANEL_TRY(check_wanted());
+            return reader.read(archive_->fd(), into, at - file_.base);
+        };
+        const auto no_sum = [this](Round) -> Result<void> { return is_damaged(".anel lacks checksums of its text"); };
+        ReadAhead ahead;
+        const auto compare = [&](const TextPart& part) -> Result<void> {
+            if (!part.crc) return no_sum({});
+            const auto crc = ANEL_TRY(crc_of_text(ahead, read, part.bytes));
+            if (!crc) return io_failure("read back " + archive_name_, EIO);
+            return crc == part.crc ? Result<void>{} : is_damaged("its text is not what the ring wrote");
+        };
+        return walk_index(index, file_, end_, gaps_, {compare, no_sum});
     }
 
     /// For example, this process is frozen before the rename, and retention removes the plain file. It removes the
@@ -172,12 +171,10 @@ private:
         return {};
     }
 
-    /// Room for the frame of text that begins at this byte, if the work is to go on.
-    Result<std::span<std::byte>> next_part(std::uint64_t at) {
+    /// Checks that the work is to go on.
+    Result<void> check_wanted() {
         if (!go_on_()) return fenced("the caller ends");
-        ANEL_TRY(check_named(plain_.get(), plain_name_));  // a removed file takes space for as long as it is open
-        part_.resize(std::min<std::uint64_t>(archive_frame_bytes, bytes_ - at));
-        return std::span{part_};
+        return check_named(plain_.get(), plain_name_);  // a removed file takes space for as long as it is open
     }
 
     Result<void> check_named(int fd, const std::string& name) const {
@@ -195,12 +192,13 @@ private:
     int data_;
     const std::function<bool()>& go_on_;
     OutputFile file_;
+    TextEnd end_;
+    const std::vector<TextSum>& gaps_;
     std::uint64_t bytes_;  ///< of its text
     std::string plain_name_;
     std::string archive_name_;
     Descriptor plain_;
     std::optional<NewFile> archive_;
-    Bytes part_;
     std::uint64_t written_ = 0;
     std::uint64_t written_back_ = 0;
 };

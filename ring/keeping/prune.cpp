@@ -11,7 +11,6 @@
 
 #include "ring/keeping/free_in_steps.hpp"
 #include "ring/ledger/journal/round_index.hpp"
-#include "ring/ledger/output/block_sums.hpp"
 #include "ring/reading/opened_ledger.hpp"
 
 namespace anel {
@@ -117,7 +116,6 @@ private:
         // On a full disk the next file may give the room that this needs. The next call finds the index again.
         if (!dropped && dropped.error().code != ErrorCode::disk_full) return forward_error(dropped);
         if (dropped) give_back(std::move(index));
-        drop_block_sums(files_, folders_, {series_[number - 1].base, series_[number].base});
         return !removed.empty();
     }
 

@@ -11,7 +11,6 @@ add_library(ring_ledger STATIC
   disk/mapped_page.cpp
   disk/power_cut_risk.cpp
   output/archive.cpp
-  output/block_sums.cpp
   output/output.cpp
   output/output_finished.cpp
   output/output_next_file.cpp
@@ -24,6 +23,7 @@ add_library(ring_ledger STATIC
   journal/segment.cpp
   journal/spares.cpp
   journal/sync_thread.cpp
+  journal/text_sums.cpp
   bid_files.cpp
   check_contains.cpp
   check_start.cpp

@@ -7,7 +7,6 @@
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/folder_notes.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
-#include "ring/ledger/output/block_sums.hpp"
 
 namespace anel {
 namespace {
@@ -93,19 +92,11 @@ Result<void> check_inner_folders(Folders& folders) {
     return {};
 }
 
-Result<void> check_start(FileSystem& files, const Folders& folders, const LedgerFile& file,
-                         const std::optional<CheckpointMark>& mark, const Output& output) {
+Result<void> check_start(const Folders& folders, const LedgerFile& file, const std::optional<CheckpointMark>& mark,
+                         const Output& output) {
     ANEL_TRY(check_not_closed(folders));
     ANEL_TRY(check_files(folders, file, output));
-    ANEL_TRY(check_output(folders, file.identity(), mark, output));
-    const std::uint64_t finished = mark ? mark->output_end / block_bytes : 0;
-    auto sums = ANEL_TRY(count_block_sums(files, folders));
-    if (sums < finished) {
-        return ledger_damaged(
-            "{}/.anel/blocks has checksums of {} MiB of output.txt, {} are finished: put it back, or {}",
-            folders.path.string(), sums, finished, remedy_for(folders, remedy::adopt(folders.path)));
-    }
-    return {};
+    return check_output(folders, file.identity(), mark, output);
 }
 
 Result<void> check_no_finished_files(const Folders& folders) {

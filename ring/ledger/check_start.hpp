@@ -20,11 +20,11 @@ namespace anel {
 /// Which file must have output.txt's name while `file` is the newest.
 [[nodiscard]] const FileIdentity& output_of(const LedgerIdentity& identity, const OutputFile& file);
 
-/// Checks that the files are not copies, that output.txt and `.anel/blocks` were not shortened, and that the end of
-/// output.txt was not changed. `modified_externally`, `ledger_damaged`. `folder_unusable`: the ledger was moved.
+/// Checks that the files are not copies, that output.txt was not shortened, and that its end was not changed.
+/// `modified_externally`, `ledger_damaged`. `folder_unusable`: the ledger was moved.
 /// @param mark  of the newest checkpoint, read before `output` was opened: since then a running ring may have started a
 /// new file and made a checkpoint there
-[[nodiscard]] Result<void> check_start(FileSystem& files, const Folders& folders, const LedgerFile& file,
+[[nodiscard]] Result<void> check_start(const Folders& folders, const LedgerFile& file,
                                        const std::optional<CheckpointMark>& mark, const Output& output);
 
 /// Checks that the ledger in `folder` was made for this format. `folder_unusable`.

@@ -127,7 +127,7 @@ Result<void> CheckpointThread::write(Job& job) {
 Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<CheckpointMark>& previous,
                                       Snapshot snapshot) {
     const Position& at = walk.position;
-    ANEL_TRY(check_tail(walk));
+    ANEL_TRY(check_tail(walk, previous));
     const auto tail = ANEL_TRY(output_.tail_hash(at.output_end));
     const CheckpointMark mark{{.round = at.round,
                                .sequence = at.sequence,
@@ -137,13 +137,11 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
                                .hash = at.hash,
                                .tail_hash = tail,
                                .rising_from = walk.entry.rising_from},
-                              walk.sums.partial()};
+                              walk.gaps};
 
     const std::uint64_t durable = previous ? previous->output_end : 0;
     ANEL_TRY(output_.make_durable(durable));
     output_.evict_old_text(durable, at.output_end);
-    for (const auto& front : walk.fronts) ANEL_TRY(write_series_front(view_.files, view_.folders.anel.get(), front));
-    ANEL_TRY(write_block_sums(view_.files, view_.folders, walk.sums));
     ANEL_TRY(walk.index.write(view_.files, view_.folders));
     // The node that made this segment may be paused before it syncs the folder. The checkpoint needs the segment, and
     // all older ones are about to be removed, so its name must be durable first.
@@ -166,40 +164,29 @@ Result<void> CheckpointThread::check_folder() const {
     return {};
 }
 
-Result<void> CheckpointThread::check_tail(const Walk& walk) {
-    struct Part {
-        std::uint64_t begin;
-        std::uint64_t end;
-        std::uint32_t crc;
+Result<std::optional<std::uint32_t>> CheckpointThread::crc_of_output(const ByteRange& bytes) {
+    return crc_of_text(
+        ahead_, [this](auto into, auto at) { return output_.read(into, at); }, bytes);
+}
+
+Result<void> CheckpointThread::check_tail(const Walk& walk, const std::optional<CheckpointMark>& previous) {
+    constexpr std::uint64_t checked_bytes = 2 * 1024 * 1024;
+    const auto changed = [this](std::uint64_t bytes, std::uint64_t end) {
+        return modified_externally(
+            "output.txt was changed while the ring ran, somewhere in the {} bytes before byte {}: {}", bytes, end,
+            remedy::repair(view_.folders.path));
     };
-    const auto& sums = walk.sums;
-    const std::uint64_t border = sums.offset() / block_bytes * block_bytes;
-    std::vector<Part> parts{{border, sums.offset(), sums.partial()}};
-    if (!sums.finished().empty()) {
-        parts.push_back({border - block_bytes, border, sums.finished().back()});
+    ahead_.forget();
+    for (const auto& sum : walk.text) {
+        const auto [begin, end] = sum.bytes;
+        if (output_.is_finished(begin) || end + checked_bytes <= walk.position.output_end) continue;
+        if (ANEL_TRY(crc_of_output(sum.bytes)) != sum.crc) return changed(end - begin, end);
     }
-    const auto& newest = output_.newest();
-    const auto fresh = std::ranges::find(walk.fronts, newest.number, &SeriesFront::file);
-    for (const auto& part : parts) {
-        if (part.end <= newest.base) continue;
-        // A MiB that begins in a finished file is checked from where output.txt begins.
-        std::optional<std::uint32_t> front = 0;
-        if (part.begin < newest.base) {
-            front = fresh != walk.fronts.end()
-                        ? fresh->crc
-                        : ANEL_TRY(read_series_front(view_.files, view_.folders.anel.get(), newest.number));
-        }
-        if (!front) continue;
-        const std::uint64_t begin = std::max(part.begin, newest.base);
-        buffer_.resize(part.end - begin);
-        auto got = ANEL_TRY(output_.read(buffer_, begin));
-        if (got < buffer_.size() || crc32c(buffer_, *front) != part.crc) {
-            return modified_externally(
-                "output.txt was changed while the ring ran, somewhere in the {} bytes before byte {}: {}",
-                buffer_.size(), part.end, remedy::repair(view_.folders.path));
-        }
-    }
-    return {};
+    // If little was written since, the new tail hash covers older text, too.
+    if (!previous || previous->tail_hash == 0) return {};
+    const auto tail = ANEL_TRY(output_.tail_hash(previous->output_end));
+    if (tail == 0 || tail == previous->tail_hash) return {};
+    return changed(std::min(previous->output_end, Output::tail_bytes), previous->output_end);
 }
 
 Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<CheckpointMark>& previous) {
@@ -211,17 +198,15 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
         if (walk.position.hash != previous->hash) {
             return ledger_damaged("the journal does not continue checkpoint {}", previous->round.value);
         }
-        walk.sums = BlockSums{previous->output_end, previous->block_crc};
+        walk.gaps = previous->gaps;
         walk.entry.wall_us = previous->wall_us;
         walk.entry.rising_from = previous->rising_from;
-    } else {
-        // Text that was there before the ledger has no records, so its checksums come from the file.
-        const std::uint64_t adopted = view_.file.identity().adopted_bytes;
-        while (walk.sums.offset() < adopted) {
-            buffer_.resize(std::min(block_bytes, adopted - walk.sums.offset()));
-            ANEL_TRY(output_.read(buffer_, walk.sums.offset()));
-            walk.sums.add(buffer_);
-        }
+        return walk;
+    }
+    // Text that was there before the ledger has no records, so its checksum comes from the file.
+    if (const ByteRange adopted{0, view_.file.identity().adopted_bytes}; adopted.end > 0) {
+        ahead_.forget();
+        walk.gaps.push_back({adopted, ANEL_TRY(crc_of_output(adopted)).value_or(0)});
     }
     ANEL_TRY(take_gap(walk));
     return walk;
@@ -229,17 +214,18 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
 
 Result<void> CheckpointThread::take_gap(Walk& walk) {
     const auto& header = walk.segment->header();
-    if (walk.sums.offset() == header.gap_begin && header.output.number > 1 && header.output.segment == header.number) {
-        walk.fronts.push_back({header.output.number, walk.sums.partial()});
-    }
-    if (walk.sums.offset() != header.gap_begin || header.gap_begin == header.base_offset) return {};
+    if (header.gap_begin == header.base_offset) return {};
     if (!ANEL_TRY(output_.reports_write_errors({header.base_round}, header.gap_begin))) {
         ANEL_TRY(output_.write_filler(header.gap_begin, header.base_offset));
     }
-    return for_each_filler(header.gap_begin, header.base_offset, [&](std::string_view part, std::uint64_t) {
-        walk.sums.add(as_bytes(part));
+    TextSum sum{{header.gap_begin, header.base_offset}};
+    ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, [&](std::string_view part, std::uint64_t) {
+        sum.crc = crc32c(as_bytes(part), sum.crc);
         return Result<void>{};
-    });
+    }));
+    walk.text.push_back(sum);
+    walk.gaps.push_back(sum);
+    return {};
 }
 
 Result<CheckpointThread::Walk> CheckpointThread::walk_to(Round round, const std::optional<CheckpointMark>& previous) {
@@ -268,23 +254,14 @@ Result<CheckpointThread::Walk> CheckpointThread::walk_to(Round round, const std:
 Result<void> CheckpointThread::take_slot(Walk& walk, std::uint64_t slot, Round last) {
     auto after = ANEL_TRY(walk.segment->position_at(slot));
     auto header = ANEL_TRY(walk.segment->header_at(slot));
-    const bool fits = walk.sums.fits(header.text_bytes);
-    BytesView text;
     auto is_reported = ANEL_TRY(output_.reports_write_errors(after.round, header.output_offset));
     // The holder may have been paused after it decided the last round and before it wrote the text.
     if (!is_reported || after.round == last) {
         auto record = ANEL_TRY(walk.segment->read(slot, buffer_));
         ANEL_TRY(is_reported ? output_.write_if_missing(record.text, header.output_offset)
                              : output_.write(record.text, header.output_offset));
-        text = as_bytes(record.text);
-    } else if (!fits) {
-        text = ANEL_TRY(walk.segment->read_text(slot, buffer_));
     }
-    if (fits) {
-        walk.sums.add(header.text_crc, header.text_bytes);
-    } else if (walk.sums.add(text) != header.text_crc) {
-        return walk.segment->damaged(slot, walk.position.file_offset, "the checksum of its content is wrong");
-    }
+    if (header.text_bytes > 0) walk.text.push_back({{header.output_offset, after.output_end}, header.text_crc});
     walk.position = after;
     walk.entry = index_entry(header, walk.entry);
     walk.index.add(walk.segment->header().output, walk.entry);

@@ -2,14 +2,13 @@
 // removed one frees its space, which takes long as well.
 //
 // A checkpoint has these steps: wait until the round is durable, walk through the journal since the previous
-// checkpoint, write again what output.txt may lack, sync output.txt, the checksums and the index, make the checkpoint,
+// checkpoint, write again what output.txt may lack, sync output.txt and the index, make the checkpoint,
 // remove what it makes obsolete.
 #pragma once
 
 #include "ring/ledger/journal/kept_journal.hpp"
 #include "ring/ledger/journal/round_index.hpp"
 #include "ring/ledger/journal/sync_thread.hpp"
-#include "ring/ledger/output/block_sums.hpp"
 #include "ring/ledger/output/output.hpp"
 
 namespace anel {
@@ -47,8 +46,8 @@ private:
         JournalWalk journal;
         Segment* segment = nullptr;
         Position position{};
-        BlockSums sums{0, 0};
-        std::vector<SeriesFront> fronts{};  ///< of the output's files that began on the way
+        std::vector<TextSum> text{};  ///< of the rounds and the filler on the way
+        std::vector<TextSum> gaps{};  ///< for the checkpoint
         IndexWriter index{};
         IndexEntry entry{};  ///< of the round at `position`
     };
@@ -61,10 +60,11 @@ private:
     void close_finished();
     /// Checks that the folder of checkpoints was not moved or replaced. `modified_externally`.
     [[nodiscard]] Result<void> check_folder() const;
-    /// Compares the last one or two MiB of output.txt with the records. A difference is `modified_externally`, because
-    /// after the checkpoint a start would accept the changed text as the ring's own. Finished files are left to
+    /// Compares the end of output.txt with the records and with the previous checkpoint. A difference is
+    /// `modified_externally`, because after the checkpoint a start would accept the changed text as the ring's own. Finished files are left to
     /// readers and audits: whatever happens to old text must not stop new writes.
-    [[nodiscard]] Result<void> check_tail(const Walk& walk);
+    [[nodiscard]] Result<void> check_tail(const Walk& walk, const std::optional<CheckpointMark>& previous);
+    [[nodiscard]] Result<std::optional<std::uint32_t>> crc_of_output(const ByteRange& bytes);
     [[nodiscard]] Result<void> write(Job& job);
     /// The steps of write() that follow the walk.
     [[nodiscard]] Result<void> finish(const Walk& walk, const std::optional<CheckpointMark>& previous,
@@ -80,6 +80,7 @@ private:
     SyncThread& sync_;
     Output output_;
     Bytes buffer_;
+    ReadAhead ahead_;
     Mutex mutex_;
     Condition changed_;
     std::optional<Job> waiting_;

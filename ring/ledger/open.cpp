@@ -93,7 +93,7 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     const auto mark = ANEL_TRY(newest_mark(files, folders, file.identity().id).map_error(explained));
     auto output = ANEL_TRY(Output::open(files, folders, true).map_error(explained));
     if (!output) return output_is_missing(folders);
-    ANEL_TRY(check_start(files, folders, file, mark, *output));
+    ANEL_TRY(check_start(folders, file, mark, *output));
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
     std::unique_ptr<FileLedger> ledger{
         new FileLedger{files, std::move(folders), std::move(file), std::move(*output), boot, options.rotation}};

@@ -1,4 +1,4 @@
-// The reader of messages. `anel read`, `watch`, `export`, `verify` and the feed get all their messages from here.
+// The reader of messages. `anel read`, `watch`, `export` and the feed get all their messages from here.
 //
 // It gives only what is durable, and checks the text of each round against the checksum of its record. Whatever is
 // missing or changed is an error that names the sequences; nothing is passed over. Without a name it only reads, so the

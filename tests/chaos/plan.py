@@ -11,7 +11,7 @@ NODES = 5
 ROUND = ("record.write", "record.written", "decide.before", "decide.after", "output.write", "output.middle",
          "output.written", "sync.requested", "segment.sync", "segment.synced")
 GRANT = ("grant.before_seal", "grant.sealed", "grant.durable", "segment.write", "grant.before_link", "grant.linked")
-REST = ("rotate.sealed", "output.sync", "blocks.write", "checkpoint.write", "checkpoint.before_link", "trim.unlink")
+REST = ("rotate.sealed", "output.sync", "index.write", "checkpoint.write", "checkpoint.before_link", "trim.unlink")
 ERRORS = ("record.write=error:EIO", "output.write=error:EIO", "output.middle=error:EIO", "segment.sync=error:EIO",
           "output.sync=error:EIO", "record.reserve=error:ENOSPC", "output.reserve=error:ENOSPC",
           "checkpoint.write=error:ENOSPC", "output.write=short", "record.write=short")

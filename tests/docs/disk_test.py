@@ -12,7 +12,6 @@ from common import BINARIES, REPOSITORY, free_ports, wait_until
 
 PAGE = (REPOSITORY / "docs" / "DISK.md").read_text(encoding="utf-8")
 PAGE_BYTES, RECORDS = 4096, 8192
-MIB = 1 << 20
 
 
 def fields(heading):
@@ -109,12 +108,11 @@ class Disk(unittest.TestCase):
                                     env={**os.environ, "ANEL_OUTPUT_BYTES": "1", "ANEL_OUTPUT_SECONDS_MIN": "0",
                                          "ANEL_LOG": "warn"})
             self.addCleanup(node.kill)
-            for text in ("a" * 700_000, "b" * 700_000, "c"):
+            for text in "abc":
                 subprocess.run([BINARIES / "anel", "send", "--quiet", "--nodes", f"127.0.0.1:{port}", "-"], input=text,
                                text=True, check=True, timeout=60)
             checkpoints = pathlib.Path(folder, ".anel", "checkpoint")
-            wait_until(lambda: pathlib.Path(folder, ".anel", "blocks").exists() and any(checkpoints.iterdir()),
-                       "there is a checkpoint")
+            wait_until(lambda: any(checkpoints.glob("[0-9]*")), "there is a checkpoint")
             node.terminate()
             self.assertEqual(node.wait(30), 0)
             anel = pathlib.Path(folder, ".anel")
@@ -129,7 +127,6 @@ class Disk(unittest.TestCase):
             checkpoint = self.check_header("Checkpoint header", path.read_bytes(), 0, b"ANELCHK\n")
             body = path.read_bytes()[sum(fields("Checkpoint header")[-1][:2]):]
             self.assertEqual((len(body), crc32c(body)), (checkpoint["body_bytes"], checkpoint["body_crc"]))
-            self.assertEqual((anel / "blocks").read_bytes(), crc32c(output[:MIB]).to_bytes(4, "little"))
             entry = read("Series entry", (anel / "series").read_bytes())
             self.assertEqual(entry["crc"], crc32c(entry["place"]))
             self.assertEqual(struct.unpack_from("<Q", entry["place"])[0], 2)

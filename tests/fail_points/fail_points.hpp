@@ -16,7 +16,7 @@
 //   segment.write, grant.before_link, grant.linked, output.filler; segment.write_again after a restart
 // a new file of the output: output.prepared before the seal;
 //   series.write output.before_rename output.renamed after the link
-// a checkpoint: output.sync blocks.write checkpoint.write checkpoint.before_link trim.unlink
+// a checkpoint: output.sync index.write checkpoint.write checkpoint.before_link trim.unlink
 // an archive: archive.write archive.before_link archive.before_rename archive.named
 // the first start: probe.write ledger.write ledger.before_link
 // a repair: repair.write repair.before_link; a backup: backup.write

@@ -131,6 +131,7 @@ void read_checkpoint(BytesView input) {
 std::vector<Bytes> checkpoints() {
     Checkpoint checkpoint{{}, {.round = {7}, .sessions = {{"alice", Session{}}, {"bob", Session{}}}}};
     checkpoint.mark.round = {7};
+    checkpoint.mark.gaps = {{{10, 20}}};
     require(write_checkpoint(data().files, data().folders, ledger, checkpoint).has_value(),
             "a checkpoint can be written");
     return {data().read(".anel/checkpoint/7")};
@@ -180,7 +181,6 @@ std::vector<Bytes> outputs() {
 void read_list_of_files(BytesView input) {
     data().write(".anel/series", input);
     static_cast<void>(read_series(data().files, data().folders.anel.get()));
-    static_cast<void>(read_series_front(data().files, data().folders.anel.get(), 2));
 }
 std::vector<Bytes> lists_of_files() {
     for (std::uint64_t number = 2; number < 5; ++number) {

@@ -10,6 +10,5 @@ namespace anel {
 
 std::uint32_t crc32c(BytesView, std::uint32_t) { return 0; }
 std::uint32_t crc32c_by_table(BytesView, std::uint32_t) { return 0; }
-std::uint32_t crc32c_joined(std::uint32_t, std::uint32_t, std::uint64_t) { return 0; }
 
 }  // namespace anel

@@ -91,8 +91,8 @@ class Disk(unittest.TestCase):
     def test_the_ring_goes_on_without_room_for_a_checkpoint_and_writes_one_later(self):
         self.no_room_for_a_checkpoint("checkpoint.write")
 
-    def test_the_ring_goes_on_without_room_for_block_sums_and_writes_a_checkpoint_later(self):
-        self.no_room_for_a_checkpoint("blocks.write", filler=20_000)
+    def test_the_ring_goes_on_without_room_for_the_index_and_writes_a_checkpoint_later(self):
+        self.no_room_for_a_checkpoint("index.write")
 
     # --- failing ------------------------------------------------------------------------------------
     def failing(self, points, code, message, settings=None, candidate=False, **options):
@@ -216,7 +216,7 @@ class Disk(unittest.TestCase):
     # --- short --------------------------------------------------------------------------------------
     def test_no_message_is_lost_when_every_write_comes_in_pieces(self):
         places = ["record.write", "output.first_half", "output.middle", "segment.write", "segment.write_again",
-                  "checkpoint.write", "blocks.write"]
+                  "checkpoint.write", "index.write"]
         points = ",".join(f"{place}=short" for place in places)
         settings = dict(SHORT_SEGMENTS, ANEL_FAIL_POINTS=points)
         with Ring(BINARIES, settings=settings) as ring, Load(ring) as load:

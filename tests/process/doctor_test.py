@@ -114,7 +114,7 @@ class Doctor(unittest.TestCase):
         _, found, _ = self.ask()
         self.assert_finding(found["ledger"], "ok")
 
-    def test_doctor_fails_on_a_ledger_whose_output_was_moved_away(self):
+    def test_doctor_fails_on_a_ledger_whose_output_was_appended_to_or_moved_away(self):
         with Ring(BINARIES, nodes=1, folder=self.folder.name) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.anel("send", "x").returncode, 0)
@@ -122,6 +122,10 @@ class Doctor(unittest.TestCase):
             _, found, _ = self.ask(ring.data)
             self.assert_finding(found["ledger"], "ok", "untouched")
             output = os.path.join(ring.data, "output.txt")
+            with open(output, "ab") as file:
+                file.write(b"Container 0 \nMensagem: forged\n")
+            self.assert_finding(self.ask(ring.data)[1]["ledger"], "fail", "the ring did not write them", "truncate -s")
+            self.assertEqual(ring.anel("verify", ring.data).returncode, 1)
             os.rename(output, output + ".old")
             _, found, _ = self.ask(ring.data)
             self.assert_finding(found["ledger"], "fail", "output.txt is missing")

@@ -26,7 +26,7 @@ def crc32c(data):
 
 
 def mend_checksums(ring, edit_entry=lambda entry: None):
-    """After a change of the same length in output.000001.txt, of an output below one MiB."""
+    """After a change of the same length in output.000001.txt. Text between two rounds becomes a gap."""
     output = output_bytes(ring.data)
     entries = [list(entry) for entry in ENTRY.iter_unpack(ring.index(1).read_bytes())]
     for round_number, entry in enumerate(entries, 1):
@@ -34,10 +34,14 @@ def mend_checksums(ring, edit_entry=lambda entry: None):
         entry[TEXT_CRC], entry[CRC] = crc32c(output[entry[OFFSET]:][:entry[TEXT_BYTES]]), 0
         entry[CRC] = crc32c(ENTRY.pack(*entry) + struct.pack("<Q", round_number))
     ring.index(1).write_bytes(b"".join(ENTRY.pack(*entry) for entry in entries))
+    ends = [entry[OFFSET] + entry[TEXT_BYTES] for entry in entries]
+    begins = [entry[OFFSET] for entry in entries[1:]] + [ring.file(1).stat().st_size]
+    gaps = [struct.pack("<QQII", end, begin, crc32c(output[end:begin]), 0) for end, begin in zip(ends, begins) if end < begin]
     for path in pathlib.Path(ring.data, ".anel", "checkpoint").iterdir():
         checkpoint = bytearray(path.read_bytes())
-        struct.pack_into("<I", checkpoint, 108, crc32c(output[:struct.unpack_from("<Q", checkpoint, 56)[0]]))
-        struct.pack_into("<I", checkpoint, 12, crc32c(checkpoint[16:112]))
+        checkpoint[120:120 + 24 * struct.unpack_from("<Q", checkpoint, 112)[0]] = b"".join(gaps)
+        struct.pack_into("<IQ", checkpoint, 108, crc32c(b"".join(gaps)), len(gaps))
+        struct.pack_into("<I", checkpoint, 12, crc32c(checkpoint[16:120]))
         path.write_bytes(checkpoint)
 
 
@@ -147,7 +151,9 @@ class Editor(SigningTest):
         output = pathlib.Path(ring.data, "output.txt")
         output.write_bytes(output.read_bytes() + FORGED)
         audit = ["verify", ring.data, "--heads", self.heads, "--public-key", self.public]
-        self.assertIn(b"not vouched for: %d bytes of text after sequence 14\n" % len(FORGED), self.must(*audit))
+        code, printed, _ = run(*audit)
+        self.assertEqual(code, 1)
+        self.assertIn(b"not vouched for: %d bytes of text after sequence 14\n" % len(FORGED), printed)
 
         shutil.rmtree(self.heads)
         shutil.rmtree(ring.data)

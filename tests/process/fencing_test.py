@@ -166,8 +166,8 @@ class Fencing(unittest.TestCase):
     def test_a_node_frozen_before_it_syncs_the_output_for_a_checkpoint_does_no_harm(self):
         self.stop_at("output.sync", 0, settings=SHORT_SEGMENTS, meanwhile=self.wait_newer_checkpoint)
 
-    def test_a_node_frozen_before_it_writes_the_block_sums_of_a_checkpoint_does_no_harm(self):
-        self.stop_at("blocks.write", 1, settings=SHORT_SEGMENTS, meanwhile=self.wait_newer_checkpoint, filler=20_000)
+    def test_a_node_frozen_before_it_writes_the_index_of_a_checkpoint_does_no_harm(self):
+        self.stop_at("index.write", 1, settings=SHORT_SEGMENTS, meanwhile=self.wait_newer_checkpoint)
 
     def test_a_node_frozen_before_it_writes_a_checkpoint_does_no_harm(self):
         self.stop_at("checkpoint.write", 2, settings=SHORT_SEGMENTS, meanwhile=self.wait_newer_checkpoint)

@@ -324,7 +324,7 @@ class Keys(unittest.TestCase):
                      for path in pathlib.Path(ring.data).rglob("*") if path.is_file()}
         self.assertEqual({name: mode for name, mode in modes.items() if mode != 0o644},
                          {".anel/page.token": 0o600, ".anel/server.key_secret": 0o600})
-        self.assertIn(".anel/blocks", modes)
+        self.assertIn(".anel/index/1", modes)
 
     def test_a_key_with_a_rate_is_slowed_down_and_loses_nothing(self):
         with RingWithKeys(nodes=1) as ring:

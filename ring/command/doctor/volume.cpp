@@ -8,6 +8,7 @@
 #include <cstring>
 
 #include "ring/command/doctor/checks.hpp"
+#include "ring/inspect/audit.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/folder_trouble.hpp"
@@ -106,11 +107,11 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
         return {Level::fail, "ledger", folder,
                 (settings.ledger.empty() ? error : advised_for_copy(error, folder)).text};
     };
-    const auto opened = open_to_look(files, folder);
+    auto opened = open_to_look(files, folder);
     if (!opened) return failed(opened.error());
     for (const auto& checked : {check_format(folder, opened->file.identity(), settings.node.format),
                                 settings.ledger.empty() ? check_follows_no_log(opened->folders) : Result<void>{},
-                                check_start(files, opened->folders, opened->file, opened->mark, opened->output)}) {
+                                check_start(opened->folders, opened->file, opened->mark, opened->output)}) {
         if (checked) continue;
         if (!settings.ledger.empty() && checked.error().code == ErrorCode::modified_externally &&
             LocalCopy::is_whole_copy(folder).value_or(false)) {
@@ -118,7 +119,14 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
         }
         return failed(checked.error());
     }
-    return {Level::ok, "ledger", folder, "untouched, as far as a starting node checks (anel verify reads all of it)"};
+    const auto report = audit(opened->view(files), opened->output, AuditScope::journal);
+    if (!report) return failed(report.error());
+    for (const auto& finding : report->findings) {
+        // After a power cut the first grant writes the text of the journal again.
+        const bool is_recovered = report->awaits_recovery && finding.kind == FindingKind::differs;
+        if (finding.is_fault && !is_recovered) return failed({ErrorCode::modified_externally, finding.line()});
+    }
+    return {Level::ok, "ledger", folder, "untouched, as far as the journal goes back (anel verify reads all of it)"};
 }
 
 }  // namespace

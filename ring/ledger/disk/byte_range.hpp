@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <vector>
 
 namespace anel {
 
@@ -11,14 +10,5 @@ struct ByteRange {
     std::uint64_t end = 0;
     friend bool operator==(const ByteRange&, const ByteRange&) = default;
 };
-
-/// Appends a range, joined to the last one where it touches it.
-inline void add_range(std::vector<ByteRange>& ranges, const ByteRange& range) {
-    if (!ranges.empty() && ranges.back().end == range.begin) {
-        ranges.back().end = range.end;
-    } else {
-        ranges.push_back(range);
-    }
-}
 
 }  // namespace anel

@@ -32,6 +32,7 @@ std::uint64_t load64(const std::byte* at) {
     return value;
 }
 
+#if defined(__x86_64__)
 /// Product of two polynomials modulo the CRC's; zlib's crc32_combine works the same way.
 std::uint32_t multiply(std::uint32_t left, std::uint32_t right) {
     std::uint32_t product = 0;
@@ -44,24 +45,20 @@ std::uint32_t multiply(std::uint32_t left, std::uint32_t right) {
     return product;
 }
 
-/// x to the power of 8 * 2^k, for every k.
-const std::array<std::uint32_t, 64>& powers() {
-    static const auto table = [] {
-        std::array<std::uint32_t, 64> made{};
-        std::uint32_t power = 0x40000000U;  // x^1
-        for (int doubling = 0; doubling < 3; ++doubling) {
-            power = multiply(power, power);
-        }
-        for (auto& entry : made) {
-            entry = power;
-            power = multiply(power, power);
-        }
+/// The factor that moves a checksum over this many bytes: x to the power of 8 * bytes.
+std::uint32_t shift_by(std::uint64_t bytes) {
+    static const auto powers = [] {
+        std::array<std::uint32_t, 64> made{0x00800000U};  // x^8
+        for (std::size_t bit = 1; bit < made.size(); ++bit) made[bit] = multiply(made[bit - 1], made[bit - 1]);
         return made;
     }();
-    return table;
+    std::uint32_t shift = 0x80000000U;  // x^0
+    for (std::size_t bit = 0; bytes != 0; ++bit, bytes >>= 1U) {
+        if ((bytes & 1U) != 0) shift = multiply(shift, powers[bit]);
+    }
+    return shift;
 }
 
-#if defined(__x86_64__)
 __attribute__((target("sse4.2"))) std::uint32_t crc32c_by_instruction(BytesView bytes, std::uint32_t before) {
     std::uint64_t value = static_cast<std::uint32_t>(~before);
     const std::byte* at = bytes.data();
@@ -77,9 +74,8 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_by_instruction(BytesView 
             middle = __builtin_ia32_crc32di(middle, load64(at + third + offset));
             last = __builtin_ia32_crc32di(last, load64(at + 2 * third + offset));
         }
-        for (const auto next : {middle, last}) {
-            value = crc32c_joined(static_cast<std::uint32_t>(value), static_cast<std::uint32_t>(next), third);
-        }
+        const auto shift = shift_by(third);
+        for (const auto next : {middle, last}) value = multiply(shift, static_cast<std::uint32_t>(value)) ^ next;
         at += 3 * third;
         left -= 3 * third;
     }
@@ -119,16 +115,6 @@ std::uint32_t crc32c(BytesView bytes, std::uint32_t before) {
     if (has_instruction) return crc32c_by_instruction(bytes, before);
 #endif
     return crc32c_by_table(bytes, before);
-}
-
-std::uint32_t crc32c_joined(std::uint32_t first, std::uint32_t second, std::uint64_t second_bytes) {
-    std::uint32_t shift = 0x80000000U;  // x^0
-    for (std::size_t bit = 0; second_bytes != 0; ++bit, second_bytes >>= 1U) {
-        if ((second_bytes & 1U) != 0) {
-            shift = multiply(shift, powers()[bit]);
-        }
-    }
-    return multiply(shift, first) ^ second;
 }
 
 }  // namespace anel

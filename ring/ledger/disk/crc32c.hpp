@@ -14,7 +14,4 @@ namespace anel {
 /// The same by table, for processors without the instruction.
 [[nodiscard]] std::uint32_t crc32c_by_table(BytesView bytes, std::uint32_t before = 0);
 
-/// The checksum of two runs of bytes together, from the checksum of each and the length of the second in bytes.
-[[nodiscard]] std::uint32_t crc32c_joined(std::uint32_t first, std::uint32_t second, std::uint64_t second_bytes);
-
 }  // namespace anel

@@ -18,7 +18,7 @@ namespace anel {
 namespace {
 
 constexpr std::array<char, 8> checkpoint_magic{'A', 'N', 'E', 'L', 'C', 'H', 'K', '\n'};
-constexpr std::uint32_t checkpoint_version = 3;
+constexpr std::uint32_t checkpoint_version = 4;
 
 struct CheckpointHeader {
     std::array<char, 8> magic = checkpoint_magic;
@@ -29,7 +29,8 @@ struct CheckpointHeader {
     std::uint64_t body_bytes = 0;
     std::uint64_t sessions = 0;
     std::uint32_t body_crc = 0;
-    std::uint32_t block_crc = 0;
+    std::uint32_t gaps_crc = 0;
+    std::uint64_t gaps = 0;
 };
 
 std::optional<Snapshot> decode_body(const CheckpointHeader& header, BytesView body) {
@@ -63,12 +64,19 @@ Result<std::optional<Checkpoint>> read_one(FileSystem& files, const Folders& fol
         header.ledger != ledger.value) {
         return std::nullopt;
     }
-    const CheckpointMark mark{header.end, header.block_crc};
-    if (want == Want::mark) return Checkpoint{.mark = mark, .snapshot = {}};
+    CheckpointMark mark{header.end, {}};
+    if (want == Want::mark && header.gaps == 0) return Checkpoint{.mark = mark, .snapshot = {}};
     const auto status = ANEL_TRY(status_of(fd.get(), what));
-    if (status.bytes != sizeof(CheckpointHeader) + header.body_bytes) return std::nullopt;
+    if (header.gaps > status.bytes / sizeof(TextSum)) return std::nullopt;
+    mark.gaps.resize(header.gaps);
+    const auto gaps = std::as_writable_bytes(std::span{mark.gaps});
+    ANEL_TRY(read_at(fd.get(), gaps, sizeof header, what));
+    if (crc32c(gaps) != header.gaps_crc) return std::nullopt;
+    if (want == Want::mark) return Checkpoint{.mark = mark, .snapshot = {}};
+    const std::uint64_t body_offset = sizeof header + gaps.size();
+    if (status.bytes < body_offset || status.bytes - body_offset != header.body_bytes) return std::nullopt;
     Bytes body(header.body_bytes);
-    const auto got = ANEL_TRY(read_at(fd.get(), body, sizeof(CheckpointHeader), what));
+    const auto got = ANEL_TRY(read_at(fd.get(), body, body_offset, what));
     auto snapshot = decode_body(header, BytesView{body}.first(got));
     if (!snapshot) return std::nullopt;
     return Checkpoint{.mark = mark, .snapshot = std::move(*snapshot)};
@@ -107,10 +115,12 @@ Result<void> write_checkpoint(FileSystem& files, const Folders& folders, LedgerI
     header.body_bytes = body.size();
     header.sessions = checkpoint.snapshot.sessions.size();
     header.body_crc = crc32c(body);
-    header.block_crc = mark.block_crc;
+    const auto gaps = std::as_bytes(std::span{mark.gaps});
+    header.gaps_crc = crc32c(gaps);
+    header.gaps = mark.gaps.size();
     header.crc = crc_of_header(header);
     ANEL_TRY(create_file(files, folders.checkpoint.get(), std::to_string(mark.round.value),
-                         {.kind = "checkpoint", .what = "a checkpoint"}, {bytes_of(header), body}));
+                         {.kind = "checkpoint", .what = "a checkpoint"}, {bytes_of(header), gaps, body}));
     return {};
 }
 

@@ -4,6 +4,7 @@
 
 #include "ring/core/ledger.hpp"
 #include "ring/ledger/disk/folder.hpp"
+#include "ring/ledger/journal/text_sums.hpp"
 
 namespace anel {
 
@@ -21,7 +22,7 @@ struct CheckpointEnd {
 };
 /// A checkpoint without its sessions.
 struct CheckpointMark : CheckpointEnd {
-    std::uint32_t block_crc = 0;  ///< of the unfinished MiB before output_end
+    std::vector<TextSum> gaps;  ///< of the text before output_end that belongs to no round; mostly there is none
     friend bool operator==(const CheckpointMark&, const CheckpointMark&) = default;
 };
 

@@ -13,7 +13,7 @@ namespace anel {
 namespace {
 
 constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 'D', '\n'};
-constexpr std::uint32_t ledger_version = 6;
+constexpr std::uint32_t ledger_version = 7;
 
 struct LedgerHeader {
     std::array<char, 8> magic = ledger_magic;

@@ -195,15 +195,6 @@ Result<Record> Segment::read(std::uint64_t slot, Bytes& buffer) {
     return std::move(*record);
 }
 
-Result<BytesView> Segment::read_text(std::uint64_t slot, Bytes& buffer) {
-    auto header = ANEL_TRY(load(slot, buffer));
-    const std::size_t begin = record_header_bytes + header.changes_bytes;
-    if (buffer.size() < begin + header.text_bytes) {
-        return damaged(slot, starts_[slot - 1], "the file ends before it does");
-    }
-    return BytesView{buffer}.subspan(begin, header.text_bytes);
-}
-
 Result<Record> Segment::next(ReadAhead& ahead) {
     const std::uint64_t slot = end_.slots + 1;
     const std::uint64_t offset = end_.file_offset;

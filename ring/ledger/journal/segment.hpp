@@ -101,8 +101,6 @@ public:
     [[nodiscard]] Result<RecordHeader> header_at(std::uint64_t slot);
     /// Reads and checks a whole record; the first slot is 1. The record points into `buffer`. `ledger_damaged`.
     [[nodiscard]] Result<Record> read(std::uint64_t slot, Bytes& buffer);
-    /// Reads the text of a record without checking its checksum. The text points into `buffer`. `ledger_damaged`.
-    [[nodiscard]] Result<BytesView> read_text(std::uint64_t slot, Bytes& buffer);
     /// Reads and checks the record after the last one that was read. It points into `ahead`.
     [[nodiscard]] Result<Record> next(ReadAhead& ahead);
     /// Remembers a record that this process has just decided, after the last one that was read.

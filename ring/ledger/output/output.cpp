@@ -52,6 +52,7 @@ Result<Output::OpenFile*> Output::kept_open(std::uint64_t number) const {
 }
 
 Result<std::uint64_t> Output::size() const {
+    if (!has_newest()) return newest().base;
     auto status = ANEL_TRY(status_of(open_.rbegin()->second.fd.get(), name));
     return newest().base + status.bytes;
 }

@@ -33,11 +33,14 @@ public:
 
     /// None: output.txt is missing.
     [[nodiscard]] static Result<std::optional<Output>> open(FileSystem& files, const Folders& folders, bool writable);
+    /// For reading what is left if output.txt is missing. That file counts as empty.
+    [[nodiscard]] static Result<Output> open_without_newest(FileSystem& files, const Folders& folders);
     /// Opens output.txt for writing, after it was seen to exist. `modified_externally` if it is missing now.
     [[nodiscard]] static Result<Output> reopen(FileSystem& files, const Folders& folders);
     /// Makes an empty, durable output.txt unless there is one.
     [[nodiscard]] static Result<void> create(FileSystem& files, const Folders& folders);
 
+    [[nodiscard]] bool has_newest() const { return open_.rbegin()->second.fd.valid(); }
     /// Which file output.txt is.
     [[nodiscard]] const FileIdentity& identity() const { return open_.rbegin()->second.identity; }
     [[nodiscard]] const OutputFile& newest() const { return series_.back(); }
@@ -144,6 +147,7 @@ private:
         bool vouches = false;
         std::optional<WhichArchive> archive{};  ///< none: it is a plain file
     };
+    Output(FileSystem& files, const Folders& folders, bool writable);
     /// Reads the series and opens the file that is output.txt now. False: it is missing.
     [[nodiscard]] Result<bool> open_newest();
     [[nodiscard]] std::size_t index_at(std::uint64_t offset) const;

@@ -55,7 +55,7 @@ Result<ArchiveReader*> Output::unpacker_of(const OpenFile& file) const {
 
 Result<std::size_t> Output::read_file(std::uint64_t number, std::span<std::byte> into, std::uint64_t at) const {
     const auto* file = ANEL_TRY(opened(number));
-    if (file == nullptr) return 0;
+    if (file == nullptr || !file->fd.valid()) return 0;
     if (file->archive) return ANEL_TRY(unpacker_of(*file))->read(file->fd.get(), into, at);
     return read_at(file->fd.get(), into, at, number < newest().number ? finished_name(number) : name);
 }

@@ -46,15 +46,24 @@ Result<bool> Output::open_newest() {
     return failure(ErrorCode::io_failed, "new output files are started faster than they can be opened");
 }
 
+Output::Output(FileSystem& files, const Folders& folders, bool writable)
+    : files_{&files},
+      data_{folders.data.get()},
+      anel_{folders.anel.get()},
+      journal_{folders.journal.get()},
+      path_{folders.path},
+      writable_{writable} {}
+
 Result<std::optional<Output>> Output::open(FileSystem& files, const Folders& folders, bool writable) {
-    Output output;
-    output.files_ = &files;
-    output.data_ = folders.data.get();
-    output.anel_ = folders.anel.get();
-    output.journal_ = folders.journal.get();
-    output.path_ = folders.path;
-    output.writable_ = writable;
+    Output output{files, folders, writable};
     if (!ANEL_TRY(output.open_newest())) return std::nullopt;
+    return output;
+}
+
+Result<Output> Output::open_without_newest(FileSystem& files, const Folders& folders) {
+    Output output{files, folders, false};
+    output.series_ = ANEL_TRY(read_series(files, output.anel_));
+    output.open_.try_emplace(output.newest().number, OpenFile{});
     return output;
 }
 

@@ -14,30 +14,15 @@ namespace {
 
 constexpr const char* series_name = "series";
 constexpr std::uint64_t entry_bytes = 128;
-constexpr std::uint64_t front_offset = 96;  ///< in an entry; a checkpoint writes it, later than the rest
 
 struct Entry {
     OutputFile file;
     std::uint32_t crc = 0;
     std::uint32_t zero = 0;
 };
-struct Front {
-    std::uint64_t file = 0;
-    std::uint32_t front_crc = 0;
-    std::uint32_t crc = 0;
-};
-static_assert(sizeof(Entry) <= front_offset);
-static_assert(front_offset + sizeof(Front) <= entry_bytes);
+static_assert(sizeof(Entry) <= entry_bytes);
 
-std::uint32_t crc_of(const Entry& entry) { return crc32c(bytes_of(entry.file)); }
-std::uint32_t crc_of(const Front& front) { return crc32c(bytes_of(front).first(offsetof(Front, crc))); }
-
-/// The same with its checksum.
-template <class Part>
-Part sealed(Part part) {
-    part.crc = crc_of(part);
-    return part;
-}
+Entry entry_of(const OutputFile& file) { return {.file = file, .crc = crc32c(bytes_of(file))}; }
 
 /// File 1 has no entry: .anel/ledger describes it.
 std::uint64_t offset_of(std::uint64_t file) {
@@ -70,7 +55,7 @@ Result<std::vector<OutputFile>> read_series(FileSystem& files, int anel) {
         std::memcpy(&entry, bytes.data() + at, sizeof entry);
         // A power cut may leave the last entry torn, and nothing relied on it yet. A bad entry before a good one is
         // damage.
-        if (entry.crc != crc_of(entry) || entry.file.number != at / entry_bytes + 2) continue;
+        if (entry.crc != entry_of(entry.file).crc || entry.file.number != at / entry_bytes + 2) continue;
         if (at != offset_of(series.size() + 1)) {
             return ledger_damaged(".anel/series is damaged (entry {}): {}", series.size() + 1, remedy::good_copy);
         }
@@ -84,33 +69,15 @@ tl::unexpected<Error> series_is_cut(const std::filesystem::path& folder) {
 }
 
 Result<void> write_series_entry(FileSystem& files, int anel, const OutputFile& file) {
-    return put(files, anel, bytes_of(sealed(Entry{.file = file})), offset_of(file.number));
+    return put(files, anel, bytes_of(entry_of(file)), offset_of(file.number));
 }
 
-Result<void> write_series(FileSystem& files, int anel, const std::vector<SeriesEntry>& entries) {
-    if (entries.empty()) return {};
-    Bytes bytes(entries.size() * entry_bytes);
-    for (const auto& [file, front] : entries) {
-        ANEL_ASSERT(offset_of(file.number) < bytes.size());
-        std::byte* at = bytes.data() + offset_of(file.number);
-        std::ranges::copy(bytes_of(sealed(Entry{.file = file})), at);
-        if (front) std::ranges::copy(bytes_of(sealed(Front{file.number, *front})), at + front_offset);
+Result<void> write_series(FileSystem& files, int anel, const std::vector<OutputFile>& series) {
+    Bytes bytes((series.size() - 1) * entry_bytes);
+    for (const auto& file : std::span{series}.subspan(1)) {
+        std::ranges::copy(bytes_of(entry_of(file)), bytes.data() + offset_of(file.number));
     }
-    return put(files, anel, bytes, 0);
-}
-
-Result<void> write_series_front(FileSystem& files, int anel, const SeriesFront& front) {
-    return put(files, anel, bytes_of(sealed(Front{front.file, front.crc})), offset_of(front.file) + front_offset);
-}
-
-Result<std::optional<std::uint32_t>> read_series_front(FileSystem& files, int anel, std::uint64_t file) {
-    auto fd = ANEL_TRY(open_series(files, anel));
-    if (!fd.valid()) return std::nullopt;
-    Front front;
-    const auto bytes = std::as_writable_bytes(std::span{&front, 1});
-    const auto got = ANEL_TRY(read_at(fd.get(), bytes, offset_of(file) + front_offset, ".anel/series"));
-    const bool good = got == sizeof front && front.file == file && front.crc == crc_of(front);
-    return good ? std::optional{front.front_crc} : std::nullopt;
+    return bytes.empty() ? Result<void>{} : put(files, anel, bytes, 0);
 }
 
 }  // namespace anel

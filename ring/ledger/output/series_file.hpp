@@ -20,22 +20,7 @@ namespace anel {
 /// bytes.
 [[nodiscard]] Result<void> write_series_entry(FileSystem& files, int anel, const OutputFile& file);
 
-/// For a ledger that takes over another one's entries.
-struct SeriesEntry {
-    OutputFile file;
-    std::optional<std::uint32_t> front;  ///< as write_series_front() writes it; none: unknown
-};
-/// Writes the entries of all files from 2 on, durably.
-[[nodiscard]] Result<void> write_series(FileSystem& files, int anel, const std::vector<SeriesEntry>& entries);
-
-/// A file may begin in the middle of a MiB that has one checksum. This is the checksum of that MiB up to there, so that
-/// the rest of it can be checked after the previous file was removed.
-struct SeriesFront {
-    std::uint64_t file = 0;
-    std::uint32_t crc = 0;
-};
-[[nodiscard]] Result<void> write_series_front(FileSystem& files, int anel, const SeriesFront& front);
-/// None: no checkpoint has reached this file.
-[[nodiscard]] Result<std::optional<std::uint32_t>> read_series_front(FileSystem& files, int anel, std::uint64_t file);
+/// Writes all entries into a new ledger, durably.
+[[nodiscard]] Result<void> write_series(FileSystem& files, int anel, const std::vector<OutputFile>& series);
 
 }  // namespace anel

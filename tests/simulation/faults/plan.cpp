@@ -126,7 +126,7 @@ void work_the_ledger(Plan& plan, Random& random) {
     plan.config.timing = Timing::from(100ms);
     if (random.chance(0.7)) plan.config.rotation.bytes = random.between(300, 3000);
     if (!random.chance(0.04)) return;
-    // The output has a checksum for each MiB.
+    // Some things happen only with much text, such as archives of several frames.
     plan.padding = 15'000;
     plan.config.pending_bytes = NodeConfig{}.pending_bytes;
     plan.config.client_limits = {};

@@ -27,7 +27,7 @@ namespace {
 
 using Numbers = std::vector<std::uint64_t>;
 using Names = std::set<std::string>;
-constexpr std::size_t large = 200'000;  ///< then a file has three frames, and the second one crosses a MiB
+constexpr std::size_t large = 200'000;  ///< then a file has three frames
 
 /// A ledger whose finished files have three rounds each, of one message. One more round is in output.txt.
 struct Ledger {
@@ -244,7 +244,7 @@ BOOST_AUTO_TEST_CASE(a_reader_goes_on_in_a_file_that_becomes_an_archive_under_it
 BOOST_AUTO_TEST_CASE(changed_or_cut_text_is_not_compressed_and_is_not_tried_again_at_once) {
     Ledger ledger{4, large};
     flip(ledger.plain(1), 30);
-    flip(ledger.plain(2), 30);  // in a MiB that ends in this file
+    flip(ledger.plain(2), 30);
     fs::resize_file(ledger.plain(4), 30);
     PutOff put_off;
     const auto report = compress_finished(ledger.disk, ledger.folder.path(), put_off).value();

@@ -77,8 +77,8 @@ BOOST_AUTO_TEST_CASE(one_changed_byte_of_output_is_found) {
     const auto report = must_audit(folder);
     BOOST_REQUIRE(report.difference.has_value());
     BOOST_TEST(
-        report.difference->starts_with("byte 17 of the output is not what round 1 wrote there: stop all nodes and "
-                                       "run anel repair /"));
+        report.difference->starts_with("sequence 1: byte 17 of the output is not what round 1 wrote there: stop all "
+                                       "nodes and run anel repair /"));
 }
 
 BOOST_AUTO_TEST_CASE(the_last_round_may_lack_bytes_but_may_not_have_other_ones) {
@@ -94,7 +94,7 @@ BOOST_AUTO_TEST_CASE(the_last_round_may_lack_bytes_but_may_not_have_other_ones) 
         BOOST_TEST(unfinished.last_round_pending);
         put(output, 3, '!');
         const auto edited = must_audit(folder);
-        BOOST_TEST(edited.difference.value_or("").starts_with("byte 3 of the output is not what round 1 wrote there"));
+        BOOST_TEST(edited.difference.value_or("").starts_with("sequence 1: byte 3 of the output is not what round 1"));
         BOOST_TEST(!edited.last_round_pending);
     }
 }
@@ -111,20 +111,53 @@ BOOST_AUTO_TEST_CASE(a_power_cut_may_leave_any_bytes_in_the_last_round) {
     BOOST_TEST(report.last_round_pending);
 }
 
-BOOST_AUTO_TEST_CASE(a_change_in_output_older_than_the_journal_is_named_by_its_mib) {
+BOOST_AUTO_TEST_CASE(each_change_in_output_older_than_the_journal_is_named_by_its_sequences) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     (void)fill_below_the_journal(*ledger);
     BOOST_TEST(!must_audit(folder).difference);
-    put(folder.path() / "output.txt", 1'200'000, '!');
-    auto report = must_audit(folder);
-    BOOST_REQUIRE(report.difference.has_value());
-    BOOST_TEST(report.difference->starts_with(
-        "the output differs somewhere in bytes 1048576 to 2097152 (checksum of the MiB): stop all nodes and"));
-    BOOST_TEST((report.faults == std::vector<ByteRange>{{1048576, 2097152}}));
-    put(folder.path() / "output.txt", 1'200'000, 'x');
-    put(folder.path() / "output.txt", 2'200'000, '!');  // in the block that is not finished
-    BOOST_TEST(must_audit(folder).difference.has_value());
+    for (const auto offset : {10U, 700'000U, 2'200'000U}) put(folder.path() / "output.txt", offset, '!');
+    const auto report = must_audit(folder);
+    BOOST_REQUIRE(report.findings.size() == 2U);
+    BOOST_TEST(report.difference.value().starts_with(
+        "sequences 1 to 2 cannot be read: output.txt was changed in its bytes 0 to 1200164: stop all nodes and"));
+    BOOST_TEST(describe(report).front().starts_with("sequence 4 cannot be read"));
+}
+
+BOOST_AUTO_TEST_CASE(each_byte_that_belongs_to_no_round_is_checked_after_its_journal_is_gone) {
+    const Folder folder;
+    const auto output = folder.path() / "output.txt";
+    auto options = options_for(folder);
+    options.adopt = true;
+    for (std::uint64_t round = 1; round <= 3; ++round) {
+        std::ofstream{output, std::ios::app} << (round == 1 ? "adopted" : "torn");
+        options.boot = boot(static_cast<char>('A' + round));
+        auto ledger = must_open(options);
+        const auto segment = must_grant(*ledger, round - 1).segment;
+        must_append(*ledger, segment, make_round(round));
+        BOOST_REQUIRE(ledger->rotate(segment, {round}, std::nullopt));
+        must_checkpoint(*ledger, round);
+    }
+    const auto text = folder.output();
+    BOOST_TEST(text == "adopted\n" + text_of(1) + "   \n" + text_of(2) + "   \n" + text_of(3));
+    BOOST_TEST(must_audit(folder).exact_from == text.size());
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        put(output, at, text[at] == '\n' ? ' ' : '\n');
+        BOOST_TEST(must_audit(folder).has(FindingKind::changed), "byte " << at);
+        put(output, at, text[at]);
+    }
+    BOOST_TEST(!must_audit(folder).difference);
+}
+
+// The trap: it is taken for text that the ring has written meanwhile.
+BOOST_AUTO_TEST_CASE(a_message_that_somebody_appended_is_a_difference_whether_the_ring_runs_or_not) {
+    const Folder folder;
+    auto ledger = must_open(options_for(folder));
+    must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
+    std::ofstream{folder.path() / "output.txt", std::ios::app} << text_of(2);
+    BOOST_TEST(must_audit(folder).has(FindingKind::appended));
+    ledger.reset();
+    BOOST_TEST(must_audit(folder).difference.value_or("").starts_with("82 bytes follow the last round, and the ring"));
 }
 
 BOOST_AUTO_TEST_CASE(an_audit_of_the_journal_alone_minds_what_the_journal_has_and_nothing_before) {
@@ -137,7 +170,7 @@ BOOST_AUTO_TEST_CASE(an_audit_of_the_journal_alone_minds_what_the_journal_has_an
     auto report = audit(folder.path(), AuditScope::journal);
     BOOST_REQUIRE(report.has_value());
     BOOST_TEST(!report->difference);
-    BOOST_TEST(report->block_bytes_end == 0U);
+    BOOST_TEST(report->checked_from == report->exact_from);
     BOOST_TEST(report->rounds > 0U);
     put(folder.path() / "output.txt", folder.output().size() - make_round(6).text.size() - 2, '!');
     report = audit(folder.path(), AuditScope::journal);

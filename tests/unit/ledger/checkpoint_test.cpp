@@ -43,11 +43,10 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_trims_what_is_wholly_below_it) {
     must_checkpoint(*ledger, 9);
     BOOST_TEST(folder.numbers("checkpoint") == std::vector<std::uint64_t>{9});
     BOOST_TEST(folder.numbers("journal") == std::vector<std::uint64_t>{9});
-    BOOST_TEST(std::filesystem::file_size(folder.path() / ".anel/blocks") == 4U);
     require_clean(folder);
     auto report = audit(folder.path());
     BOOST_TEST(report->exact_from == 8 * text_of(1, "a", 200'000).size());
-    BOOST_TEST(report->block_bytes_end == folder.output().size());
+    BOOST_TEST(report->checked_from == 0U);
     must_append(*ledger, segment, make_round(10));
     must_checkpoint(*ledger, 10);
     BOOST_TEST(folder.numbers("checkpoint") == std::vector<std::uint64_t>{10});
@@ -214,8 +213,8 @@ BOOST_AUTO_TEST_CASE(a_first_checkpoint_that_finds_no_room_for_the_folder_of_the
     BOOST_TEST(folder.numbers("checkpoint") == std::vector<std::uint64_t>{2});
 }
 
-/// One of several MiB has to be read for the checksums of the output; that it is in order is known only then.
-BOOST_AUTO_TEST_CASE(a_large_record_that_was_edited_is_covered_by_no_checkpoint) {
+/// A checkpoint takes only the headers of most records, but it may have to write the text of the last one.
+BOOST_AUTO_TEST_CASE(a_last_record_that_was_edited_is_covered_by_no_checkpoint) {
     const Folder folder;
     auto options = options_for(folder);
     std::optional<Error> error;
@@ -224,8 +223,8 @@ BOOST_AUTO_TEST_CASE(a_large_record_that_was_edited_is_covered_by_no_checkpoint)
     };
     auto ledger = must_open(options);
     const auto segment = must_grant(*ledger, 0).segment;
-    must_append(*ledger, segment, make_round(1, "a", 3'000'000));
-    must_append(*ledger, segment, make_round(2));
+    must_append(*ledger, segment, make_round(1));
+    must_append(*ledger, segment, make_round(2, "a", 3'000'000));
     std::fstream journal{folder.path() / ".anel" / "journal" / "1"};
     journal.seekp(2'000'000);
     journal << "edited" << std::flush;

@@ -11,7 +11,6 @@
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/disk/file_header.hpp"
 #include "ring/ledger/journal/record.hpp"
-#include "ring/ledger/output/block_sums.hpp"
 #include "tests/fail_points/fail_points.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 
@@ -45,7 +44,7 @@ BOOST_AUTO_TEST_CASE(checksums_agree_with_rfc_3720) {
     BOOST_TEST(crc32c(as_bytes("123456789")) == 0xe3069283U);
 }
 
-BOOST_AUTO_TEST_CASE(a_checksum_is_the_same_by_instruction_by_table_in_parts_and_joined) {
+BOOST_AUTO_TEST_CASE(a_checksum_is_the_same_by_instruction_by_table_and_in_parts) {
     std::mt19937_64 random{1};
     for (int turn = 0; turn < 200; ++turn) {
         const auto bytes = random_bytes(random, random() % (turn % 4 == 0 ? 150'000 : 5000));
@@ -55,28 +54,7 @@ BOOST_AUTO_TEST_CASE(a_checksum_is_the_same_by_instruction_by_table_in_parts_and
         const auto whole = crc32c(bytes);
         BOOST_TEST(crc32c_by_table(bytes) == whole);
         BOOST_TEST(crc32c(right, crc32c(left)) == whole);
-        BOOST_TEST(crc32c_joined(crc32c(left), crc32c(right), right.size()) == whole);
     }
-}
-
-BOOST_AUTO_TEST_CASE(block_sums_are_the_same_from_checksums_and_from_bytes) {
-    std::mt19937_64 random{2};
-    BlockSums by_bytes{0, 0};
-    BlockSums mixed{0, 0};
-    Bytes all;
-    while (all.size() < 3 * block_bytes) {
-        const auto bytes = random_bytes(random, random() % 200'000);
-        all.insert(all.end(), bytes.begin(), bytes.end());
-        BOOST_TEST(by_bytes.add(bytes) == crc32c(bytes));
-        if (mixed.fits(bytes.size())) {
-            mixed.add(crc32c(bytes), bytes.size());
-        } else {
-            mixed.add(bytes);
-        }
-    }
-    BOOST_TEST(by_bytes.finished() == mixed.finished());
-    BOOST_TEST(by_bytes.partial() == mixed.partial());
-    BOOST_TEST(by_bytes.finished()[1] == crc32c(BytesView{all}.subspan(block_bytes, block_bytes)));
 }
 
 BOOST_AUTO_TEST_CASE(a_record_is_decoded_as_it_was_encoded) {

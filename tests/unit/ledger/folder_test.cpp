@@ -300,12 +300,12 @@ BOOST_AUTO_TEST_CASE(a_new_file_system_is_an_empty_place_for_a_backup) {
 
 BOOST_AUTO_TEST_CASE(a_backup_fails_if_it_cannot_open_the_checksums) {
     const Folder folder;
-    static_cast<void>(must_open(options_for(folder)));
-    std::filesystem::create_symlink("blocks", folder.path() / ".anel/blocks");  // not even root can open a loop
+    static_cast<void>(must_grant(*must_open(options_for(folder)), 0));
+    std::filesystem::create_symlink("index", folder.path() / ".anel/index");  // not even root can open a loop
     const Folder target;
     const auto copied = backup(folder.path(), target.path());
     BOOST_REQUIRE(!copied);
-    has(copied.error().text, "cannot open blocks");
+    has(copied.error().text, "cannot open index");
 }
 
 BOOST_AUTO_TEST_CASE(a_backup_fails_if_the_name_of_its_new_folder_is_not_durable) {

@@ -5,11 +5,9 @@
 #include <thread>
 
 #include "ring/inspect/audit.hpp"
-#include "ring/inspect/audit_index.hpp"
 #include "ring/inspect/backup.hpp"
 #include "ring/inspect/repair.hpp"
 #include "ring/keeping/prune.hpp"
-#include "ring/ledger/output/block_sums.hpp"
 #include "tests/unit/ledger/world/hooked_files.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
 #include "tests/unit/ledger/world/world.hpp"
@@ -344,14 +342,21 @@ BOOST_AUTO_TEST_CASE(a_backup_is_sound_whenever_a_new_file_gets_its_name_and_the
     });
 }
 
-BOOST_FIXTURE_TEST_CASE(an_audit_is_clean_if_its_newest_file_is_finished_and_pruned_meanwhile, KeptFolder) {
-    auto opened = open_to_look(files, folder.path()).value();
-    const auto damaged_files = [&] { return check_index(opened.view(files), opened.output, {1}, {10}).value().size(); };
-    add_up_to(14);
-    std::filesystem::remove(folder.path() / index_name(5));
-    BOOST_TEST(damaged_files() == 1U);
-    pruned();
-    BOOST_TEST(damaged_files() == 0U);
+BOOST_AUTO_TEST_CASE(an_audit_is_clean_whenever_its_newest_file_is_finished_and_pruned,
+                     *boost::unit_test::label("backups")) {
+    BeforeOpen before_open;
+    for (int open = 1, left = 0; left <= 0; ++open) {
+        BOOST_TEST_INFO_SCOPE("before open " << open);
+        KeptFolder kept;
+        left = open;
+        before_open.action = [&] {
+            if (--left != 0) return;
+            kept.add_up_to(14);
+            kept.pruned();
+        };
+        kept.check_clean();
+        before_open.action = {};
+    }
 }
 
 BOOST_FIXTURE_TEST_CASE(an_adoption_leaves_an_empty_output_empty_if_the_file_before_it_is_gone, KeptFolder) {
@@ -366,15 +371,6 @@ BOOST_FIXTURE_TEST_CASE(an_adoption_leaves_an_empty_output_empty_if_the_file_bef
     BOOST_REQUIRE_MESSAGE(report, why(report));
     BOOST_TEST(report->adopted);
     BOOST_TEST(std::filesystem::file_size(target.path() / "output.txt") == 0U);
-}
-
-BOOST_FIXTURE_TEST_CASE(the_sums_of_removed_blocks_take_no_space_and_the_others_stay_where_they_are, KeptFolder) {
-    const std::vector<std::uint32_t> sums(3000, 7);
-    BOOST_REQUIRE(put_block_sums(files, ledger->folders(), 0, sums));
-    drop_block_sums(files, ledger->folders(), {1000 * block_bytes, 2047 * block_bytes});
-    auto expected = sums;
-    std::fill_n(expected.begin(), 1024, 0);
-    BOOST_TEST((read_block_sums(files, ledger->folders(), 3000).value() == expected));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_name_is_for_its_key_alone_and_strangers_leave_room_for_others, KeptFolder) {

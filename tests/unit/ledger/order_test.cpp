@@ -144,7 +144,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_syncs_a_folder_only_for_a_name_that_may_not_be
     auto ledger = must_open(with(folder, files));
     const auto segment = must_grant(*ledger, 0).segment;
     const auto folders_synced_for = [&](std::uint64_t round) {
-        must_append(*ledger, segment, make_round(round, "a", block_bytes));
+        must_append(*ledger, segment, make_round(round));
         static_cast<void>(files.take());
         must_checkpoint(*ledger, round);
         auto calls = files.take();
@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_syncs_a_folder_only_for_a_name_that_may_not_be
         });
         return calls;
     };
-    BOOST_TEST(folders_synced_for(1) == (Calls{"sync .anel", "sync .anel", "sync index"}));
+    BOOST_TEST(folders_synced_for(1) == (Calls{"sync .anel", "sync index"}));
     BOOST_TEST(folders_synced_for(2) == Calls{});
     std::filesystem::remove(folder.path() / ".anel/index/1");
     BOOST_TEST(folders_synced_for(3) == (Calls{"sync .anel", "sync index"}));

@@ -92,9 +92,6 @@ BOOST_AUTO_TEST_CASE(outside_changes_between_runs_are_noticed_and_named_and_the_
              fs::remove(at / ".anel/journal/6");
          },
          damaged, ".anel/journal/6 is missing", "put it back"},
-        {"checksums removed", remove(".anel/blocks"), damaged, ".anel/blocks has checksums of 0 MiB", "--adopt"},
-        {"checksums shortened", [](const fs::path& at) { fs::resize_file(at / ".anel/blocks", 3); }, damaged,
-         ".anel/blocks has checksums of 0 MiB", "--adopt"},
         {"a segment shortened", [](const fs::path& at) { fs::resize_file(at / ".anel/journal/4", 9000); }, damaged,
          "(.anel/journal/4, slot 1, byte 8192) cannot be read back", "put a good copy of that file back"},
     };
@@ -189,7 +186,7 @@ BOOST_AUTO_TEST_CASE(text_appended_from_outside_stops_the_ring_until_it_is_gone_
                                      .dry_run = false,
                                      .files = nullptr,
                                      .boot = options.boot};
-            BOOST_TEST(repair(look)->appended_at.has_value() == !reboot);
+            BOOST_TEST(repair(look)->has(FindingKind::appended) == !reboot);
             auto ledger = must_open(options);
             const auto segment = must_grant(*ledger, 1).segment;
             const auto done = append(*ledger, segment, make_round(2));
@@ -214,7 +211,7 @@ BOOST_AUTO_TEST_CASE(text_appended_from_outside_stops_the_ring_until_it_is_gone_
 
 BOOST_AUTO_TEST_CASE(an_edit_while_the_ring_runs_is_noticed_at_the_next_checkpoint_and_can_be_undone) {
     constexpr std::size_t large = 600'000;
-    // In the MiB that is begun, and in the one before it.
+    // In the newest large round, and in the one before it.
     for (const std::uint64_t before_end : {10U, 1'000'000U}) {
         BOOST_TEST_CONTEXT(before_end << " bytes before the end") {
             const Folder folder;
@@ -243,7 +240,7 @@ BOOST_AUTO_TEST_CASE(an_edit_while_the_ring_runs_is_noticed_at_the_next_checkpoi
             BOOST_TEST(folder.numbers("checkpoint").empty());
             const RepairOptions mend{
                 .folder = folder.path(), .mode = RepairMode::rewrite, .dry_run = false, .files = nullptr, .boot = {}};
-            BOOST_TEST(repair(mend)->rewritten.size() == 1U);
+            BOOST_TEST(repair(mend)->ranges(FindingKind::differs).size() == 1U);
             BOOST_TEST(folder.output() == whole + text_of(5));
             must_checkpoint(*must_open(options_for(folder)), 5);
             BOOST_TEST(folder.numbers("checkpoint") == std::vector<std::uint64_t>{5});
@@ -251,20 +248,18 @@ BOOST_AUTO_TEST_CASE(an_edit_while_the_ring_runs_is_noticed_at_the_next_checkpoi
     }
 }
 
-BOOST_AUTO_TEST_CASE(checksums_removed_while_the_ring_runs_are_missed_at_the_next_checkpoint) {
+// The trap: the new tail hash makes every later start accept it.
+BOOST_AUTO_TEST_CASE(an_edit_just_before_the_previous_checkpoint_is_noticed_at_the_next_one) {
     const Folder folder;
-    make_ledger(folder);
-    auto options = options_for(folder);
-    std::atomic<bool> damaged{false};
-    options.durable = [&](const tl::expected<Round, Error>& durable) {
-        damaged = damaged || (!durable && durable.error().code == ErrorCode::ledger_damaged);
-    };
-    auto ledger = must_open(options);
-    static_cast<void>(ledger->read({0}));
-    fs::remove(folder.path() / ".anel/blocks");
-    must_append(*ledger, {6}, make_round(6, "a", 2'000'000));
-    must_checkpoint(*ledger, 6);
-    BOOST_TEST(damaged);
+    auto ledger = must_open(options_for(folder));
+    const auto segment = must_grant(*ledger, 0).segment;
+    must_append(*ledger, segment, make_round(1));
+    must_checkpoint(*ledger, 1);
+    std::fstream{folder.path() / "output.txt"} << "!";
+    must_append(*ledger, segment, make_round(2));
+    must_checkpoint(*ledger, 2);
+    BOOST_REQUIRE(!ledger->check());
+    BOOST_TEST(ledger->check().error().text.starts_with("output.txt was changed while the ring ran"));
 }
 
 /// Links go to the open folder wherever it is. What is there covers nothing for who starts.

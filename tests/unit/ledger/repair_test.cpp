@@ -23,6 +23,8 @@ BOOST_AUTO_TEST_SUITE(a_repair)
 
 namespace {
 
+using enum FindingKind;
+
 constexpr std::size_t large = 600'000;
 
 /// Rounds 1 to 4, each in a segment of its own; the journal below round 3 is trimmed.
@@ -124,7 +126,7 @@ BOOST_AUTO_TEST_CASE(a_repair_of_a_folder_in_order_does_nothing) {
     make_long_ledger(folder);
     for (const auto mode : {RepairMode::rewrite, RepairMode::adopt}) {
         const auto report = must_repair(folder, mode);
-        BOOST_TEST(report.rewritten.empty());
+        BOOST_TEST(report.ranges(differs).empty());
         BOOST_TEST(!report.needs_adoption());
         BOOST_TEST(!report.adopted);
         BOOST_TEST(describe(report, options_of(folder, mode)).back() == "nothing to do");
@@ -145,10 +147,10 @@ BOOST_AUTO_TEST_CASE(a_repair_writes_what_the_journal_has_and_reports_the_bytes)
     BOOST_TEST(fs::file_size(folder.path() / "output.txt") == third + 5000);
     BOOST_TEST(describe(*dry, options).back() == "can be repaired");
     // One record was cut and edited: from the first to behind the last byte that differs.
-    BOOST_REQUIRE(dry->rewritten.size() == 1U);
-    BOOST_TEST((dry->rewritten[0] == ByteRange{expected[0].begin, expected[1].end}));
+    BOOST_REQUIRE(dry->ranges(differs).size() == 1U);
+    BOOST_TEST((dry->ranges(differs)[0] == ByteRange{expected[0].begin, expected[1].end}));
     const auto report = must_repair(folder);
-    BOOST_TEST((report.rewritten == dry->rewritten));
+    BOOST_TEST((report.ranges(differs) == dry->ranges(differs)));
     BOOST_TEST(!report.needs_adoption());
     BOOST_TEST((folder.output() == long_output()));
     go_on(folder, 5, long_output());
@@ -186,7 +188,7 @@ BOOST_AUTO_TEST_CASE(a_repair_adopts_a_copied_folder_and_sequences_go_on) {
     const auto plain = must_repair(copy);
     BOOST_TEST(plain.needs_adoption());
     BOOST_TEST(!plain.adopted);
-    BOOST_TEST(plain.rewritten.empty());
+    BOOST_TEST(plain.ranges(differs).empty());
     const auto adopted = must_repair(copy, RepairMode::adopt);
     BOOST_TEST(adopted.old_ledger.value() == ".anel.old-1");
     BOOST_TEST(fs::exists(copy.path() / ".anel.old-1/ledger"));
@@ -204,19 +206,19 @@ BOOST_AUTO_TEST_CASE(a_repair_accepts_edits_of_output_older_than_the_journal_and
     put(folder, third + 10, "edited");
     auto text = long_output();
     auto plain = must_repair(folder);
-    BOOST_TEST((plain.rewritten == std::vector<ByteRange>{{third + 10, third + 16}}));
-    BOOST_TEST((plain.changed == std::vector<ByteRange>{{0, 1024 * 1024}}));
+    BOOST_TEST((plain.ranges(differs) == std::vector<ByteRange>{{third + 10, third + 16}}));
+    BOOST_TEST((plain.ranges(changed) == std::vector<ByteRange>{{third / 3, 2 * third / 3}}));
     BOOST_TEST(plain.needs_adoption());
     BOOST_TEST(audit(folder.path())->difference.has_value());
     const auto report = must_repair(folder, RepairMode::adopt);
-    BOOST_TEST(report.rewritten.empty());
+    BOOST_TEST(report.ranges(differs).empty());
     BOOST_TEST(report.adopted);
     must_be_clean(folder);
     text.replace(700'000, 6, "edited");
     go_on(folder, 5, text);
     put(folder, 700'000, "again!");
-    BOOST_TEST(audit(folder.path())->difference->starts_with("the output differs somewhere in bytes 0 to 1048576"));
-    BOOST_TEST((must_repair(folder).changed == std::vector<ByteRange>{{0, 1024 * 1024}}));
+    BOOST_TEST(audit(folder.path())->difference->starts_with("output.txt was changed in its bytes 600082 to 1200164"));
+    BOOST_TEST((must_repair(folder).ranges(changed) == std::vector<ByteRange>{{third / 3, 2 * third / 3}}));
     BOOST_TEST(must_repair(folder, RepairMode::adopt).old_ledger.value() == ".anel.old-2");
     must_be_clean(folder);
 }
@@ -227,9 +229,9 @@ BOOST_AUTO_TEST_CASE(a_repair_makes_blanks_of_what_is_lost_for_good) {
     fs::resize_file(folder.path() / "output.txt", 1'000'000);
     const auto begin = 2 * text_of(1, "a", large).size();  // of what the journal has
     const auto plain = must_repair(folder);
-    BOOST_TEST((plain.lost == std::vector<ByteRange>{{1'000'000, begin}}));
-    BOOST_TEST(plain.changed.empty());
-    BOOST_TEST((plain.unchecked == std::vector<ByteRange>{{0, 1'000'000}}));
+    BOOST_TEST((plain.ranges(lost) == std::vector<ByteRange>{{1'000'000, begin}}));
+    BOOST_TEST(plain.ranges(changed).empty());
+    BOOST_TEST((plain.ranges(unchecked) == std::vector<ByteRange>{{third / 3, 1'000'000}}));
     BOOST_TEST(fs::file_size(folder.path() / "output.txt") == 1'000'000U);
     const auto report = must_repair(folder, RepairMode::adopt);
     BOOST_TEST(report.adopted);
@@ -251,11 +253,11 @@ BOOST_AUTO_TEST_CASE(a_repair_makes_a_missing_output_again_if_the_journal_has_al
     fs::remove(folder.path() / "output.txt");
     BOOST_TEST(refusal(folder).text.find("is missing") != std::string::npos);
     const auto plain = must_repair(folder);
-    BOOST_TEST(plain.output_missing);
-    BOOST_TEST(plain.lost.empty());
+    BOOST_TEST(plain.has(output_missing));
+    BOOST_TEST(plain.ranges(lost).empty());
     BOOST_TEST(!fs::exists(folder.path() / "output.txt"));
     const auto report = must_repair(folder, RepairMode::adopt);
-    BOOST_TEST(report.lost.empty());
+    BOOST_TEST(report.ranges(lost).empty());
     BOOST_TEST(folder.output() == text_of(1) + text_of(2));
     go_on(folder, 3, text_of(1) + text_of(2));
 }
@@ -267,8 +269,7 @@ BOOST_AUTO_TEST_CASE(a_repair_keeps_what_a_newer_output_has_beyond_the_end_of_an
         BOOST_TEST(refusal(folder).text.find(".anel was copied or restored") != std::string::npos);
         const auto before = folder.output();
         const auto report = must_repair(folder, RepairMode::adopt);
-        BOOST_REQUIRE(report.after.has_value());
-        BOOST_TEST((*report.after == ByteRange{long_output().size(), before.size()}));
+        BOOST_TEST((report.ranges(trailing) == std::vector{ByteRange{long_output().size(), before.size()}}));
         const auto whole = before + (end.empty() ? "\n" : "");
         BOOST_TEST(folder.output() == whole);
         go_on(folder, 5, whole);
@@ -283,7 +284,7 @@ BOOST_AUTO_TEST_CASE(a_repair_that_adopts_once_more_keeps_what_the_one_before_it
         const auto before = folder.output() + "\n";
         static_cast<void>(must_repair(folder, RepairMode::adopt));
         for (int again = 0; again < 2; ++again) {
-            fs::remove(folder.path() / ".anel/blocks");
+            fs::remove(folder.path() / index_name(1));
             auto options = options_of(folder, RepairMode::adopt);
             options.boot = later;
             const auto report = repair(options);
@@ -303,12 +304,12 @@ BOOST_AUTO_TEST_CASE(a_repair_finds_what_was_cut_or_edited_of_the_kept_text_befo
     must_be_clean(folder);
     put(folder, text.size() - 8, "edited");
     BOOST_TEST(audit(folder.path())->difference.has_value());
-    BOOST_TEST(!must_repair(folder).changed.empty());
+    BOOST_TEST(!must_repair(folder).ranges(changed).empty());
     BOOST_TEST(must_repair(folder, RepairMode::adopt).adopted);
     must_be_clean(folder);
     fs::resize_file(folder.path() / "output.txt", text.size() - 7);
     BOOST_TEST(refusal(folder).text.find("it was shortened") != std::string::npos);
-    BOOST_TEST((must_repair(folder).lost == std::vector{ByteRange{text.size() - 7, text.size()}}));
+    BOOST_TEST((must_repair(folder).ranges(lost) == std::vector{ByteRange{text.size() - 7, text.size()}}));
     static_cast<void>(must_repair(folder, RepairMode::adopt));
     text.replace(text.size() - 8, 8, "e      \n");
     BOOST_TEST((folder.output() == text));
@@ -343,7 +344,7 @@ BOOST_AUTO_TEST_CASE(a_repair_keeps_what_somebody_appended_when_told_to) {
     make_long_ledger(folder);
     std::ofstream{folder.path() / "output.txt", std::ios::app} << "a note\n";
     const auto plain = must_repair(folder);
-    BOOST_TEST(plain.appended_at.value() == long_output().size());
+    BOOST_TEST(plain.ranges(appended).at(0).begin == long_output().size());
     const auto last = describe(plain, options_of(folder, RepairMode::rewrite)).back();
     BOOST_TEST(last.find("truncate -s") != std::string::npos, last);
     BOOST_TEST(last.find("anel repair --adopt") != std::string::npos, last);
@@ -357,7 +358,7 @@ BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_between_two_ledgers_is_comple
     fs::rename(folder.path() / ".anel", folder.path() / ".anel.new");
     const auto error = refusal(folder);
     BOOST_TEST(error.text.find("was interrupted") != std::string::npos, error.text);
-    BOOST_TEST(must_repair(folder).rewritten.empty());
+    BOOST_TEST(must_repair(folder).ranges(differs).empty());
     go_on(folder, 5, long_output());
 }
 
@@ -410,7 +411,7 @@ BOOST_AUTO_TEST_CASE(a_backup_has_the_tail_that_a_repair_kept_even_before_the_ri
     const auto copied = backup(folder.path(), target.path());
     BOOST_REQUIRE_MESSAGE(copied, why(copied));
     BOOST_TEST(target.output() == before);
-    BOOST_TEST(copied->check.lost.empty());
+    BOOST_TEST(copied->check.ranges(lost).empty());
     BOOST_TEST(must_repair(target, RepairMode::adopt).adopted);
     go_on(target, 5, before);
 }
@@ -453,9 +454,8 @@ BOOST_AUTO_TEST_CASE(a_repair_settles_how_many_records_count_whatever_a_reboot_f
 BOOST_AUTO_TEST_CASE(a_repair_goes_on_without_checksums_that_were_removed) {
     const Folder folder;
     make_long_ledger(folder);
-    fs::remove(folder.path() / ".anel/blocks");
-    BOOST_TEST((refusal(folder).code == ErrorCode::ledger_damaged));
-    BOOST_TEST(must_repair(folder).sums_lost_from.value() == 0U);
+    fs::remove(folder.path() / index_name(1));
+    BOOST_TEST((must_repair(folder).ranges(unchecked) == std::vector{ByteRange{0, 2 * third / 3}}));
     BOOST_TEST(must_repair(folder, RepairMode::adopt).adopted);
     must_be_clean(folder);
     go_on(folder, 5, long_output());
@@ -477,7 +477,7 @@ BOOST_AUTO_TEST_CASE(a_repair_reports_damage_that_nothing_can_restore) {
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_that_dies_at_any_call_is_finished_by_the_next) {
-    // Everything at once: copied, edited, cut, without checksums.
+    // Everything at once: copied, edited and cut.
     const Folder source;
     make_long_ledger(source);
     for (const Cut cut : {Cut::before, Cut::within_write}) {

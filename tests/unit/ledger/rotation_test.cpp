@@ -245,11 +245,10 @@ BOOST_AUTO_TEST_CASE(a_finished_file_that_was_edited_or_is_missing_between_other
         return before;
     };
     const char right = put('!');
-    finds("differs somewhere in bytes 1048576 to 2097152");
-    // The MiB begins in a file that is removed: what that one had of it is still known.
+    finds("sequence 3 cannot be read: output.000003.txt was changed");
     fs::remove(folder.path() / "output.000001.txt");
     fs::rename(folder.path() / "output.000002.txt", folder.path() / "kept");
-    finds("differs somewhere in bytes 1400164 to 2097152");
+    finds("sequence 3 cannot be read: output.000003.txt was changed");
     put(right);
     clean_audit(folder);
     fs::rename(folder.path() / "kept", folder.path() / "output.000002.txt");
@@ -272,7 +271,7 @@ BOOST_AUTO_TEST_CASE(an_audit_knows_the_files_that_were_made_since_it_opened_the
         holder.add(700'000);
     }
     holder.checkpoint();
-    const auto report = audit(files, *opened);
+    const auto report = audit(opened->view(files), opened->output);
     BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(report->files == 5U);
@@ -284,7 +283,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_sleeps_in_its_start_while_the_output_goes_on_in
     holder.add();
     holder.checkpoint();
     Meanwhile files;
-    files.before_open("blocks", 1, [&] {
+    files.before_open("output.txt", 2, [&] {
         for (int round = 0; round < 4; ++round) holder.add(1000);
         holder.checkpoint();
     });
@@ -339,7 +338,7 @@ BOOST_AUTO_TEST_CASE(an_audit_finds_nothing_wrong_with_a_file_that_gets_its_name
             must_append(*other, {2}, make_round(round));
         }
     });
-    const auto report = audit(files, *opened, AuditScope::all);
+    const auto report = audit(opened->view(files), opened->output);
     BOOST_TEST(files.done());
     BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));

@@ -1,0 +1,56 @@
+#include "ring/ledger/journal/text_sums.hpp"
+
+#include <algorithm>
+
+#include "ring/ledger/disk/crc32c.hpp"
+
+namespace anel {
+namespace {
+
+Result<void> visit_gaps(ByteRange left, std::span<const TextSum> gaps, const IndexVisitor& visitor) {
+    if (left.begin >= left.end) return {};
+    auto gap = std::ranges::partition_point(gaps, [&](const TextSum& one) { return one.bytes.begin < left.begin; });
+    for (; gap != gaps.end() && gap->bytes.end <= left.end; ++gap) {
+        if (left.begin < gap->bytes.begin) ANEL_TRY(visitor.part({{left.begin, gap->bytes.begin}, std::nullopt}));
+        ANEL_TRY(visitor.part({gap->bytes, gap->crc}));
+        left.begin = gap->bytes.end;
+    }
+    return left.begin < left.end ? visitor.part({left, std::nullopt}) : Result<void>{};
+}
+
+}  // namespace
+
+Result<std::optional<std::uint32_t>> crc_of_text(ReadAhead& ahead, const ReadAt& read, ByteRange bytes) {
+    constexpr std::uint64_t chunk_bytes = 256 * 1024;
+    std::uint32_t crc = 0;
+    for (std::uint64_t at = bytes.begin; at < bytes.end; at += chunk_bytes) {
+        const std::uint64_t wanted = std::min(chunk_bytes, bytes.end - at);
+        const auto chunk = ANEL_TRY(ahead.get(read, at, wanted));
+        if (chunk.size() < wanted) return std::nullopt;
+        crc = crc32c(chunk, crc);
+    }
+    return crc;
+}
+
+Result<void> walk_index(IndexReader& index, const OutputFile& file, const TextEnd& end, std::span<const TextSum> gaps,
+                        const IndexVisitor& visitor) {
+    TextEnd at = end_before(file);
+    while (at.round < end.round) {
+        at.round = at.round.next();
+        const auto entry = ANEL_TRY(index.first_intact(at.round, at.round));
+        // If two entries had the same sequence, a reader's text for it would depend on where that reader began.
+        const bool is_in_order = entry && entry->output_offset >= at.offset && entry->output_end() <= end.offset &&
+                                 (entry->count == 0 || (entry->first > at.sequence && entry->last() <= end.sequence));
+        if (!is_in_order) {
+            ANEL_TRY(visitor.bad_entry(at.round));
+            continue;
+        }
+        ANEL_TRY(visit_gaps({at.offset, entry->output_offset}, gaps, visitor));
+        ANEL_TRY(visitor.part({{entry->output_offset, entry->output_end()}, entry->text_crc, entry}));
+        at.offset = entry->output_end();
+        if (entry->count > 0) at.sequence = entry->last();
+    }
+    return visit_gaps({at.offset, end.offset}, gaps, visitor);
+}
+
+}  // namespace anel
