@@ -25,7 +25,7 @@ public:
         ANEL_TRY(follow_output());
         check_identities();
         ANEL_TRY(read_checkpoint());
-        if (scope_ != AuditScope::journal) ANEL_TRY(audit_series(output_, report_));
+        if (scope_ != AuditScope::journal) ANEL_TRY(audit_series(view_.folders, output_, report_));
         // The journal comes first, because a running ring trims it while the older text is read.
         ANEL_TRY(check_journal());
         if (scope_ == AuditScope::journal) return {};

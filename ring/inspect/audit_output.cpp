@@ -66,7 +66,7 @@ void explain_finding(AuditFinding& finding, const Output& output, const std::fil
                                          : fmt::format("{}: byte {} of the output is not what round {} wrote there",
                                                        sequences, begin, finding.first_round.value);
     } else {
-        const auto& file = output.series()[finding.file - 1];
+        const auto& file = output.series().file(finding.file);
         const auto* what = finding.kind == changed ? "was changed in"
                            : finding.kind == lost  ? "lacks"
                                                    : "has no checksum that fits";
@@ -78,17 +78,26 @@ void explain_finding(AuditFinding& finding, const Output& output, const std::fil
 
 }  // namespace
 
-Result<void> audit_series(const Output& output, AuditReport& report) {
+Result<void> audit_series(const Folders& folders, const Output& output, AuditReport& report) {
+    const auto& series = output.series();
+    const auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
+    for (const auto& name : names) {
+        if (const auto number = finished_number(name); number && series.is_trimmed(*number)) {
+            report.add({.kind = FindingKind::file_extra,
+                        .text = name + " was removed by retention, and the ledger no longer knows it",
+                        .hint = "move it away"});
+        }
+    }
     std::optional<std::uint64_t> gone;
     // The newest first: files that are being removed from the oldest on never look like a gap that way.
-    for (auto number = output.newest().number - 1; number > 0; --number) {
-        const auto& file = output.series()[number - 1];
+    for (auto next = series.end() - 1; next != series.begin(); --next) {
+        const auto& file = *std::prev(next);
         const auto size = ANEL_TRY(output.size_of(file));
         const auto name = finished_name(file.number);
         const std::uint64_t bytes = output.end_of(file.number) - file.base;
         if (!size) {
             gone = file.number;
-            ++report.removed_files;
+            report.removed_files += next->number - file.number;
             report.removed_bytes += bytes;
             continue;
         }
@@ -127,7 +136,7 @@ Result<void> audit_older_text(const LedgerView& view, const Output& output, cons
         if (file.base < kept_from || file.base > journal_begin.offset) continue;
         const bool is_newest = file.number == output.newest().number;
         const bool is_older = output.end_of(file.number) <= journal_begin.offset;
-        const auto end = is_older ? end_before(output.series()[file.number]) : journal_begin;
+        const auto end = is_older ? end_before(output.series().after(file.number)) : journal_begin;
         // In this order, because retention removes the index after the text.
         auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, file));
         const auto size =

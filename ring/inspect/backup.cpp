@@ -88,7 +88,7 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders&
                          const Folders& to, const Progress& progress) {
     const OutputFile newest = moment.segments.empty() ? OutputFile{} : moment.segments.back()->header().output;
     auto series = output.series();
-    series.resize(std::min<std::size_t>(series.size(), newest.number));
+    while (series.back().number > newest.number) series.pop_back();
     const std::uint64_t total = moment.end.output_end - std::min(ANEL_TRY(output.begin()), moment.end.output_end);
     std::uint64_t done = 0;
     progress("copying", done, total);
@@ -96,8 +96,8 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders&
     ANEL_TRY(copy_index(files, from, to, series, moment.index));
     if (series.back().number < newest.number) series.push_back(newest);
     // The newest first: if the oldest files are removed meanwhile, the copy begins later, and has no gap.
-    for (auto number = series.size(); number > 0; --number) {
-        const auto& one = series[number - 1];
+    for (auto next = series.end(); next != series.begin(); --next) {
+        const auto& one = *std::prev(next);
         const bool last = one.number == newest.number;
         const auto read = [&](std::span<std::byte> into, std::uint64_t at) {
             progress("copying", done += into.size(), total);

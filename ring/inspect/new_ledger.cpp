@@ -55,14 +55,17 @@ Result<void> accept_text(FileSystem& files, const Folders& fresh, const Output& 
 Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders& fresh, const Output& output,
                                            const LedgerEnd& end, std::uint64_t output_end) {
     auto series = output.series();
-    series.back().identity = output.identity();
+    auto newest = series.back();
+    newest.identity = output.identity();
+    series.pop_back();
+    series.push_back(newest);
     ANEL_TRY(write_series(old.files, fresh.anel.get(), series));
     const auto index = ANEL_TRY(hold_index(old.files, old.folders, output.newest()));
     ANEL_TRY(copy_index(old.files, old.folders, fresh, series, index));
     ANEL_TRY(end.index.write(old.files, fresh));
     std::vector<TextSum> gaps;
     for (const auto& file : series) {
-        const auto file_end = file.number < series.back().number ? end_before(series[file.number])
+        const auto file_end = file.number < series.back().number ? end_before(series.after(file.number))
                                                                  : TextEnd{end.at.round, end.at.sequence, output_end};
         if (!ANEL_TRY(output.is_removed(file))) {
             ANEL_TRY(accept_text(old.files, fresh, output, file, file_end, gaps));

@@ -39,8 +39,8 @@ public:
           folders_{ledger.folders},
           data_{ledger.folders.data.get()},
           go_on_{go_on},
-          file_{ledger.output.series()[number - 1]},
-          end_{end_before(ledger.output.series()[number])},
+          file_{ledger.output.series().file(number)},
+          end_{end_before(ledger.output.series().after(number))},
           gaps_{ledger.mark->gaps},
           bytes_{end_.offset - file_.base},
           plain_name_{finished_name(number)},
@@ -233,8 +233,8 @@ Result<CompressReport> compress_finished(FileSystem& files, const std::filesyste
     const auto ledger = ANEL_TRY(open_to_look(files, folder));
     const auto& series = ledger.output.series();
     for (const auto number : plain) {
-        const bool is_due =
-            number < series.size() && ledger.mark && ledger.mark->segment.value >= series[number].segment;
+        const bool is_due = number < series.back().number && !series.is_trimmed(number) && ledger.mark &&
+                            ledger.mark->segment.value >= series.after(number).segment;
         if (!is_due || put_off.contains(number) || !go_on()) continue;
         const auto begun = env().now();
         const auto done = Compression{files, ledger, number, go_on}.run();

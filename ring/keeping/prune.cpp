@@ -37,7 +37,7 @@ public:
         const auto readers = ANEL_TRY(list_readers(files_, folders_));
         const auto old_files = count_old_files(series_, options_.limits.days, options_.now_us);
         for (const auto& [number, bytes] : finished) {
-            const auto& next = series_[number];
+            const auto& next = series_.after(number);
             const bool is_due = is_too_much() || number <= old_files;
             const bool is_passed = checkpoint_.value > next.base_round;
             report_.slowest = slowest_before(readers, next.base_sequence);
@@ -53,7 +53,7 @@ public:
             }
             if (options_.dry_run ? text_bytes(number).has_value() : ANEL_TRY(remove(number))) {
                 report_.removed.push_back(
-                    {number, bytes, series_[number - 1].base_sequence.next(), next.base_sequence});
+                    {number, bytes, series_.file(number).base_sequence.next(), next.base_sequence});
             }
             report_.kept_bytes -= bytes;
         }
@@ -92,7 +92,7 @@ private:
             const auto index = bytes_of_file(index_name(number));
             if (text || index) report_.kept_bytes += finished[number] = text.value_or(0) + index.value_or(0);
         }
-        for (const auto& name : {std::string{Output::name}, index_name(newest), std::string{".anel/series"}}) {
+        for (const auto& name : {std::string{Output::name}, index_name(newest)}) {
             report_.kept_bytes += bytes_of_file(name).value_or(0);
         }
         return finished;
@@ -112,10 +112,13 @@ private:
         if (files_.fsync(data) != 0) return io_failure("sync the data folder", errno);
         for (auto& file : removed) give_back(std::move(file));
         auto index = open_to_free(index_name(number));
-        auto dropped = drop_index(files_, folders_, series_[number - 1], series_[number]);
+        // A late checkpoint may have made an index again after the entry of its file was trimmed.
+        const auto gone = series_.is_trimmed(number) ? OutputFile{.number = number} : series_.file(number);
+        auto dropped = drop_index(files_, folders_, gone, series_.after(number));
+        if (dropped) give_back(std::move(index));
+        if (dropped) dropped = trim_series(files_, folders_.anel.get(), number);
         // On a full disk the next file may give the room that this needs. The next call finds the index again.
         if (!dropped && dropped.error().code != ErrorCode::disk_full) return forward_error(dropped);
-        if (dropped) give_back(std::move(index));
         return !removed.empty();
     }
 
@@ -132,7 +135,7 @@ private:
 
     FileSystem& files_;
     const Folders& folders_;
-    const std::vector<OutputFile>& series_;
+    const Series& series_;
     Round checkpoint_;
     const PruneOptions& options_;
     PruneReport report_;
@@ -141,15 +144,16 @@ private:
 
 }  // namespace
 
-std::uint64_t count_old_files(const std::vector<OutputFile>& series, std::uint64_t days, WallTime now_us) {
+std::uint64_t count_old_files(const Series& series, std::uint64_t days, WallTime now_us) {
     constexpr auto day_us = static_cast<WallTime>(seconds_of_day) * 1'000'000;
     std::set<WallTime> days_since;
     // A file was finished before any later one began. So one that was finished under a fast clock does not block others.
     WallTime finished_us = std::numeric_limits<WallTime>::max();
-    for (auto number = series.size() - 1; number > 0 && days != 0; --number) {
-        days_since.insert(series[number].begun_us / day_us);
-        finished_us = std::min(finished_us, series[number].begun_us);
-        if (days_since.size() > days && finished_us <= now_us - static_cast<WallTime>(days) * day_us) return number;
+    for (auto next = series.end() - 1; next != series.begin() && days != 0; --next) {
+        days_since.insert(next->begun_us / day_us);
+        finished_us = std::min(finished_us, next->begun_us);
+        if (days_since.size() > days && finished_us <= now_us - static_cast<WallTime>(days) * day_us)
+            return next->number - 1;
     }
     return 0;
 }

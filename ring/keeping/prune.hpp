@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "ring/keeping/keep_limits.hpp"
-#include "ring/ledger/output/output_file.hpp"
+#include "ring/ledger/output/series_file.hpp"
 #include "ring/reading/reader_names.hpp"
 
 namespace anel {
@@ -60,6 +60,6 @@ struct PruneReport {
 ///
 /// For example, 2 days are kept. Files 1 to 4 were begun on Monday to Thursday, each at midnight, and it is Thursday.
 /// File 1 is old. If the clock now jumps by a year and begins file 5, then file 2 goes a day early, and file 3 stays.
-[[nodiscard]] std::uint64_t count_old_files(const std::vector<OutputFile>& series, std::uint64_t days, WallTime now_us);
+[[nodiscard]] std::uint64_t count_old_files(const Series& series, std::uint64_t days, WallTime now_us);
 
 }  // namespace anel

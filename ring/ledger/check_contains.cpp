@@ -5,7 +5,6 @@
 // that the ledger does not have.
 #include <fcntl.h>
 
-#include <algorithm>
 #include <cerrno>
 
 #include "ring/ledger/disk/errors.hpp"
@@ -18,9 +17,7 @@ namespace {
 /// For a round whose segment is trimmed. True also if the index cannot tell: old files must not stop a node.
 Result<bool> index_contains(const LedgerView& view, const Tip& known) {
     const auto series = ANEL_TRY(read_series(view.files, view.folders.anel.get()));
-    const auto after = std::partition_point(
-        series.begin() + 1, series.end(), [&](const OutputFile& file) { return file.base_round < known.round.value; });
-    auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, *std::prev(after)));
+    auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, series.with_round(known.round)));
     const auto entry = ANEL_TRY(index.first_intact(known.round, known.round));
     return !entry || (entry->last() == known.sequence && entry->wall_us == known.wall_us);
 }

@@ -199,6 +199,10 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
             return ledger_damaged("the journal does not continue checkpoint {}", previous->round.value);
         }
         walk.gaps = previous->gaps;
+        const auto& series = output_.series();
+        std::erase_if(walk.gaps, [&](const TextSum& gap) {
+            return series.is_trimmed(series.with_offset(gap.bytes.begin).number);
+        });
         walk.entry.wall_us = previous->wall_us;
         walk.entry.rising_from = previous->rising_from;
         return walk;

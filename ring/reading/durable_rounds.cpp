@@ -111,15 +111,10 @@ Result<void> DurableRounds::forget_indexed() {
     return {};
 }
 
-const OutputFile& DurableRounds::file_of(Round round) const {
-    const auto& series = output().series();
-    return *std::prev(std::partition_point(series.begin() + 1, series.end(),
-                                           [&](const OutputFile& file) { return file.base_round < round.value; }));
-}
-
 Round DurableRounds::last_round_of(const OutputFile& file) const {
     const auto& series = output().series();
-    return file.number < series.size() ? std::min(Round{series[file.number].base_round}, last_.round) : last_.round;
+    return file.number < series.back().number ? std::min(Round{series.after(file.number).base_round}, last_.round)
+                                              : last_.round;
 }
 
 Result<std::optional<IndexEntry>> DurableRounds::first_intact(Round from, Round to) {

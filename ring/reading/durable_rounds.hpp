@@ -48,7 +48,7 @@ public:
     [[nodiscard]] bool is_settled() const { return is_settled_; }
 
     /// The file of the output that has this round, and its last round so far.
-    [[nodiscard]] const OutputFile& file_of(Round round) const;
+    [[nodiscard]] const OutputFile& file_of(Round round) const { return output().series().with_round(round); }
     [[nodiscard]] Round last_round_of(const OutputFile& file) const;
     /// A round before that of this message, as late a one as is known without the index.
     [[nodiscard]] Round round_before(Sequence sequence) const {

@@ -89,9 +89,9 @@ ReadResult<Portion> FolderReader::read(const Cursor& cursor, std::size_t bytes) 
     auto portion = read_after(cursor, bytes);
     if (!portion && portion.error().fault == ReadFault::damaged) {
         // What was output.txt at the last look may have been finished since, and removed with its index.
-        const auto files_before = series().size();
+        const auto newest_before = series().back().number;
         ANEL_TRY(look());
-        if (series().size() > files_before) portion = read_after(cursor, bytes);
+        if (series().back().number > newest_before) portion = read_after(cursor, bytes);
     }
     rounds_->close_files();
     return portion;
@@ -151,11 +151,6 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
     }
     if (ANEL_TRY(follows_log(rounds_->ledger().folders))) return found;  // the other machines may be ahead
     return tl::unexpected{ends_before(cursor, end())};
-}
-
-const OutputFile& FolderReader::file_of(Sequence sequence) const {
-    return *std::prev(std::partition_point(series().begin() + 1, series().end(),
-                                           [&](const OutputFile& file) { return file.base_sequence < sequence; }));
 }
 
 Result<std::optional<IndexEntry>> FolderReader::round_of(Sequence sequence) {
@@ -233,8 +228,8 @@ ReadResult<Portion> FolderReader::explain(Sequence sequence, const std::optional
             fault, fmt::format("{} cannot be read: {}", sequences_text(sequence, {resume.value - 1}), why), resume);
     };
     if (ANEL_TRY(output.is_removed(file))) {
-        auto kept = series().begin() + static_cast<std::ptrdiff_t>(file.number);
-        while (ANEL_TRY(output.is_removed(*kept))) ++kept;
+        const auto* kept = &series().after(file.number);
+        while (ANEL_TRY(output.is_removed(*kept))) kept = &series().after(kept->number);
         const auto others = kept->number > file.number + 1 ? " to " + finished_name(kept->number - 1) : "";
         const bool has_index = ANEL_TRY(is_named(rounds_->ledger().folders.data.get(), index_name(file.number)));
         return refuse(ReadFault::removed, kept->base_sequence.next(),
@@ -243,7 +238,7 @@ ReadResult<Portion> FolderReader::explain(Sequence sequence, const std::optional
                                             : "what retention has removed can be read from a backup"));
     }
     if (const auto size = output.size_of(file); !size && file.number < output.newest().number) {
-        return refuse(ReadFault::damaged, series()[file.number].base_sequence.next(), size.error().text);
+        return refuse(ReadFault::damaged, series().after(file.number).base_sequence.next(), size.error().text);
     }
     const Sequence resume = ANEL_TRY(next_readable(sequence));
     if (entry) {

@@ -47,9 +47,8 @@ public:
     [[nodiscard]] std::optional<std::uint64_t> text_end() const { return rounds_->text_end(); }
     /// Whether no decided round was waiting for its sync. Then the next news is a write to output.txt.
     [[nodiscard]] bool is_settled() const { return rounds_->is_settled(); }
-    /// All files of the output that were ever begun, the oldest first.
-    [[nodiscard]] const std::vector<OutputFile>& series() const { return rounds_->output().series(); }
-    /// The bytes of these files, unchecked.
+    [[nodiscard]] const Series& series() const { return rounds_->output().series(); }
+    /// The bytes of its files, unchecked.
     [[nodiscard]] const Output& output() const { return rounds_->output(); }
     /// The entry of the round with this durable message; none: the index does not have it.
     [[nodiscard]] Result<std::optional<IndexEntry>> round_of(Sequence sequence);
@@ -58,7 +57,7 @@ private:
     [[nodiscard]] ReadResult<Portion> read_after(const Cursor& cursor, std::size_t bytes);
     /// Checks that the ledger contains the cursor. @return it, with its ledger and hash as far as they are known
     [[nodiscard]] ReadResult<Cursor> check(const Cursor& cursor);
-    [[nodiscard]] const OutputFile& file_of(Sequence sequence) const;
+    [[nodiscard]] const OutputFile& file_of(Sequence sequence) const { return series().with_sequence(sequence); }
     /// Reads into `loaded_` the round `first` and those after it, until they have `bytes` or one of them is not intact.
     [[nodiscard]] Result<void> load(const IndexEntry& first, std::size_t bytes);
     /// The error for a message that cannot be read, with all those after it that cannot either.

@@ -40,10 +40,11 @@ Result<bool> has_text_of(int data, const std::string& name, const Output& output
 Result<void> check_named_file(int data, const std::string& name, const Output& output) {
     const auto number = finished_number(name).value_or(0);
     const bool is_plain = name == finished_name(number);
-    if (number == 0 || number > output.newest().number || (!is_plain && name != archive_name(number))) {
+    if (number == 0 || number > output.newest().number || output.series().is_trimmed(number) ||
+        (!is_plain && name != archive_name(number))) {
         return modified_externally("{} is named like a file of the output, but is none", name);
     }
-    const auto& file = output.series()[number - 1];
+    const auto& file = output.series().file(number);
     // Readers may jump over parts of an archive, so that is read whole even if it is the only form.
     if (is_plain && name == output.name_of(file)) return {};
     if (ANEL_TRY(has_text_of(data, name, output, file))) return {};

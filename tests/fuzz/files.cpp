@@ -179,7 +179,7 @@ std::vector<Bytes> outputs() {
 }
 
 void read_list_of_files(BytesView input) {
-    data().write(".anel/series", input);
+    data().write(".anel/series.2", input);
     static_cast<void>(read_series(data().files, data().folders.anel.get()));
 }
 std::vector<Bytes> lists_of_files() {
@@ -187,7 +187,7 @@ std::vector<Bytes> lists_of_files() {
         require(write_series_entry(data().files, data().folders.anel.get(), {.number = number}).has_value(),
                 "an entry can be written");
     }
-    return {data().read(".anel/series")};
+    return {data().read(".anel/series.2")};
 }
 
 /// The input is what node 0, which lives, says of itself.

@@ -126,7 +126,7 @@ class Editor(SigningTest):
 
     def test_a_series_that_leads_readers_around_a_file_is_found(self):
         ring = self.signed_ring()
-        path = pathlib.Path(ring.data, ".anel", "series")
+        path = pathlib.Path(ring.data, ".anel", "series.2")
         series = bytearray(path.read_bytes())
         struct.pack_into("<Q", series, 16, 2**40)  # where file 2 begins, so that file 1 seems to have its text too
         struct.pack_into("<I", series, 72, crc32c(series[:72]))

@@ -138,7 +138,7 @@ class Mirror(ReadingTest):
             self.assertEqual("earlier.1" in self.copy_once(ring), turn == 1)
             ring.stop()
             subprocess.run(f"rm -r {ring.data}/.anel/journal {ring.data}/.anel/checkpoint {ring.data}/.anel/index "
-                           f"{ring.data}/.anel/series {ring.data}/output.txt && mv {ring.file(1)} {ring.data}/output.txt && "
+                           f"{ring.data}/.anel/series.2 {ring.data}/output.txt && mv {ring.file(1)} {ring.data}/output.txt && "
                            f"cp -rT {snapshot} {ring.data}", shell=True, check=True)
         self.assertIn(b"lost", texts(ring.rows / "earlier.1")["output.000001.txt"])
 

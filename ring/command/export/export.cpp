@@ -48,7 +48,7 @@ public:
         checked_ = exported;
         is_new_target_ = exported == 0;
         ANEL_TRY(keep_place());
-        for (std::uint64_t file = 1; file < series_.size() && !(signalled() && flags_.follow); ++file) {
+        for (std::uint64_t file = 1; file < series_.back().number && !(signalled() && flags_.follow); ++file) {
             if (target_.has(file)) continue;
             // Files that were removed before the first export, or after their own, are not missed.
             const bool is_due = checked_ > 0 && file > checked_;
@@ -60,7 +60,7 @@ public:
             checked_ = std::max(checked_, file);
             ANEL_TRY(keep_place());
             const auto name = target_.path_of(file).filename().string();
-            const auto rows = series_[file].base_sequence.value - series_[file - 1].base_sequence.value;
+            const auto rows = series_.after(file).base_sequence.value - series_.file(file).base_sequence.value;
             if (flags_.json) print_json_line({{"file", name}, {"rows", rows}});
             else fmt::print("{}: {} rows\n", name, rows);
             std::fflush(stdout);
@@ -88,7 +88,7 @@ private:
     /// With a name, lets retention go as far as the newest exported file, and no further.
     ReadResult<void> keep_place() {
         if (flags_.reader.empty()) return {};
-        const Sequence last = series_[std::min<std::uint64_t>(checked_, series_.size() - 1)].base_sequence;
+        const Sequence last = series_.file(std::min(checked_ + 1, series_.back().number)).base_sequence;
         const bool may_make = !std::exchange(has_name_, true);
         ANEL_TRY(reader_.keep({flags_.reader, Cursor{extent_.ledger, last}, may_make}));
         return {};
@@ -96,8 +96,9 @@ private:
 
     /// Whether a file is removed. One that is being copied back counts as removed until it has all its bytes.
     [[nodiscard]] bool is_away(std::uint64_t file) {
+        if (series_.is_trimmed(file)) return true;
         const std::filesystem::path folder{flags_.folder};
-        const std::uint64_t bytes = series_[file].base - series_[file - 1].base;
+        const std::uint64_t bytes = series_.after(file).base - series_.file(file).base;
         const auto status = status_at(AT_FDCWD, (folder / finished_name(file)).c_str());
         if (status) return seen_removed_.contains(file) && status->bytes < bytes;
         if (errno != ENOENT) return false;  // reading it will tell why
@@ -117,13 +118,14 @@ private:
     /// @param file  the newest one of the target
     ReadResult<void> check_target(std::uint64_t file) {
         const auto has_no_rows = [&] {
-            return file < series_.size() && series_[file].base_sequence == series_[file - 1].base_sequence;
+            return file < series_.back().number &&
+                   series_.after(file).base_sequence == series_.file(file).base_sequence;
         };
         while (file > 0 && (target_.is_empty(file) || has_no_rows())) --file;
-        if (file == 0) return {};
+        if (file == 0 || series_.is_trimmed(file)) return {};
         const auto name = target_.path_of(file).string();
-        if (file < series_.size()) {
-            const Sequence last = series_[file].base_sequence;
+        if (file < series_.back().number) {
+            const Sequence last = series_.after(file).base_sequence;
             const auto entry = ANEL_TRY(reader_.round_of(last));
             if (!entry && is_away(file)) return {};  // retention has removed the index, too
             if (!entry) {
@@ -135,7 +137,7 @@ private:
             const auto begin = row_begin(flags_.row_format(), last, entry->round, entry->wall_us);
             if (ANEL_TRY(target_.has_line(file, begin))) return {};
         }
-        const auto first = series_[std::min<std::uint64_t>(file, series_.size()) - 1].base_sequence.next();
+        const auto first = series_.file(std::min(file, series_.back().number)).base_sequence.next();
         return read_failure(ReadFault::other_history,
                             fmt::format("{} has rows that {} does not have, from sequence {} on or earlier: it is from "
                                         "another ring, or a backup was restored since. To go on, name a new folder",
@@ -145,8 +147,8 @@ private:
     [[nodiscard]] RowMaker rows_of(std::uint64_t file) {
         return [this, file](const std::function<Result<void>(std::string_view)>& take) -> ReadResult<void> {
             constexpr std::size_t portion_bytes = 256 * 1024;
-            const Sequence before = series_[file - 1].base_sequence;
-            const Sequence last = series_[file].base_sequence;
+            const Sequence before = series_.file(file).base_sequence;
+            const Sequence last = series_.after(file).base_sequence;
             const auto name = finished_name(file);
             RowWriter writer{flags_.row_format()};
             if (flags_.row_format() == RowFormat::csv) ANEL_TRY(take(csv_head(extent_.format)));
@@ -176,8 +178,8 @@ private:
     const ExportFolder& target_;
     FolderReader reader_;
     Extent extent_;
-    std::vector<OutputFile> series_;  ///< the last one is not finished
-    std::uint64_t checked_ = 0;       ///< the newest exported file, which is known to fit the output
+    Series series_;              ///< the last one is not finished
+    std::uint64_t checked_ = 0;  ///< the newest exported file, which is known to fit the output
     std::set<std::uint64_t> seen_removed_;
     bool is_new_target_ = false;
     bool has_name_ = false;

@@ -103,7 +103,7 @@ ReadResult<bool> Mirror::update() {
 }
 
 ReadResult<bool> Mirror::has_same_history() {
-    if (!state_ || state_->file > reader_.series().size()) return false;
+    if (!state_ || state_->file > reader_.series().back().number) return false;
     const auto checked = reader_.read(state_->cursor, 0);
     if (!checked && !is_final(checked.error().fault)) return tl::unexpected{checked.error()};
     return checked.has_value();
@@ -160,7 +160,7 @@ Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
 Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string& name, std::uint64_t end,
                                          std::uint64_t& right) {
     const Output& output = reader_.output();
-    const OutputFile& file = output.series()[number - 1];
+    const OutputFile& file = output.series().file(number);
     if (ANEL_TRY(output.is_removed(file))) return Copied::all;
     const std::uint64_t wanted = std::clamp(end, file.base, output.end_of(number)) - file.base;
     const auto path = (path_ / name).string();
@@ -200,7 +200,7 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
 }
 
 Result<void> Mirror::rotate() {
-    if (ANEL_TRY(reader_.output().is_removed(reader_.series()[state_->file - 1]))) {
+    if (ANEL_TRY(reader_.output().is_removed(reader_.series().file(state_->file)))) {
         if (files_.unlink(target_.get(), Output::name) != 0 && errno != ENOENT) {
             return io_failure("remove " + (path_ / Output::name).string(), errno);
         }

@@ -20,18 +20,8 @@ Result<void> Output::create(FileSystem& files, const Folders& folders) {
     return fsync_folder(files, folders.data.get(), "the data folder");
 }
 
-const OutputFile& Output::file_before(std::uint64_t end) const {
-    return series_[index_at(end - std::min<std::uint64_t>(end, 1))];
-}
-
-std::size_t Output::index_at(std::uint64_t offset) const {
-    const auto after = std::upper_bound(series_.begin() + 1, series_.end(), offset,
-                                        [](std::uint64_t at, const OutputFile& one) { return at < one.base; });
-    return static_cast<std::size_t>(after - series_.begin()) - 1;
-}
-
 std::uint64_t Output::end_of(std::uint64_t file) const {
-    return file < series_.size() ? series_[file].base : std::numeric_limits<std::uint64_t>::max();
+    return file < newest().number ? series_.after(file).base : std::numeric_limits<std::uint64_t>::max();
 }
 
 Result<Output::OpenFile*> Output::opened(std::uint64_t number) const {
@@ -58,28 +48,28 @@ Result<std::uint64_t> Output::size() const {
 }
 
 Result<OutputFile> Output::oldest() const {
-    if (!ANEL_TRY(is_removed(series_.front()))) return series_.front();
-    // Over the years retention removes far more files than it keeps, so the listing is shorter than the series.
+    if (!ANEL_TRY(is_removed(series_.file(1)))) return series_.file(1);
+    // Files that were removed by hand keep their entries, so the listing may be far shorter than the series.
     std::uint64_t lowest = newest().number;
     const auto names = ANEL_TRY(list_names(data_, "the data folder"));
     for (const auto& one : names) {
         const auto number = finished_number(one).value_or(0);
-        if (number > 0 && number < lowest && !ANEL_TRY(is_removed(series_[number - 1]))) lowest = number;
+        if (number > 0 && number < lowest && !ANEL_TRY(is_removed(series_.file(number)))) lowest = number;
     }
     // A listing may miss both names of a file that becomes an archive meanwhile.
-    while (lowest > 1 && !ANEL_TRY(is_removed(series_[lowest - 2]))) --lowest;
-    return series_[lowest - 1];
+    while (lowest > 1 && !ANEL_TRY(is_removed(series_.file(lowest - 1)))) --lowest;
+    return series_.file(lowest);
 }
 
 Result<bool> Output::is_removed(const ByteRange& range) const {
-    for (auto index = index_at(range.begin); index < series_.size() && series_[index].base < range.end; ++index) {
-        if (ANEL_TRY(is_removed(series_[index]))) return true;
+    for (auto at = range.begin; at < range.end; at = end_of(series_.with_offset(at).number)) {
+        if (ANEL_TRY(is_removed(series_.with_offset(at)))) return true;
     }
     return false;
 }
 
 Result<void> Output::reserve(std::uint64_t from, std::uint64_t end) {
-    const auto& one = series_[index_at(from)];
+    const auto& one = series_.with_offset(from);
     auto* file = ANEL_TRY(opened(one.number));
     if (file == nullptr || file->archive) return {};
     return file->reservation.ensure(*files_, file->fd.get(), from - one.base, end - one.base, "output.reserve", name);
@@ -88,7 +78,7 @@ Result<void> Output::reserve(std::uint64_t from, std::uint64_t end) {
 Result<void> Output::write(std::string_view text, std::uint64_t offset) {
     const auto effect = fail_points::pass("output.write");
     if (effect.error != 0) return io_failure("write output.txt", effect.error);
-    const auto& one = series_[index_at(offset)];
+    const auto& one = series_.with_offset(offset);
     const auto* file = ANEL_TRY(kept_open(one.number));
     if (file == nullptr) return {};
     const int fd = file->fd.get();
@@ -130,11 +120,11 @@ Result<void> for_each_filler(std::uint64_t begin, std::uint64_t end,
 
 Result<void> Output::write_filler(std::uint64_t begin, std::uint64_t end) {
     if (begin == end) return {};
-    ANEL_TRY(reserve(begin, std::min(end, end_of(series_[index_at(begin)].number))));
+    ANEL_TRY(reserve(begin, std::min(end, end_of(series_.with_offset(begin).number))));
     return for_each_filler(begin, end, [this](std::string_view part, std::uint64_t offset) -> Result<void> {
         // Only a repair fills a gap that continues in the next file.
         while (!part.empty()) {
-            const auto& one = series_[index_at(offset)];
+            const auto& one = series_.with_offset(offset);
             const auto here = part.substr(0, std::min<std::uint64_t>(part.size(), end_of(one.number) - offset));
             if (const auto* file = ANEL_TRY(kept_open(one.number))) {
                 ANEL_TRY(
@@ -158,7 +148,7 @@ Result<std::size_t> Output::read(std::span<std::byte> into, std::uint64_t offset
     std::size_t done = 0;
     while (done < into.size()) {
         const std::uint64_t at = offset + done;
-        const auto& one = series_[index_at(at)];
+        const auto& one = series_.with_offset(at);
         const auto wanted = std::min<std::uint64_t>(into.size() - done, end_of(one.number) - at);
         const auto got = ANEL_TRY(read_file(one.number, into.subspan(done, wanted), at - one.base));
         done += got;
@@ -178,11 +168,11 @@ Result<bool> Output::ends_with_line_feed() const {
 Result<void> Output::make_durable(std::uint64_t from) {
     const auto effect = fail_points::pass("output.sync");
     if (effect.error != 0) return sync_failure(name, effect.error);
-    for (std::size_t index = index_at(from); index < series_.size(); ++index) {
-        auto found = ANEL_TRY(opened(series_[index].number));
+    for (auto number = series_.with_offset(from).number;; number = series_.after(number).number) {
+        auto found = ANEL_TRY(opened(number));
         if (found != nullptr && files_->fdatasync(found->fd.get()) != 0) return sync_failure(name, errno);
+        if (number == newest().number) return {};
     }
-    return {};
 }
 
 void Output::evict_old_text(std::uint64_t begin, std::uint64_t end) const {
@@ -204,13 +194,13 @@ void Output::opened_before(Round round) {
 }
 
 Result<bool> Output::reports_write_errors(Round round, std::uint64_t offset) const {
-    const auto* one = ANEL_TRY(opened(series_[index_at(offset)].number));
+    const auto* one = ANEL_TRY(opened(series_.with_offset(offset).number));
     return one == nullptr || round > one->opened_after;
 }
 
 Result<std::uint64_t> Output::tail_hash(std::uint64_t end) const {
     if (end > 0 && is_finished(end - 1)) return 0;
-    Bytes tail(std::min(end - file_before(end).base, tail_bytes));
+    Bytes tail(std::min(end - std::min(end, newest().base), tail_bytes));
     auto got = ANEL_TRY(read(tail, end - tail.size()));
     if (got < tail.size()) {
         return modified_externally("output.txt is shorter than the {} bytes that are certain", end);

@@ -5,7 +5,6 @@
 #include <functional>
 #include <limits>
 #include <map>
-#include <vector>
 
 #include "ring/ledger/disk/byte_range.hpp"
 #include "ring/ledger/disk/folder.hpp"
@@ -44,10 +43,7 @@ public:
     /// Which file output.txt is.
     [[nodiscard]] const FileIdentity& identity() const { return open_.rbegin()->second.identity; }
     [[nodiscard]] const OutputFile& newest() const { return series_.back(); }
-    /// All files that were ever begun, the oldest first.
-    [[nodiscard]] const std::vector<OutputFile>& series() const { return series_; }
-    /// The file with the last byte before `end`.
-    [[nodiscard]] const OutputFile& file_before(std::uint64_t end) const;
+    [[nodiscard]] const Series& series() const { return series_; }
     [[nodiscard]] Result<std::uint64_t> size() const;
     /// The oldest file that is there now, and its first byte.
     [[nodiscard]] Result<OutputFile> oldest() const;
@@ -150,9 +146,9 @@ private:
     Output(FileSystem& files, const Folders& folders, bool writable);
     /// Reads the series and opens the file that is output.txt now. False: it is missing.
     [[nodiscard]] Result<bool> open_newest();
-    [[nodiscard]] std::size_t index_at(std::uint64_t offset) const;
+    void set_series(Series series);
     [[nodiscard]] std::uint64_t bytes_of_file(std::uint64_t number) const {
-        return end_of(number) - series_[number - 1].base;
+        return end_of(number) - series_.file(number).base;
     }
     /// @param access  what a writable output asks for
     [[nodiscard]] Result<Descriptor> open_finished(const std::string& file, int access) const;
@@ -176,7 +172,7 @@ private:
     int journal_ = -1;
     std::filesystem::path path_;  ///< of the data folder, for messages
     bool writable_ = false;
-    std::vector<OutputFile> series_;
+    Series series_;
     std::uint64_t shown_ = 1;                         ///< show_move() was done for the files up to this one
     mutable std::map<std::uint64_t, OpenFile> open_;  ///< by number; the newest is always there
     /// Of the archive that was read last. It outlasts the descriptor, which readers close after each portion.

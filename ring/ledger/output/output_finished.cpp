@@ -25,6 +25,7 @@ Result<Descriptor> Output::open_finished(const std::string& file, int access) co
 
 Result<Output::OpenFile> Output::open_text(std::uint64_t number) const {
     OpenFile plain;
+    if (series_.is_trimmed(number)) return plain;
     plain.fd = ANEL_TRY(open_finished(finished_name(number), O_RDWR));
     if (plain.fd.valid()) {
         // A short one may just be written by `unzstd`. One that has lost its name is about to be freed.
@@ -87,6 +88,7 @@ std::string Output::name_of(const OutputFile& file) const {
 
 Result<bool> Output::is_removed(const OutputFile& file) const {
     if (file.number >= newest().number) return false;
+    if (series_.is_trimmed(file.number)) return true;
     for (const auto& one : {finished_name(file.number), archive_name(file.number)}) {
         if (status_at(data_, one.c_str())) return false;
         if (errno != ENOENT) return io_failure("look for " + one, errno);  // ENOENT also if it is a link to nothing

@@ -21,6 +21,12 @@ Result<bool> Output::waits(const OutputFile& file) const {
     return file.number == 1 ? Result<bool>{false} : is_named(data_, waiting_name(file));
 }
 
+void Output::set_series(Series series) {
+    series_ = std::move(series);
+    // Nobody knows any more where a trimmed file begins, so nothing may be read or written through its descriptor.
+    std::erase_if(open_, [&](const auto& one) { return series_.is_trimmed(one.first); });
+}
+
 Result<bool> Output::open_newest() {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
         auto series = ANEL_TRY(read_series(*files_, anel_));
@@ -35,9 +41,9 @@ Result<bool> Output::open_newest() {
         // the open, this is the file that the series ends with.
         const auto series_now = ANEL_TRY(read_series(*files_, anel_));
         const bool waiting_now = ANEL_TRY(waits(series.back()));
-        if (waiting != waiting_now || series != series_now) continue;
+        if (waiting != waiting_now || series.back() != series_now.back()) continue;
         if (waiting) series.pop_back();  // nothing is decided for it yet
-        series_ = std::move(series);
+        set_series(std::move(series));
         // A descriptor that is already open stays, because it reports failed writes that a new one would miss.
         open_.try_emplace(newest().number,
                           OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}, .vouches = writable_});
@@ -82,8 +88,8 @@ Result<void> Output::open_up_to(const OutputFile& file) {
 }
 
 void Output::take(Output other) {
-    series_ = std::move(other.series_);
     open_.merge(other.open_);
+    set_series(std::move(other.series_));
 }
 
 void Output::forget_below(std::uint64_t offset) {

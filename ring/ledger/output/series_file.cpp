@@ -5,6 +5,7 @@
 #include <cerrno>
 
 #include "common/assert.hpp"
+#include "common/lines.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/disk/crc32c.hpp"
 #include "ring/ledger/disk/errors.hpp"
@@ -12,8 +13,10 @@
 namespace anel {
 namespace {
 
-constexpr const char* series_name = "series";
+constexpr std::string_view series_prefix = "series.";
 constexpr std::uint64_t entry_bytes = 128;
+constexpr std::uint64_t chunk_entries = 32;
+constexpr std::uint64_t first_chunk = 2;  ///< file 1 has no entry: .anel/ledger describes it
 
 struct Entry {
     OutputFile file;
@@ -24,60 +27,128 @@ static_assert(sizeof(Entry) <= entry_bytes);
 
 Entry entry_of(const OutputFile& file) { return {.file = file, .crc = crc32c(bytes_of(file))}; }
 
-/// File 1 has no entry: .anel/ledger describes it.
-std::uint64_t offset_of(std::uint64_t file) {
-    ANEL_ASSERT(file > 1);
-    return (file - 2) * entry_bytes;
+std::uint64_t chunk_of(std::uint64_t file) {
+    ANEL_ASSERT(file >= first_chunk);
+    return file - (file - first_chunk) % chunk_entries;
+}
+std::string chunk_name(std::uint64_t chunk) { return fmt::format("{}{}", series_prefix, chunk); }
+std::string marker_name(std::uint64_t chunk) { return chunk_name(chunk) + ".first"; }
+
+/// None: it is the name of neither a chunk nor a marker.
+std::optional<std::uint64_t> chunk_in(std::string_view name) {
+    if (!name.starts_with(series_prefix)) return std::nullopt;
+    auto rest = name.substr(series_prefix.size());
+    const auto chunk = parse_number(take_until('.', rest)).value_or(0);
+    const bool is_ours = chunk >= first_chunk && (name == chunk_name(chunk) || name == marker_name(chunk));
+    return is_ours && chunk == chunk_of(chunk) ? std::optional{chunk} : std::nullopt;
 }
 
-Result<Descriptor> open_series(FileSystem& files, int anel) {
-    return anel >= 0 ? open_existing(files, anel, series_name, O_RDONLY) : Descriptor{};
+/// The chunks that count.
+struct Chunks {
+    std::uint64_t first = first_chunk;
+    std::uint64_t last = 0;  ///< 0: there is none
+    friend bool operator==(const Chunks&, const Chunks&) = default;
+};
+
+Result<Chunks> list_chunks(int anel) {
+    Chunks chunks;
+    const auto names = ANEL_TRY(list_names(anel, ".anel"));
+    for (const auto& name : names) {
+        const auto chunk = chunk_in(name).value_or(0);
+        chunks.last = std::max(chunks.last, chunk);
+        if (name == marker_name(chunk)) chunks.first = std::max(chunks.first, chunk);
+    }
+    return chunks;
 }
 
-Result<void> put(FileSystem& files, int anel, BytesView bytes, std::uint64_t offset) {
-    const auto fd = ANEL_TRY(open_or_make(files, anel, series_name));
+Result<Series> read_chunks(FileSystem& files, int anel, const Chunks& chunks) {
+    Series series;
+    std::uint64_t next = chunks.first;
+    const auto damaged = [&] {
+        return ledger_damaged(".anel/{} is damaged or missing (entry {}): {}", chunk_name(chunk_of(next)), next,
+                              remedy::good_copy);
+    };
+    Bytes bytes(chunk_entries * entry_bytes);
+    for (auto chunk = chunks.first; chunk <= chunks.last; chunk += chunk_entries) {
+        const auto fd = ANEL_TRY(open_existing(files, anel, chunk_name(chunk), O_RDONLY));
+        if (!fd.valid() || next != chunk) return damaged();
+        const auto got = ANEL_TRY(read_at(fd.get(), bytes, 0, ".anel/series"));
+        for (std::uint64_t at = 0; at + sizeof(Entry) <= got; at += entry_bytes) {
+            Entry entry;
+            std::memcpy(&entry, bytes.data() + at, sizeof entry);
+            // A power cut may leave the last entry torn, and nothing relied on it yet. A bad entry before a good one is
+            // damage.
+            if (entry.crc != entry_of(entry.file).crc || entry.file.number != chunk + at / entry_bytes) continue;
+            if (entry.file.number != next) return damaged();
+            series.push_back(entry.file);
+            ++next;
+        }
+    }
+    // A marker is made for a file that was removed, so the file after that one has an entry.
+    if (chunks.first > first_chunk && next < chunks.first + 2) return damaged();
+    return series;
+}
+
+/// Writes entries of one chunk that follow each other.
+Result<void> put_entries(FileSystem& files, int anel, std::span<const OutputFile> entries) {
+    Bytes bytes((entries.size() - 1) * entry_bytes + sizeof(Entry));
+    for (std::size_t at = 0; const auto& file : entries) {
+        std::ranges::copy(bytes_of(entry_of(file)), bytes.data() + at++ * entry_bytes);
+    }
+    const auto first = entries.front().number;
+    const auto fd = ANEL_TRY(open_or_make(files, anel, chunk_name(chunk_of(first))));
+    const auto offset = (first - chunk_of(first)) * entry_bytes;
     ANEL_TRY(write_all(files, fd.get(), {bytes}, offset, "series.write", ".anel/series"));
     if (files.fdatasync(fd.get()) != 0) return sync_failure(".anel/series", errno);
     return fsync_folder(files, anel, ".anel");
 }
 
+Result<void> put_marker(FileSystem& files, int anel, std::uint64_t chunk) {
+    const auto fd = ANEL_TRY(open_or_make(files, anel, marker_name(chunk)));
+    if (files.fsync(fd.get()) != 0) return sync_failure(".anel/series", errno);
+    return fsync_folder(files, anel, ".anel");
+}
+
 }  // namespace
 
-Result<std::vector<OutputFile>> read_series(FileSystem& files, int anel) {
-    std::vector<OutputFile> series{OutputFile{}};
-    const auto fd = ANEL_TRY(open_series(files, anel));
-    if (!fd.valid()) return series;
-    const auto status = ANEL_TRY(status_of(fd.get(), ".anel/series"));
-    Bytes bytes(status.bytes);
-    auto got = ANEL_TRY(read_at(fd.get(), bytes, 0, ".anel/series"));
-    for (std::uint64_t at = 0; at + sizeof(Entry) <= got; at += entry_bytes) {
-        Entry entry;
-        std::memcpy(&entry, bytes.data() + at, sizeof entry);
-        // A power cut may leave the last entry torn, and nothing relied on it yet. A bad entry before a good one is
-        // damage.
-        if (entry.crc != entry_of(entry.file).crc || entry.file.number != at / entry_bytes + 2) continue;
-        if (at != offset_of(series.size() + 1)) {
-            return ledger_damaged(".anel/series is damaged (entry {}): {}", series.size() + 1, remedy::good_copy);
-        }
-        series.push_back(entry.file);
+Result<Series> read_series(FileSystem& files, int anel) {
+    if (anel < 0) return Series{};
+    auto chunks = ANEL_TRY(list_chunks(anel));
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+        auto series = read_chunks(files, anel, chunks);
+        // Retention may have removed a chunk meanwhile, and a late node may have made a part of it again.
+        if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before == chunks) return series;
     }
-    return series;
+    return failure(ErrorCode::io_failed, ".anel/series changes faster than it can be read");
 }
 
 tl::unexpected<Error> series_is_cut(const std::filesystem::path& folder) {
-    return ledger_damaged("{}/.anel/series was removed or shortened: {}", folder.string(), remedy::put_back(folder));
+    return ledger_damaged("{}/.anel/series.* was removed or shortened: {}", folder.string(), remedy::put_back(folder));
 }
 
 Result<void> write_series_entry(FileSystem& files, int anel, const OutputFile& file) {
-    return put(files, anel, bytes_of(entry_of(file)), offset_of(file.number));
+    return put_entries(files, anel, {&file, 1});
 }
 
-Result<void> write_series(FileSystem& files, int anel, const std::vector<OutputFile>& series) {
-    Bytes bytes((series.size() - 1) * entry_bytes);
-    for (const auto& file : std::span{series}.subspan(1)) {
-        std::ranges::copy(bytes_of(entry_of(file)), bytes.data() + offset_of(file.number));
+Result<void> write_series(FileSystem& files, int anel, const Series& series) {
+    for (std::span<const OutputFile> left{series.begin() + 1, series.end()}; !left.empty();) {
+        const auto count = std::min<std::size_t>(left.size(), chunk_entries);
+        ANEL_TRY(put_entries(files, anel, left.first(count)));
+        left = left.subspan(count);
     }
-    return bytes.empty() ? Result<void>{} : put(files, anel, bytes, 0);
+    return series.is_trimmed(1) ? put_marker(files, anel, series.first_entry()) : Result<void>{};
+}
+
+Result<void> trim_series(FileSystem& files, int anel, std::uint64_t removed) {
+    const auto first = chunk_of(std::max(removed, first_chunk));
+    auto names = ANEL_TRY(list_names(anel, ".anel"));
+    std::erase_if(names, [&](const std::string& name) { return chunk_in(name).value_or(first) >= first; });
+    if (names.empty()) return {};
+    ANEL_TRY(put_marker(files, anel, first));
+    for (const auto& name : names) {
+        if (files.unlink(anel, name.c_str()) != 0 && errno != ENOENT) return io_failure("remove .anel/" + name, errno);
+    }
+    return {};
 }
 
 }  // namespace anel

@@ -56,6 +56,7 @@ std::string_view name_of(Fault fault) {
         case Fault::bid_spoilt: return "bid spoilt";
         case Fault::segment_used_again: return "segment used again";
         case Fault::pruned: return "file pruned";
+        case Fault::series_trimmed: return "series trimmed";
         case Fault::archived: return "file archived";
         case Fault::append_lost: return "append lost";
         case Fault::append_late: return "append late";

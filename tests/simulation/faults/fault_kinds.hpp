@@ -64,6 +64,7 @@ enum class Fault : std::size_t {
     bid_spoilt,
     segment_used_again,
     pruned,
+    series_trimmed,
     archived,
     // The replicated log.
     append_lost,

@@ -144,6 +144,13 @@ void keep_little(Plan& plan, Random& random) {
     plan.verify_mean = random.between(30ms, 200ms);
     plan.backup_mean = random.between(100ms, 400ms);
     plan.freeze_tool = 0.003;
+    if (plan.padding > 0 || !random.chance(0.15)) return;
+    // The series is trimmed only after 34 files.
+    plan.config.rotation.bytes = 1;
+    plan.config.rotation.seconds_min = 0;
+    plan.messages_each = 150;
+    plan.fault_phase = 12s;
+    plan.restore_mean = plan.migrate_mean = {};
 }
 
 /// A segment is begun and not finished, and the power goes while the next node takes over. Chance alone seldom gets there.
@@ -304,6 +311,7 @@ std::string describe(const Plan& plan) {
     part("bye", plan.bye);
     part("hello_sleeps", plan.hello_sleeps);
     if (plan.has_named_reader) text += " named_reader";
+    if (plan.config.rotation.bytes == 1) text += " many_files";
     if (plan.rival) text += " rival";
     if (plan.vandal) text += " vandal";
     if (plan.config.remote_ledger) text += " remote_ledger";

@@ -69,6 +69,9 @@ void FolderWatch::count_names(const FileCall& call, const SharedFile& folder) {
     if (call.kind == FileCall::rename && std::string_view{call.name} == "output.txt") {
         world_.strike(Fault::output_goes_on);
     }
+    if (call.kind == FileCall::unlink && std::string_view{call.name}.starts_with("series.")) {
+        world_.strike(Fault::series_trimmed);
+    }
     if (folder != find(".anel/journal")) return;
     if (call.kind == FileCall::unlink) world_.strike(Fault::trimmed);
     if (call.kind == FileCall::link && folder->find(call.name) != newest_segment()) {
@@ -155,9 +158,11 @@ void FolderWatch::read_again(Judge::Cause cause) {
 }
 
 void FolderWatch::check_end() const {
-    const auto series = find(".anel/series");
-    const auto base_of = [&](std::uint64_t file) {
-        return file == 1 ? 0 : number_at(series->bytes, (file - 2) * 128 + 16);
+    const auto base_of = [&](std::uint64_t file) -> std::uint64_t {
+        if (file == 1) return 0;
+        const auto chunk = find(fmt::format(".anel/series.{}", file - (file - 2) % 32));
+        if (!chunk) throw Violation{fmt::format("S2: {} has file {}, but not its entry of the series", data_, file)};
+        return number_at(chunk->bytes, (file - 2) % 32 * 128 + 16);
     };
     const auto newest = newest_file();
     for (std::uint64_t number = 1; number <= newest; ++number) {

@@ -133,7 +133,7 @@ BOOST_AUTO_TEST_CASE(an_archive_gives_any_part_of_its_text_with_or_without_its_s
     fs::resize_file(ledger.archive(2), fs::file_size(ledger.archive(2)) - 8 - 3 * 8 - 9);
     FileSystem files;
     const auto opened = open_to_look(files, ledger.folder.path()).value();
-    const std::size_t second = opened.output.series()[1].base;
+    const std::size_t second = opened.output.series().file(2).base;
     for (const std::size_t at : {second + 500'000, archive_frame_bytes, second + 1, std::size_t{0}, second - 1,
                                  archive_frame_bytes - 1, ledger.text.size() - 250'000}) {
         for (const std::size_t bytes : {std::size_t{1}, archive_frame_bytes, std::size_t{700'000}}) {

@@ -2,14 +2,17 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <functional>
+#include <set>
 #include <thread>
 
 #include "ring/inspect/audit.hpp"
 #include "ring/inspect/backup.hpp"
 #include "ring/inspect/repair.hpp"
 #include "ring/keeping/prune.hpp"
+#include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/hooked_files.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
+#include "tests/unit/ledger/world/recording_disk.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"
 
@@ -124,8 +127,9 @@ void check_backups(const std::function<std::function<void()>(KeptFolder&)>& prep
 }
 
 std::uint64_t old_files(const std::vector<WallTime>& begun_on_days, WallTime today) {
-    std::vector<OutputFile> series{OutputFile{}};
-    for (const auto day : begun_on_days) series.push_back({.number = series.size() + 1, .begun_us = day * one_day});
+    Series series;
+    for (const auto day : begun_on_days)
+        series.push_back({.number = series.back().number + 1, .begun_us = day * one_day});
     return count_old_files(series, 2, today * one_day);
 }
 
@@ -296,6 +300,63 @@ BOOST_AUTO_TEST_CASE(after_a_death_at_any_step_the_folder_is_sound_and_the_next_
         BOOST_TEST(kept.indexed() == (Numbers{3, 4, 5}));
         BOOST_TEST(read_from(kept.folder.path(), {.start = border}).sequences.size() == 6U);
         if (!dying.was_reached()) break;
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(the_series_is_trimmed_with_its_files_and_late_writers_do_no_harm, KeptFolder) {
+    const auto series_files = [](const Folder& of) {
+        auto names = list_names(open_folder_to_read(of.path() / ".anel")->data.get(), ".anel").value();
+        std::erase_if(names, [](const auto& name) { return !name.starts_with("series"); });
+        return std::set(names.begin(), names.end());
+    };
+    const auto sleeper = must_open(options_for(folder));
+    const auto early = cursor_after(3);
+    const auto fifth = read_series(files, ledger->folders().anel.get())->back();
+    add_up_to(140);
+    const auto border = cursor_after(138);
+    pruned();
+    const std::set<std::string> left{"series.66", "series.66.first"};
+    BOOST_TEST(series_files(folder) == left);
+
+    BOOST_REQUIRE(write_series_entry(files, ledger->folders().anel.get(), fifth));
+    std::ofstream{folder.path() / index_name(5)} << "late";
+    BOOST_TEST(sleeper->read({10})->tip.round.value == 140U);
+    BOOST_TEST(audit(folder.path())->removed_files == 69U);
+    check_clean();
+    BOOST_TEST(read_from(folder.path(), {.start = border}).sequences == (Numbers{139, 140}));
+    BOOST_TEST(read_from(folder.path(), {.start = early}).error.value().resume.value == 139U);
+    add_up_to(142);
+    pruned();
+    BOOST_TEST(series_files(folder) == left);
+    BOOST_TEST(indexed() == Numbers{71});
+
+    const Folder copy;
+    BOOST_TEST(backup(folder.path(), copy.path()).value().sound());
+    BOOST_TEST(repair({.folder = copy.path(), .mode = RepairMode::adopt, .boot = {}}).value().adopted);
+    BOOST_TEST(series_files(copy) == left);
+    BOOST_TEST(read_from(copy.path()).sequences == (Numbers{141, 142}));
+    std::ofstream{copy.path() / finished_name(1)} << "put back";
+    BOOST_TEST(audit(copy.path())->has(FindingKind::file_extra));
+    std::filesystem::remove(copy.path() / ".anel/series.66.first");
+    BOOST_TEST((FileLedger::open(options_for(copy)).error().code == ErrorCode::ledger_damaged));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_power_cut_never_takes_the_marker_of_the_series_and_leaves_a_chunk_removed, KeptFolder) {
+    add_up_to(68);
+    pruned();
+    add_up_to(70);
+    RecordingDisk disk;
+    disk.put(folder.path());
+    disk.record();
+    BOOST_REQUIRE(prune(files, disk.folder(), {nearly_nothing}));
+    BOOST_REQUIRE(!std::filesystem::exists(disk.folder() / ".anel/series.2"));
+    testing::Dice dice{1};
+    for (const auto& [cut, vouched] : disk.take_moments()) {
+        for (const auto& outcome : cut.telling_outcomes([&](std::size_t limit) { return dice.roll(limit); }, 20)) {
+            const auto image = cut.image(outcome);
+            const auto anel = image->find(".anel");
+            BOOST_TEST((anel->find("series.2") || (anel->find("series.34.first") && !image->find(finished_name(33)))));
+        }
     }
 }
 

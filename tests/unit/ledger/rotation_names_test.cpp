@@ -396,16 +396,16 @@ BOOST_AUTO_TEST_CASE(a_series_that_is_gone_is_missed_and_nothing_is_accepted_in_
         }
         must_append(*ledger, segment, make_round(4));
     }
-    fs::rename(folder.path() / ".anel/series", folder.path() / "kept");
+    fs::rename(folder.path() / ".anel/series.2", folder.path() / "kept");
     const auto opened = FileLedger::open(options_for(folder));
     BOOST_REQUIRE(!opened);
-    BOOST_TEST(opened.error().text.find(".anel/series was removed or shortened") != std::string::npos,
+    BOOST_TEST(opened.error().text.find(".anel/series.* was removed or shortened") != std::string::npos,
                opened.error().text);
     const auto repaired =
         repair({.folder = folder.path(), .mode = RepairMode::adopt, .dry_run = false, .files = nullptr, .boot = {}});
     BOOST_REQUIRE(!repaired);
     BOOST_TEST((repaired.error().code == ErrorCode::ledger_damaged), repaired.error().text);
-    fs::rename(folder.path() / "kept", folder.path() / ".anel/series");
+    fs::rename(folder.path() / "kept", folder.path() / ".anel/series.2");
     static_cast<void>(must_open(options_for(folder)));
 }
 

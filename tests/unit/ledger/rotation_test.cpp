@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(rotation_is_off_unless_asked_for_and_leaves_the_volume_as_i
     holder.add(700'000);
     holder.add(700'000);
     holder.checkpoint();
-    BOOST_TEST(!fs::exists(folder.path() / ".anel/series"));
+    BOOST_TEST(!fs::exists(folder.path() / ".anel/series.2"));
     for (const auto& entry : fs::directory_iterator{folder.path()}) {
         BOOST_TEST((entry.path().filename() == "output.txt" || entry.path().filename() == ".anel"));
     }
