@@ -8,6 +8,7 @@
 #include "ring/inspect/audit_sessions.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/output/output_writer.hpp"
 
 namespace anel {
 namespace {
@@ -15,7 +16,7 @@ namespace {
 /// One pass over the ledger.
 class Auditor {
 public:
-    Auditor(const LedgerView& view, Output& output, AuditScope scope, AuditReport& report)
+    Auditor(const LedgerView& view, OutputReader& output, AuditScope scope, AuditReport& report)
         : scope_{scope}, view_{view}, output_{output}, report_{report} {}
 
     /// `fenced`: the ring has moved on meanwhile, so start again. Any other error is damage that ends the pass.
@@ -281,7 +282,7 @@ private:
 
     AuditScope scope_;
     LedgerView view_;
-    Output& output_;
+    OutputReader& output_;
     AuditReport& report_;
     KeptJournal kept_;
     std::optional<Checkpoint> checkpoint_;  ///< the newest whose sessions can be read
@@ -316,7 +317,7 @@ Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope,
     return concluded({}, forward_error(opened));
 }
 
-Result<AuditReport> audit(const LedgerView& view, Output& output, AuditScope scope, const Progress& progress) {
+Result<AuditReport> audit(const LedgerView& view, OutputReader& output, AuditScope scope, const Progress& progress) {
     constexpr int attempts = 20;
     for (int attempt = 0; attempt < attempts; ++attempt) {
         AuditReport report;

@@ -104,8 +104,8 @@ enum class AuditScope {
 [[nodiscard]] Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope = AuditScope::all,
                                         const Progress& progress = no_progress);
 /// Audits a ledger that is already open. The ring may have moved on since.
-[[nodiscard]] Result<AuditReport> audit(const LedgerView& view, Output& output, AuditScope scope = AuditScope::all,
-                                        const Progress& progress = no_progress);
+[[nodiscard]] Result<AuditReport> audit(const LedgerView& view, OutputReader& output,
+                                        AuditScope scope = AuditScope::all, const Progress& progress = no_progress);
 
 /// As in the enumeration.
 [[nodiscard]] std::string_view name_of(FindingKind kind);

@@ -13,7 +13,7 @@ namespace {
 /// Checks the old text of one file.
 class FileAudit {
 public:
-    FileAudit(const Output& output, const OutputFile& file, std::uint64_t size, AuditReport& report)
+    FileAudit(const OutputReader& output, const OutputFile& file, std::uint64_t size, AuditReport& report)
         : output_{output}, file_{file}, file_end_{file.base + size}, report_{report} {}
 
     /// @param must_have_sum  false before the first checkpoint, which makes the checksum of adopted text
@@ -41,7 +41,7 @@ private:
         report_.add(std::move(finding));
     }
 
-    const Output& output_;
+    const OutputReader& output_;
     const OutputFile& file_;
     std::uint64_t file_end_;  ///< as it is now
     AuditReport& report_;
@@ -52,7 +52,7 @@ private:
     };
 };
 
-void explain_finding(AuditFinding& finding, const Output& output, const std::filesystem::path& folder) {
+void explain_finding(AuditFinding& finding, const OutputReader& output, const std::filesystem::path& folder) {
     using enum FindingKind;
     finding.hint = remedy::repair(folder);
     const auto [begin, end] = finding.bytes;
@@ -78,7 +78,7 @@ void explain_finding(AuditFinding& finding, const Output& output, const std::fil
 
 }  // namespace
 
-Result<void> audit_series(const Folders& folders, const Output& output, AuditReport& report) {
+Result<void> audit_series(const Folders& folders, const OutputReader& output, AuditReport& report) {
     const auto& series = output.series();
     const auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
     for (const auto& name : names) {
@@ -128,8 +128,9 @@ Result<void> audit_series(const Folders& folders, const Output& output, AuditRep
     return {};
 }
 
-Result<void> audit_older_text(const LedgerView& view, const Output& output, const std::optional<CheckpointMark>& mark,
-                              const TextEnd& journal_begin, const Progress& progress, AuditReport& report) {
+Result<void> audit_older_text(const LedgerView& view, const OutputReader& output,
+                              const std::optional<CheckpointMark>& mark, const TextEnd& journal_begin,
+                              const Progress& progress, AuditReport& report) {
     const auto kept_from = ANEL_TRY(output.begin());
     const auto gaps = mark.value_or(CheckpointMark{}).gaps;
     for (const auto& file : output.series()) {
@@ -159,14 +160,14 @@ Result<void> audit_older_text(const LedgerView& view, const Output& output, cons
     return {};
 }
 
-Result<void> explain_findings(const LedgerView& view, const Output& output, AuditReport& report) {
+Result<void> explain_findings(const LedgerView& view, const OutputReader& output, AuditReport& report) {
     using enum FindingKind;
     for (auto& finding : report.findings) {
         if (finding.file != 0) explain_finding(finding, output, view.folders.path);
     }
     if (!report.has(index_differs, index_lost)) return {};
     // Even the file that `output` knows as output.txt may have been finished since, and removed with its index.
-    const auto now = ANEL_TRY(Output::open(view.files, view.folders, false));
+    const auto now = ANEL_TRY(OutputReader::open(view.files, view.folders));
     std::erase_if(report.findings, [&](const AuditFinding& finding) {
         const bool needs_index =
             finding.kind == index_differs || finding.kind == index_lost || finding.kind == unchecked;

@@ -6,14 +6,14 @@
 namespace anel {
 
 /// The oldest files may be missing, but none between others.
-[[nodiscard]] Result<void> audit_series(const Folders& folders, const Output& output, AuditReport& report);
+[[nodiscard]] Result<void> audit_series(const Folders& folders, const OutputReader& output, AuditReport& report);
 
 /// Checks text and index up to where the journal begins, except for files that were removed.
-[[nodiscard]] Result<void> audit_older_text(const LedgerView& view, const Output& output,
+[[nodiscard]] Result<void> audit_older_text(const LedgerView& view, const OutputReader& output,
                                             const std::optional<CheckpointMark>& mark, const TextEnd& journal_begin,
                                             const Progress& progress, AuditReport& report);
 
 /// Gives the findings about text and index their words, and drops those about an index that retention has removed.
-[[nodiscard]] Result<void> explain_findings(const LedgerView& view, const Output& output, AuditReport& report);
+[[nodiscard]] Result<void> explain_findings(const LedgerView& view, const OutputReader& output, AuditReport& report);
 
 }  // namespace anel

@@ -28,7 +28,7 @@ struct Moment {
 
 /// Opens the text and the index of output.txt. That is the moment's newest file, or the one before while the newest waits
 /// for its name. @return false: the ring may have finished that file since, so retention may have been there first.
-Result<bool> hold_newest_file(const LedgerView& view, Output& output, Moment& moment) {
+Result<bool> hold_newest_file(const LedgerView& view, OutputReader& output, Moment& moment) {
     const auto& file = moment.segments.back()->header().output;
     ANEL_TRY(output.open_up_to(file));
     const OutputFile held = output.newest();
@@ -37,7 +37,7 @@ Result<bool> hold_newest_file(const LedgerView& view, Output& output, Moment& mo
     return output.newest() == held && ANEL_TRY(find_kept_journal(view)).newest == moment.segments.back()->number();
 }
 
-Result<Moment> hold_moment(const LedgerView& view, Output& output) {
+Result<Moment> hold_moment(const LedgerView& view, OutputReader& output) {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
         auto kept = ANEL_TRY(find_kept_journal(view));
         Moment moment{.kept = kept, .checkpoint = {}, .segments = {}, .index = {}, .end = {}};
@@ -84,7 +84,7 @@ Result<void> copy_journal(FileSystem& files, Moment& moment, const Folders& to) 
 
 /// Copies all files of the output, up to the last round. If the newest one does not have output.txt's name yet, it gets
 /// that name in the copy. It may lack the last round, which a repair of the copy takes from the journal.
-Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders& from, Output& output,
+Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders& from, OutputReader& output,
                          const Folders& to, const Progress& progress) {
     const OutputFile newest = moment.segments.empty() ? OutputFile{} : moment.segments.back()->header().output;
     auto series = output.series();
@@ -109,14 +109,13 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders&
             ANEL_TRY(copy_whole(files, *archive, to.data.get(), archive_name(one.number)));
             progress("copying", done += bytes, total);
         } else if (is_there) {
-            ANEL_TRY(
-                copy_bytes(files, read, bytes, {}, to.data.get(), last ? Output::name : finished_name(one.number)));
+            ANEL_TRY(copy_bytes(files, read, bytes, {}, to.data.get(), last ? output_name : finished_name(one.number)));
         }
     }
     return write_series(files, to.anel.get(), series);
 }
 
-Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView& view, Output& output,
+Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView& view, OutputReader& output,
                        const Folders& to, const Progress& progress) {
     ANEL_TRY(copy_output(files, moment, view.folders, output, to, progress));
     ANEL_TRY(copy_keys(files, view.folders, to));

@@ -16,7 +16,7 @@ Result<void> remove_unfinished_copy(FileSystem& files, const std::filesystem::pa
     if (!folders || !ANEL_TRY(has_note(*folders, FolderNote::unfinished))) return {};
     const auto names = ANEL_TRY(list_names(folders->data.get(), "the copy"));
     for (const auto& name : names) {
-        if (!name.starts_with(ledger_folder) && name != Output::name && !finished_number(name)) continue;
+        if (!name.starts_with(ledger_folder) && name != output_name && !finished_number(name)) continue;
         std::error_code problem;
         std::filesystem::remove_all(target / name, problem);
         if (problem) return io_failure(fmt::format("remove {}", (target / name).string()), problem.value());

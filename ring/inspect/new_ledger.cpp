@@ -16,7 +16,7 @@ namespace {
 /// Makes the checksums of one file agree with its text as it is now. Each round whose text is changed or lost becomes one
 /// without messages, so that readers find a gap in the sequences, and are told. A sequence never names other bytes than
 /// those that were acked.
-Result<void> accept_text(FileSystem& files, const Folders& fresh, const Output& output, const OutputFile& file,
+Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputReader& output, const OutputFile& file,
                          const TextEnd& end, std::vector<TextSum>& gaps) {
     const ReadAt read = [&](std::span<std::byte> into, std::uint64_t at) { return output.read(into, at); };
     ReadAhead ahead;
@@ -52,7 +52,7 @@ Result<void> accept_text(FileSystem& files, const Folders& fresh, const Output& 
 }
 
 /// Gives the new ledger its series and its index. @return the checksums of its gaps
-Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders& fresh, const Output& output,
+Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders& fresh, const OutputReader& output,
                                            const LedgerEnd& end, std::uint64_t output_end) {
     auto series = output.series();
     auto newest = series.back();
@@ -79,7 +79,7 @@ Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders&
     return gaps;
 }
 
-Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId id, const Output& output,
+Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId id, const OutputReader& output,
                           const LedgerEnd& end, std::uint64_t output_end) {
     auto gaps = ANEL_TRY(accept_output(old, fresh, output, end, output_end));
     const auto tail = ANEL_TRY(output.tail_hash(output_end));
@@ -127,7 +127,8 @@ Result<void> rename_folder(FileSystem& files, const Folders& folders, const std:
 
 }  // namespace
 
-Result<std::string> replace_ledger(const LedgerView& old, const Output& output, const LedgerEnd& end, LedgerId id) {
+Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output, const LedgerEnd& end,
+                                   LedgerId id) {
     const auto size = ANEL_TRY(output.size());
     auto fresh = ANEL_TRY(open_folder_to_read(old.folders.path));
     auto aside = ANEL_TRY(free_name(old.folders));

@@ -6,7 +6,7 @@
 
 #include "ring/ledger/journal/kept_journal.hpp"
 #include "ring/ledger/journal/round_index.hpp"
-#include "ring/ledger/output/output.hpp"
+#include "ring/ledger/output/output_reader.hpp"
 
 namespace anel {
 
@@ -27,8 +27,8 @@ struct LedgerEnd {
 /// finish_replacement() completes the new one.
 /// @param id  of the new ledger
 /// @return the name of the folder that has the old ledger from now on
-[[nodiscard]] Result<std::string> replace_ledger(const LedgerView& old, const Output& output, const LedgerEnd& end,
-                                                 LedgerId id);
+[[nodiscard]] Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output,
+                                                 const LedgerEnd& end, LedgerId id);
 
 /// Completes a replacement that was interrupted after the old ledger lost its name and before the new one got it.
 [[nodiscard]] Result<void> finish_replacement(FileSystem& files, const Folders& folders);

@@ -20,7 +20,7 @@ namespace {
 /// Acts on the findings of an audit. No node runs meanwhile.
 class Repairer {
 public:
-    Repairer(const LedgerView& view, Output& output, RepairReport& report)
+    Repairer(const LedgerView& view, OutputWriter& output, RepairReport& report)
         : view_{view}, output_{output}, report_{report} {}
 
     Result<void> rewrite() {
@@ -106,12 +106,12 @@ private:
     }
 
     LedgerView view_;
-    Output& output_;
+    OutputWriter& output_;
     RepairReport& report_;
 };
 
 /// A segment may name a new file that does not have output.txt's name yet. This gives it that name.
-Result<void> finish_rotation(const LedgerView& view, Output& output, RepairMode mode) {
+Result<void> finish_rotation(const LedgerView& view, OutputWriter& output, RepairMode mode) {
     const auto kept = ANEL_TRY(find_kept_journal(view));
     if (kept.newest.value == 0) return {};
     const auto newest = ANEL_TRY(view.open_segment(kept.newest, Access::read));
@@ -121,7 +121,7 @@ Result<void> finish_rotation(const LedgerView& view, Output& output, RepairMode 
     return output.rename_next(newest->header().output);
 }
 
-Result<RepairReport> find_faults(const LedgerView& view, Output& output, const RepairOptions& options) {
+Result<RepairReport> find_faults(const LedgerView& view, OutputReader& output, const RepairOptions& options) {
     RepairReport report{ANEL_TRY(audit(view, output, AuditScope::all, options.progress))};
     if (report.failure) return tl::unexpected{*report.failure};
     const bool is_moved = ANEL_TRY(has_note(view.folders, FolderNote::moved));
@@ -130,13 +130,13 @@ Result<RepairReport> find_faults(const LedgerView& view, Output& output, const R
 }
 
 Result<RepairReport> repair_ledger(const LedgerView& view, const RepairOptions& options) {
-    auto reader = ANEL_TRY(Output::open(view.files, view.folders, false));
+    auto reader = ANEL_TRY(OutputReader::open(view.files, view.folders));
     if (options.dry_run || (!reader && options.mode != RepairMode::adopt)) {
-        if (!reader) reader = ANEL_TRY(Output::open_without_newest(view.files, view.folders));
+        if (!reader) reader = ANEL_TRY(OutputReader::open_without_newest(view.files, view.folders));
         return find_faults(view, *reader, options);
     }
-    if (!reader) ANEL_TRY(Output::create(view.files, view.folders));
-    auto output = ANEL_TRY(Output::reopen(view.files, view.folders));
+    if (!reader) ANEL_TRY(OutputWriter::create(view.files, view.folders));
+    auto output = ANEL_TRY(OutputWriter::reopen(view.files, view.folders));
     ANEL_TRY(finish_rotation(view, output, options.mode));
     auto report = ANEL_TRY(find_faults(view, output, options));
     if (!reader) report.findings.insert(report.findings.begin(), {.kind = FindingKind::output_missing});
@@ -151,7 +151,7 @@ Result<RepairReport> repair_ledger(const LedgerView& view, const RepairOptions& 
 
 /// Makes the first ledger of a folder whose output.txt has text already.
 Result<RepairReport> adopt_without_ledger(FileSystem& files, Folders& folders, const RepairOptions& options) {
-    const auto output = ANEL_TRY(Output::open(files, folders, false));
+    const auto output = ANEL_TRY(OutputReader::open(files, folders));
     const auto size = output ? ANEL_TRY(output->size()) : 0;
     if (size == 0 || options.mode != RepairMode::adopt) {
         return unusable(fmt::format("there is no ledger in {}: nothing to repair{}", options.folder.string(),

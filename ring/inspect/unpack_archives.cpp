@@ -13,7 +13,7 @@ bool overlaps_any(const ByteRange& text, const std::vector<ByteRange>& ranges) {
 }
 
 /// Calls `take` with each frame of text, and its offset in the file. @return whether all could be read
-Result<bool> for_each_frame(const Output& output, const ByteRange& text, const auto& take) {
+Result<bool> for_each_frame(const OutputReader& output, const ByteRange& text, const auto& take) {
     bool is_whole = true;
     Bytes part;
     for (std::uint64_t at = text.begin; at < text.end; at += part.size()) {
@@ -27,7 +27,7 @@ Result<bool> for_each_frame(const Output& output, const ByteRange& text, const a
 
 }  // namespace
 
-Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folders& folders, Output& output,
+Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folders& folders, OutputReader& output,
                                                  const std::vector<ByteRange>& to_write,
                                                  const std::vector<ByteRange>& in_doubt) {
     const int data = folders.data.get();

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "ring/ledger/disk/byte_range.hpp"
-#include "ring/ledger/output/output.hpp"
+#include "ring/ledger/output/output_reader.hpp"
 
 namespace anel {
 
@@ -13,7 +13,8 @@ namespace anel {
 /// becomes blanks. It may be interrupted and run again. `disk_full`, `io_failed`, `sync_failed`.
 /// @return the names under which those archives are kept
 [[nodiscard]] Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folders& folders,
-                                                               Output& output, const std::vector<ByteRange>& to_write,
+                                                               OutputReader& output,
+                                                               const std::vector<ByteRange>& to_write,
                                                                const std::vector<ByteRange>& in_doubt);
 
 }  // namespace anel

@@ -17,6 +17,7 @@
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/journal/text_sums.hpp"
 #include "ring/ledger/output/archive.hpp"
+#include "ring/ledger/output/output_writer.hpp"
 #include "ring/reading/opened_ledger.hpp"
 
 namespace anel {
@@ -110,7 +111,7 @@ private:
         ANEL_TRY(archive_->append({bytes}));
         written_ += bytes.size();
         // If the last sync had to write everything, the syncs of the journal would wait for it.
-        if (written_ - written_back_ >= Output::write_back_bytes) {
+        if (written_ - written_back_ >= OutputWriter::write_back_bytes) {
             files_.start_write_back(archive_->fd(), static_cast<off_t>(written_back_),
                                     static_cast<off_t>(written_ - written_back_));
             written_back_ = written_;

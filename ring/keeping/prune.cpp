@@ -92,7 +92,7 @@ private:
             const auto index = bytes_of_file(index_name(number));
             if (text || index) report_.kept_bytes += finished[number] = text.value_or(0) + index.value_or(0);
         }
-        for (const auto& name : {std::string{Output::name}, index_name(newest)}) {
+        for (const auto& name : {std::string{output_name}, index_name(newest)}) {
             report_.kept_bytes += bytes_of_file(name).value_or(0);
         }
         return finished;

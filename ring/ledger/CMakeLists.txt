@@ -11,9 +11,10 @@ add_library(ring_ledger STATIC
   disk/mapped_page.cpp
   disk/power_cut_risk.cpp
   output/archive.cpp
-  output/output.cpp
   output/output_finished.cpp
   output/output_next_file.cpp
+  output/output_reader.cpp
+  output/output_writer.cpp
   output/series_file.cpp
   journal/checkpoint_file.cpp
   journal/kept_journal.cpp

@@ -13,8 +13,8 @@ namespace {
 
 /// @param mark  none: only what was there before the ledger is certain to have been written
 Result<void> check_output(const Folders& folders, const LedgerIdentity& identity,
-                          const std::optional<CheckpointMark>& mark, const Output& output) {
-    const std::string where = (folders.path / Output::name).string();
+                          const std::optional<CheckpointMark>& mark, const OutputReader& output) {
+    const std::string where = (folders.path / output_name).string();
     const std::uint64_t certain = mark ? mark->output_end : identity.adopted_bytes;
     auto size = ANEL_TRY(output.size());
     if (size < certain) {
@@ -24,7 +24,7 @@ Result<void> check_output(const Folders& folders, const LedgerIdentity& identity
     if (!mark || mark->tail_hash == 0) return {};
     if (const auto tail = ANEL_TRY(output.tail_hash(certain)); tail != 0 && tail != mark->tail_hash) {
         return modified_externally("{} was changed somewhere in the {} bytes before byte {}: {}", where,
-                                   std::min(certain, Output::tail_bytes), certain, remedy::repair(folders.path));
+                                   std::min(certain, OutputReader::tail_bytes), certain, remedy::repair(folders.path));
     }
     return {};
 }
@@ -35,7 +35,7 @@ const FileIdentity& output_of(const LedgerIdentity& identity, const OutputFile& 
     return file.number == 1 ? identity.output : file.identity;
 }
 
-Result<void> check_files(const Folders& folders, const LedgerFile& file, const Output& output) {
+Result<void> check_files(const Folders& folders, const LedgerFile& file, const OutputReader& output) {
     const std::string where = folders.path.string();
     if (!same_file(file.present(), file.identity().file)) {
         if (ANEL_TRY(is_bound_to_log(folders))) {
@@ -93,7 +93,7 @@ Result<void> check_inner_folders(Folders& folders) {
 }
 
 Result<void> check_start(const Folders& folders, const LedgerFile& file, const std::optional<CheckpointMark>& mark,
-                         const Output& output) {
+                         const OutputReader& output) {
     ANEL_TRY(check_not_closed(folders));
     ANEL_TRY(check_files(folders, file, output));
     return check_output(folders, file.identity(), mark, output);
@@ -133,8 +133,7 @@ Result<void> check_follows_no_log(const Folders& folders) {
 
 tl::unexpected<Error> output_is_missing(const Folders& folders) {
     return modified_externally("{} is missing, but its ledger is there: put it back, or {}",
-                               (folders.path / Output::name).string(),
-                               remedy_for(folders, remedy::adopt(folders.path)));
+                               (folders.path / output_name).string(), remedy_for(folders, remedy::adopt(folders.path)));
 }
 
 }  // namespace anel

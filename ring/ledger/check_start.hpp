@@ -4,7 +4,7 @@
 
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
-#include "ring/ledger/output/output.hpp"
+#include "ring/ledger/output/output_reader.hpp"
 
 namespace anel {
 
@@ -15,7 +15,7 @@ namespace anel {
 [[nodiscard]] Result<void> check_inner_folders(Folders& folders);
 
 /// Checks that `.anel/ledger` and output.txt are still the same files, and not copies. `modified_externally`.
-[[nodiscard]] Result<void> check_files(const Folders& folders, const LedgerFile& file, const Output& output);
+[[nodiscard]] Result<void> check_files(const Folders& folders, const LedgerFile& file, const OutputReader& output);
 
 /// Which file must have output.txt's name while `file` is the newest.
 [[nodiscard]] const FileIdentity& output_of(const LedgerIdentity& identity, const OutputFile& file);
@@ -25,7 +25,7 @@ namespace anel {
 /// @param mark  of the newest checkpoint, read before `output` was opened: since then a running ring may have started a
 /// new file and made a checkpoint there
 [[nodiscard]] Result<void> check_start(const Folders& folders, const LedgerFile& file,
-                                       const std::optional<CheckpointMark>& mark, const Output& output);
+                                       const std::optional<CheckpointMark>& mark, const OutputReader& output);
 
 /// Checks that the ledger in `folder` was made for this format. `folder_unusable`.
 [[nodiscard]] Result<void> check_format(const std::filesystem::path& folder, const LedgerIdentity& identity,

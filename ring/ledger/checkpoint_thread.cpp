@@ -8,7 +8,7 @@
 
 namespace anel {
 
-CheckpointThread::CheckpointThread(const LedgerView& view, SyncThread& sync, Output output)
+CheckpointThread::CheckpointThread(const LedgerView& view, SyncThread& sync, OutputWriter output)
     : view_{view}, sync_{sync}, output_{std::move(output)}, thread_{[this] { run(); }} {}
 
 CheckpointThread::~CheckpointThread() {
@@ -20,7 +20,7 @@ CheckpointThread::~CheckpointThread() {
     thread_.join();
 }
 
-void CheckpointThread::take_output(Output output) {
+void CheckpointThread::take_output(OutputWriter output) {
     const std::scoped_lock guard{mutex_};
     newer_outputs_.push_back(std::move(output));
     changed_.notify_all();
@@ -186,7 +186,7 @@ Result<void> CheckpointThread::check_tail(const Walk& walk, const std::optional<
     if (!previous || previous->tail_hash == 0) return {};
     const auto tail = ANEL_TRY(output_.tail_hash(previous->output_end));
     if (tail == 0 || tail == previous->tail_hash) return {};
-    return changed(std::min(previous->output_end, Output::tail_bytes), previous->output_end);
+    return changed(std::min(previous->output_end, OutputReader::tail_bytes), previous->output_end);
 }
 
 Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<CheckpointMark>& previous) {

@@ -9,7 +9,7 @@
 #include "ring/ledger/journal/kept_journal.hpp"
 #include "ring/ledger/journal/round_index.hpp"
 #include "ring/ledger/journal/sync_thread.hpp"
-#include "ring/ledger/output/output.hpp"
+#include "ring/ledger/output/output_writer.hpp"
 
 namespace anel {
 
@@ -18,14 +18,14 @@ public:
     /// While this thread has finished files of the output open, it checks this often whether it can close them.
     static constexpr std::chrono::seconds check_interval{1};
     /// @param output  opened for this thread alone
-    CheckpointThread(const LedgerView& view, SyncThread& sync, Output output);
+    CheckpointThread(const LedgerView& view, SyncThread& sync, OutputWriter output);
     CheckpointThread(const CheckpointThread&) = delete;
     CheckpointThread& operator=(const CheckpointThread&) = delete;
     ~CheckpointThread();
 
     /// The output continues in a new file. `output` was just opened for this thread alone.
-    void take_output(Output output);
-    /// Soon writes again the text that was written before this thread had the new file open (Output::opened_before).
+    void take_output(OutputWriter output);
+    /// Soon writes again the text that was written before this thread had the new file open (OutputWriter::opened_before).
     /// The next checkpoint would do so, too, but by then the file may be finished, and other programs would treat it as
     /// new.
     void begin_catch_up();
@@ -78,14 +78,14 @@ private:
 
     LedgerView view_;
     SyncThread& sync_;
-    Output output_;
+    OutputWriter output_;
     Bytes buffer_;
     ReadAhead ahead_;
     Mutex mutex_;
     Condition changed_;
     std::optional<Job> waiting_;
     std::vector<std::shared_ptr<void>> unneeded_;
-    std::vector<Output> newer_outputs_;
+    std::vector<OutputWriter> newer_outputs_;
     bool must_catch_up_ = false;
     bool busy_ = false;
     bool stop_ = false;

@@ -24,7 +24,7 @@ OutputFill fill_at(const Segment& segment, const Position& position) {
 
 }  // namespace
 
-FileLedger::FileLedger(FileSystem& files, Folders folders, LedgerFile file, Output output, const BootId& boot,
+FileLedger::FileLedger(FileSystem& files, Folders folders, LedgerFile file, OutputWriter output, const BootId& boot,
                        const OutputRotation& rotation)
     : files_{files},
       folders_{std::move(folders)},

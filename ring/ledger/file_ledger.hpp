@@ -102,7 +102,7 @@ private:
         std::variant<NewFile, Spare> file;
         std::optional<OutputFile> output;  ///< the new file of the output that begins with it
     };
-    FileLedger(FileSystem& files, Folders folders, LedgerFile file, Output output, const BootId& boot,
+    FileLedger(FileSystem& files, Folders folders, LedgerFile file, OutputWriter output, const BootId& boot,
                const OutputRotation& rotation);
     [[nodiscard]] Result<void> start(const LedgerOptions& options);
 
@@ -164,13 +164,13 @@ private:
     FileSystem& files_;
     Folders folders_;
     LedgerFile file_;
-    Output output_;
+    OutputWriter output_;
     BootId boot_;
     OutputRotation rotation_;
     bool is_copy_ = false;  ///< LedgerOptions::copy_of
     /// A new file of the output, opened for the checkpoint thread. It is handed over once we know the last round whose
     /// text may have been written before it was opened.
-    std::optional<Output> newer_output_;
+    std::optional<OutputWriter> newer_output_;
     bool must_catch_up_ = false;                                  ///< one was handed over since the last go_to_newest()
     std::map<SegmentNumber, std::unique_ptr<Segment>> segments_;  ///< the newest and its predecessor
     Reservation reservation_;                                     ///< of the newest segment

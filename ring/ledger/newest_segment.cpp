@@ -69,7 +69,7 @@ Result<void> FileLedger::enter_output(const Segment& segment) {
     output_.forget_finished();
     if (!checkpoints_) return output_.show_move();
     // Opened as soon as we know of the file, because a descriptor misses write errors from before it was opened.
-    auto own = ANEL_TRY(Output::reopen(files_, folders_));
+    auto own = ANEL_TRY(OutputWriter::reopen(files_, folders_));
     if (newer_output_) {
         newer_output_->take(std::move(own));
     } else {

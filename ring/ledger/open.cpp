@@ -13,7 +13,7 @@ namespace {
 
 /// Looks at the text that is in output.txt before the ledger is made. Without `adopt` there may be none.
 Result<void> look_at_output(FileSystem& files, const Folders& folders, bool adopt, LedgerIdentity& identity) {
-    auto output = ANEL_TRY(Output::open(files, folders, false));
+    auto output = ANEL_TRY(OutputReader::open(files, folders));
     if (!output) return {};
     auto size = ANEL_TRY(output->size());
     if (size == 0) return {};
@@ -21,7 +21,7 @@ Result<void> look_at_output(FileSystem& files, const Folders& folders, bool adop
         return unusable(
             fmt::format("{} is not empty ({} bytes), and there is no ledger beside it: if its .anel was removed, put "
                         "that back; otherwise move the file away, or continue after it with anel repair --adopt {}",
-                        (folders.path / Output::name).string(), size, folders.path.string()));
+                        (folders.path / output_name).string(), size, folders.path.string()));
     }
     auto whole = ANEL_TRY(output->ends_with_line_feed());
     identity.adopted_bytes = identity.unnumbered_bytes = size;
@@ -65,8 +65,8 @@ Result<void> FileLedger::make(FileSystem& files, Folders& folders, const LedgerO
     }
     ANEL_TRY(make_inner_folders(files, folders));
     ANEL_TRY(try_file_system(files, folders));
-    ANEL_TRY(Output::create(files, folders));
-    const auto output = ANEL_TRY(Output::reopen(files, folders));
+    ANEL_TRY(OutputWriter::create(files, folders));
+    const auto output = ANEL_TRY(OutputWriter::reopen(files, folders));
     identity.output = output.identity();
     identity.id = options.copy_of ? *options.copy_of : LedgerId{env().random()};
     ANEL_TRY(LedgerFile::create(files, folders, identity));
@@ -91,7 +91,7 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
         ANEL_TRY(fsync_folder(files, folder, "the data folder"));
     }
     const auto mark = ANEL_TRY(newest_mark(files, folders, file.identity().id).map_error(explained));
-    auto output = ANEL_TRY(Output::open(files, folders, true).map_error(explained));
+    auto output = ANEL_TRY(OutputWriter::open(files, folders).map_error(explained));
     if (!output) return output_is_missing(folders);
     ANEL_TRY(check_start(folders, file, mark, *output));
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
@@ -105,7 +105,7 @@ Result<void> FileLedger::start(const LedgerOptions& options) {
     is_copy_ = options.copy_of.has_value();
     auto callback = options.durable ? options.durable : [](const tl::expected<Round, Error>&) {};
     sync_ = std::make_unique<SyncThread>(files_, std::move(callback), options.sync_took);
-    auto own = ANEL_TRY(Output::reopen(files_, folders_));
+    auto own = ANEL_TRY(OutputWriter::reopen(files_, folders_));
     ANEL_TRY(go_to_newest());
     // The output may have moved to a new file since `own` was opened. Open that one, too, and then check what is
     // decided.

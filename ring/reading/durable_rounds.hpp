@@ -38,7 +38,7 @@ public:
     [[nodiscard]] std::optional<BootId> remote_writer() const;
 
     [[nodiscard]] const OpenedLedger& ledger() const { return opened_; }
-    [[nodiscard]] const Output& output() const { return opened_.output; }
+    [[nodiscard]] const OutputReader& output() const { return opened_.output; }
     [[nodiscard]] Round last_round() const { return last_.round; }
     [[nodiscard]] Sequence last_sequence() const { return last_.last(); }
     /// The offset of the output up to which its bytes are final. The last round's may still be on their way. None: no

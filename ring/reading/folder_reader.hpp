@@ -49,7 +49,7 @@ public:
     [[nodiscard]] bool is_settled() const { return rounds_->is_settled(); }
     [[nodiscard]] const Series& series() const { return rounds_->output().series(); }
     /// The bytes of its files, unchecked.
-    [[nodiscard]] const Output& output() const { return rounds_->output(); }
+    [[nodiscard]] const OutputReader& output() const { return rounds_->output(); }
     /// The entry of the round with this durable message; none: the index does not have it.
     [[nodiscard]] Result<std::optional<IndexEntry>> round_of(Sequence sequence);
 

@@ -12,10 +12,10 @@ Result<OpenedLedger> open_to_look(FileSystem& files, const std::filesystem::path
     auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, false)) : std::nullopt;
     if (!file) {
         // A container may have been given only this file, which is enough for tail.
-        if (is_mount(folders.data.get(), Output::name)) {
+        if (is_mount(folders.data.get(), output_name)) {
             return unusable(fmt::format(
                 "{} is a mount of its own, and a reader needs the ledger too: mount the whole folder {} instead",
-                (folder / Output::name).string(), folder.string()));
+                (folder / output_name).string(), folder.string()));
         }
         ANEL_TRY(check_no_remains(files, folders));
         if (ANEL_TRY(is_named(folders.data.get(), mirror_state_name))) {
@@ -30,7 +30,7 @@ Result<OpenedLedger> open_to_look(FileSystem& files, const std::filesystem::path
     ANEL_TRY(check_inner_folders(folders));
     const auto boot = ANEL_TRY(this_boot());
     auto mark = ANEL_TRY(newest_mark(files, folders, file->identity().id));
-    auto output = ANEL_TRY(Output::open(files, folders, false));
+    auto output = ANEL_TRY(OutputReader::open(files, folders));
     if (!output) return output_is_missing(folders);
     return OpenedLedger{std::move(folders), std::move(*file), std::move(mark), std::move(*output), boot};
 }

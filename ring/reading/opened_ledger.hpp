@@ -2,7 +2,7 @@
 #pragma once
 
 #include "ring/ledger/journal/kept_journal.hpp"
-#include "ring/ledger/output/output.hpp"
+#include "ring/ledger/output/output_reader.hpp"
 
 namespace anel {
 
@@ -10,7 +10,7 @@ struct OpenedLedger {
     Folders folders;
     LedgerFile file;
     std::optional<CheckpointMark> mark;  ///< of the newest checkpoint, from before the output was opened
-    Output output;
+    OutputReader output;
     BootId boot;             ///< of the kernel whose mapped words count
     bool is_remote = false;  ///< that may be another kernel than ours, whose writes we see only after an open
     [[nodiscard]] LedgerView view(FileSystem& files) const { return {files, folders, file, boot}; }

@@ -13,7 +13,7 @@ namespace anel::signing {
 namespace {
 
 /// Whether the file of this name, read from its first byte to its last, has the text that readers get for `file`.
-Result<bool> has_text_of(int data, const std::string& name, const Output& output, const OutputFile& file) {
+Result<bool> has_text_of(int data, const std::string& name, const OutputReader& output, const OutputFile& file) {
     constexpr std::uint64_t bytes_at_once = 1024 * 1024;
     FileSystem files;
     const auto status = status_at(data, name.c_str());
@@ -37,7 +37,7 @@ Result<bool> has_text_of(int data, const std::string& name, const Output& output
     return status->bytes == bytes;
 }
 
-Result<void> check_named_file(int data, const std::string& name, const Output& output) {
+Result<void> check_named_file(int data, const std::string& name, const OutputReader& output) {
     const auto number = finished_number(name).value_or(0);
     const bool is_plain = name == finished_name(number);
     if (number == 0 || number > output.newest().number || output.series().is_trimmed(number) ||

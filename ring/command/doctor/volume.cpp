@@ -90,14 +90,14 @@ Finding trial_in(const std::string& folder, FileSystem& files, const Folders& fo
 }
 
 Finding without_ledger(const std::string& folder, FileSystem& files, const Folders& folders) {
-    const auto output = Output::open(files, folders, false);
+    const auto output = OutputReader::open(files, folders);
     const auto size = output && *output ? (*output)->size() : Result<std::uint64_t>{0};
     if (!output || !size) return {Level::fail, "ledger", folder, (output ? size.error() : output.error()).text};
     if (*size > 0) {
         return {Level::fail, "ledger", folder,
                 fmt::format("none, and {} has {} bytes: if .anel was removed, put it back; otherwise move the file "
                             "away, or continue after it with anel repair --adopt {}",
-                            Output::name, *size, folder)};
+                            output_name, *size, folder)};
     }
     return {Level::ok, "ledger", folder, "none yet; the first node makes it"};
 }

@@ -69,7 +69,7 @@ std::optional<Mirror::State> Mirror::load() {
 }
 
 Result<void> Mirror::save() {
-    if (state_ && state_->bytes > 0) ANEL_TRY(sync(Output::name));
+    if (state_ && state_->bytes > 0) ANEL_TRY(sync(output_name));
     const auto text = state_ ? fmt::format("{} {} {}\n", to_text(state_->cursor), state_->file, state_->bytes) : "";
     ANEL_TRY(replace_file(files_, path_ / mirror_state_name, text));
     saved_bytes_ = state_ ? state_->bytes : 0;
@@ -115,8 +115,8 @@ Result<void> Mirror::set_aside(std::string_view why) {
     ANEL_TRY(save());  // first, or a start after a kill would trust the files that are left
     auto names = ANEL_TRY(list_names(target_.get(), path_.native()));
     std::erase_if(names, [&](const std::string& name) {
-        if (name != Output::name) return !finished_number(name);
-        const auto status = status_at(target_.get(), Output::name);
+        if (name != output_name) return !finished_number(name);
+        const auto status = status_at(target_.get(), output_name);
         return status && status->is_regular && status->bytes == 0;
     });
     if (names.empty()) return {};
@@ -146,7 +146,7 @@ Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
         const bool is_finished = reader_.output().end_of(state_->file) <= end;
         // The last mirror may have been killed between the rename and its state.
         if (!is_finished || !ANEL_TRY(is_named(target_.get(), finished_name(state_->file)))) {
-            const auto copied = ANEL_TRY(copy_file(state_->file, Output::name, end, state_->bytes));
+            const auto copied = ANEL_TRY(copy_file(state_->file, output_name, end, state_->bytes));
             if (copied != Copied::all || !is_finished) return copied;
             ANEL_TRY(rotate());
         }
@@ -159,7 +159,7 @@ Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
 
 Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string& name, std::uint64_t end,
                                          std::uint64_t& right) {
-    const Output& output = reader_.output();
+    const OutputReader& output = reader_.output();
     const OutputFile& file = output.series().file(number);
     if (ANEL_TRY(output.is_removed(file))) return Copied::all;
     const std::uint64_t wanted = std::clamp(end, file.base, output.end_of(number)) - file.base;
@@ -170,8 +170,8 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
     const std::uint64_t size = ANEL_TRY(status_of(copy.get(), path)).bytes;
     if (size > wanted) return Copied::differs;
     if (size < std::min(right, wanted)) {
-        right = 0;                                // somebody has been at the file, perhaps not only at its end
-        if (name == Output::name) complete_ = 0;  // and perhaps at the others
+        right = 0;                               // somebody has been at the file, perhaps not only at its end
+        if (name == output_name) complete_ = 0;  // and perhaps at the others
     }
     Bytes text;
     Bytes there;
@@ -201,14 +201,14 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
 
 Result<void> Mirror::rotate() {
     if (ANEL_TRY(reader_.output().is_removed(reader_.series().file(state_->file)))) {
-        if (files_.unlink(target_.get(), Output::name) != 0 && errno != ENOENT) {
-            return io_failure("remove " + (path_ / Output::name).string(), errno);
+        if (files_.unlink(target_.get(), output_name) != 0 && errno != ENOENT) {
+            return io_failure("remove " + (path_ / output_name).string(), errno);
         }
         return sync(".");
     }
-    ANEL_TRY(sync(Output::name));
+    ANEL_TRY(sync(output_name));
     const auto name = finished_name(state_->file);
-    if (files_.rename(target_.get(), Output::name, name.c_str()) != 0) {
+    if (files_.rename(target_.get(), output_name, name.c_str()) != 0) {
         return io_failure("make " + (path_ / name).string(), errno);
     }
     return sync(".");

@@ -19,7 +19,7 @@ void add_where_option(Command& command, std::vector<std::string>& where) {
 Result<ChosenSource> open_source(const std::vector<std::string>& words, const std::string& key_file) {
     const auto where = words.empty() ? default_data_folder() : fmt::format("{}", fmt::join(words, ","));
     const std::filesystem::path path{where};
-    const auto folder = path.filename() == Output::name ? (path.has_parent_path() ? path.parent_path() : ".") : path;
+    const auto folder = path.filename() == output_name ? (path.has_parent_path() ? path.parent_path() : ".") : path;
     if (std::error_code ignored; std::filesystem::is_directory(folder, ignored)) {
         return ChosenSource{std::make_unique<FolderSource>(folder), folder};
     }

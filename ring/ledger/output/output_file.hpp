@@ -28,6 +28,8 @@ struct OutputFile {
     friend bool operator==(const OutputFile&, const OutputFile&) = default;
 };
 
+/// The name of the newest file, in the data folder.
+inline constexpr const char* output_name = "output.txt";
 /// The name of a finished file, in the data folder.
 [[nodiscard]] inline std::string finished_name(std::uint64_t file) { return fmt::format("output.{:06d}.txt", file); }
 /// The name that it has when it is compressed.

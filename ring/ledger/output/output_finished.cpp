@@ -8,11 +8,11 @@
 #include <cerrno>
 
 #include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/output/output.hpp"
+#include "ring/ledger/output/output_reader.hpp"
 
 namespace anel {
 
-Result<Descriptor> Output::open_finished(const std::string& file, int access) const {
+Result<Descriptor> OutputReader::open_finished(const std::string& file, int access) const {
     const bool is_special = !status_at(data_, file.c_str()).value_or(FileStatus{.is_regular = true}).is_regular;
     if (!writable_)
         return is_special ? modified_externally("{} is not a plain file", file)
@@ -23,7 +23,7 @@ Result<Descriptor> Output::open_finished(const std::string& file, int access) co
     return found ? std::move(found) : open_existing(*files_, data_, file, O_RDONLY);
 }
 
-Result<Output::OpenFile> Output::open_text(std::uint64_t number) const {
+Result<OutputReader::OpenFile> OutputReader::open_text(std::uint64_t number) const {
     OpenFile plain;
     if (series_.is_trimmed(number)) return plain;
     plain.fd = ANEL_TRY(open_finished(finished_name(number), O_RDWR));
@@ -44,7 +44,7 @@ Result<Output::OpenFile> Output::open_text(std::uint64_t number) const {
     return std::move(is_complete ? archive : plain);
 }
 
-Result<ArchiveReader*> Output::unpacker_of(const OpenFile& file) const {
+Result<ArchiveReader*> OutputReader::unpacker_of(const OpenFile& file) const {
     const auto& wanted = *file.archive;
     if (!unpacker_ || unpacked_ != wanted) {
         unpacker_ =
@@ -54,14 +54,14 @@ Result<ArchiveReader*> Output::unpacker_of(const OpenFile& file) const {
     return &*unpacker_;
 }
 
-Result<std::size_t> Output::read_file(std::uint64_t number, std::span<std::byte> into, std::uint64_t at) const {
+Result<std::size_t> OutputReader::read_file(std::uint64_t number, std::span<std::byte> into, std::uint64_t at) const {
     const auto* file = ANEL_TRY(opened(number));
     if (file == nullptr || !file->fd.valid()) return 0;
     if (file->archive) return ANEL_TRY(unpacker_of(*file))->read(file->fd.get(), into, at);
-    return read_at(file->fd.get(), into, at, number < newest().number ? finished_name(number) : name);
+    return read_at(file->fd.get(), into, at, number < newest().number ? finished_name(number) : output_name);
 }
 
-Result<std::optional<std::uint64_t>> Output::size_of(const OutputFile& file) const {
+Result<std::optional<std::uint64_t>> OutputReader::size_of(const OutputFile& file) const {
     if (const auto end = ANEL_TRY(archive_end(file))) return std::optional{end->text_bytes};
     const auto found = open_.find(file.number);
     if (found == open_.end()) return std::optional<std::uint64_t>{};
@@ -69,24 +69,24 @@ Result<std::optional<std::uint64_t>> Output::size_of(const OutputFile& file) con
     return std::optional{status.bytes};
 }
 
-Result<std::optional<ArchiveEnd>> Output::archive_end(const OutputFile& file) const {
+Result<std::optional<ArchiveEnd>> OutputReader::archive_end(const OutputFile& file) const {
     const auto* found = ANEL_TRY(opened(file.number));
     if (found == nullptr || !found->archive) return std::nullopt;
     auto* reader = ANEL_TRY(unpacker_of(*found));
     return ANEL_TRY(reader->end(found->fd.get()));
 }
 
-std::optional<int> Output::archive_of(const OutputFile& file) const {
+std::optional<int> OutputReader::archive_of(const OutputFile& file) const {
     const auto* found = opened(file.number).value_or(nullptr);
     return found != nullptr && found->archive ? std::optional{found->fd.get()} : std::nullopt;
 }
 
-std::string Output::name_of(const OutputFile& file) const {
-    if (file.number >= newest().number) return name;
+std::string OutputReader::name_of(const OutputFile& file) const {
+    if (file.number >= newest().number) return output_name;
     return archive_of(file) ? archive_name(file.number) : finished_name(file.number);
 }
 
-Result<bool> Output::is_removed(const OutputFile& file) const {
+Result<bool> OutputReader::is_removed(const OutputFile& file) const {
     if (file.number >= newest().number) return false;
     if (series_.is_trimmed(file.number)) return true;
     for (const auto& one : {finished_name(file.number), archive_name(file.number)}) {

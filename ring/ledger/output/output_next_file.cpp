@@ -13,98 +13,11 @@
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
-#include "ring/ledger/output/output.hpp"
+#include "ring/ledger/output/output_writer.hpp"
 
 namespace anel {
 
-Result<bool> Output::waits(const OutputFile& file) const {
-    return file.number == 1 ? Result<bool>{false} : is_named(data_, waiting_name(file));
-}
-
-void Output::set_series(Series series) {
-    series_ = std::move(series);
-    // Nobody knows any more where a trimmed file begins, so nothing may be read or written through its descriptor.
-    std::erase_if(open_, [&](const auto& one) { return series_.is_trimmed(one.first); });
-}
-
-Result<bool> Output::open_newest() {
-    for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        auto series = ANEL_TRY(read_series(*files_, anel_));
-        const bool waiting = ANEL_TRY(waits(series.back()));
-        auto fd = ANEL_TRY(open_existing(*files_, data_, name, writable_ ? O_RDWR : O_RDONLY));
-        if (!fd.valid()) return false;
-        const auto identity = ANEL_TRY(identity_of(fd.get(), name));
-        if (!ANEL_TRY(status_of(fd.get(), name)).is_regular) {
-            return unusable(fmt::format("{} is not a regular file: move it away", (path_ / name).string()));
-        }
-        // A newer file is entered in the series before it gets the name. So if the series is the same before and after
-        // the open, this is the file that the series ends with.
-        const auto series_now = ANEL_TRY(read_series(*files_, anel_));
-        const bool waiting_now = ANEL_TRY(waits(series.back()));
-        if (waiting != waiting_now || series.back() != series_now.back()) continue;
-        if (waiting) series.pop_back();  // nothing is decided for it yet
-        set_series(std::move(series));
-        // A descriptor that is already open stays, because it reports failed writes that a new one would miss.
-        open_.try_emplace(newest().number,
-                          OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}, .vouches = writable_});
-        return true;
-    }
-    return failure(ErrorCode::io_failed, "new output files are started faster than they can be opened");
-}
-
-Output::Output(FileSystem& files, const Folders& folders, bool writable)
-    : files_{&files},
-      data_{folders.data.get()},
-      anel_{folders.anel.get()},
-      journal_{folders.journal.get()},
-      path_{folders.path},
-      writable_{writable} {}
-
-Result<std::optional<Output>> Output::open(FileSystem& files, const Folders& folders, bool writable) {
-    Output output{files, folders, writable};
-    if (!ANEL_TRY(output.open_newest())) return std::nullopt;
-    return output;
-}
-
-Result<Output> Output::open_without_newest(FileSystem& files, const Folders& folders) {
-    Output output{files, folders, false};
-    output.series_ = ANEL_TRY(read_series(files, output.anel_));
-    output.open_.try_emplace(output.newest().number, OpenFile{});
-    return output;
-}
-
-Result<Output> Output::reopen(FileSystem& files, const Folders& folders) {
-    auto output = ANEL_TRY(open(files, folders, true));
-    if (!output) return modified_externally("output.txt was removed while the ring ran");
-    return std::move(*output);
-}
-
-Result<void> Output::open_up_to(const OutputFile& file) {
-    if (file.number > newest().number && !ANEL_TRY(open_newest())) {
-        return modified_externally("output.txt was removed while the ring ran");
-    }
-    // Each file is entered in the series before the next one can be begun.
-    return file.number > newest().number + 1 ? series_is_cut(path_) : Result<void>{};
-}
-
-void Output::take(Output other) {
-    open_.merge(other.open_);
-    set_series(std::move(other.series_));
-}
-
-void Output::forget_below(std::uint64_t offset) {
-    std::erase_if(open_, [&](const auto& one) { return end_of(one.first) <= offset; });
-    if (unpacker_ && unpacker_->has_met_damage()) unpacker_.reset();  // a good copy may be written over it
-}
-
-void Output::forget_removed() {
-    std::erase_if(open_, [&](const auto& one) {
-        const auto status = one.first != newest().number ? status_at(one.second.fd.get(), "") : std::nullopt;
-        return status && status->names == 0;
-    });
-}
-
-Result<void> Output::check_next() const {
+Result<void> OutputWriter::check_next() const {
     ANEL_TRY(check(0));
     const auto finished = finished_name(newest().number);
     struct statx status {};
@@ -121,7 +34,7 @@ Result<void> Output::check_next() const {
     return {};
 }
 
-Result<OutputFile> Output::prepare_next() const {
+Result<OutputFile> OutputWriter::prepare_next() const {
     OutputFile next;
     next.number = newest().number + 1;
     next.tag = env().random();
@@ -133,7 +46,7 @@ Result<OutputFile> Output::prepare_next() const {
     return next;
 }
 
-Result<void> Output::name_finished(const OutputFile& next) {
+Result<void> OutputWriter::name_finished(const OutputFile& next) {
     const int fd = open_.rbegin()->second.fd.get();
     auto linked = check_next().and_then([&] { return link_file(*files_, fd, data_, finished_name(newest().number)); });
     if (!linked) {
@@ -148,7 +61,7 @@ Result<void> Output::name_finished(const OutputFile& next) {
     return fsync_folder(*files_, data_, "the data folder");
 }
 
-Result<void> Output::rename_next(const OutputFile& next) {
+Result<void> OutputWriter::rename_next(const OutputFile& next) {
     if (next.number <= newest().number) return {};
     // The segment is durable before the file has its name: a power cut must not leave a file that no segment names.
     ANEL_TRY(fsync_folder(*files_, journal_, ".anel/journal"));
@@ -159,7 +72,7 @@ Result<void> Output::rename_next(const OutputFile& next) {
     if (newest().number + 1 == next.number) {
         ANEL_TRY(name_finished(next));
         fail_points::pass("output.before_rename");
-        if (files_->rename(data_, waiting_name(next).c_str(), name) != 0 && errno != ENOENT) {
+        if (files_->rename(data_, waiting_name(next).c_str(), output_name) != 0 && errno != ENOENT) {
             return io_failure("give output.txt's name to a new file", errno);
         }
         fail_points::pass("output.renamed");
@@ -180,7 +93,7 @@ Result<void> Output::rename_next(const OutputFile& next) {
 // So the old file gets one more name, which is moved and then removed. Each node does this before it writes the first
 // byte of the new file, also if the node that renamed the file died. So such programs find the new file empty, and miss
 // nothing.
-Result<void> Output::show_move() {
+Result<void> OutputWriter::show_move() {
     if (shown_ == newest().number) return {};
     const bool is_empty = ANEL_TRY(size()) == newest().base;
     const auto finished = is_empty ? ANEL_TRY(open_finished(finished_name(newest().number - 1), O_RDWR)) : Descriptor{};

@@ -389,7 +389,7 @@ BOOST_AUTO_TEST_CASE(a_backup_is_sound_whenever_a_new_file_gets_its_name_and_the
         // The folder as it is just before the new file gets its name.
         kept.segment = kept.ledger->rotate(kept.segment, {kept.rounds}, one_day).value();
         const auto series = read_series(kept.files, kept.ledger->folders().anel.get()).value();
-        const auto newest = kept.folder.path() / Output::name;
+        const auto newest = kept.folder.path() / output_name;
         const auto waiting = kept.folder.path() / waiting_name(series.back());
         std::filesystem::rename(newest, waiting);
         std::filesystem::create_hard_link(kept.folder.path() / finished_name(5), newest);

@@ -173,14 +173,14 @@ BOOST_AUTO_TEST_CASE(output_goes_to_the_disk_block_by_block_before_a_checkpoint_
             blocks.emplace_back(offset, bytes);
         }
     };
-    constexpr off_t block = Output::write_back_bytes;
+    constexpr off_t block = OutputWriter::write_back_bytes;
     const Folder folder;
     Began files;
     auto writer = must_open(with(folder, files));
     const auto segment = must_grant(*writer, 0).segment;
-    const auto quarter = Output::write_back_bytes / 4;
+    const auto quarter = OutputWriter::write_back_bytes / 4;
     std::uint64_t round = 0;
-    while (folder.output().size() < Output::write_back_bytes) {
+    while (folder.output().size() < OutputWriter::write_back_bytes) {
         BOOST_TEST(files.blocks.empty());
         must_append(*writer, segment, make_round(++round, "a", quarter));
     }

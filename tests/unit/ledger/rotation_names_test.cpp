@@ -14,7 +14,7 @@
 
 #include "ring/inspect/audit.hpp"
 #include "ring/inspect/repair.hpp"
-#include "ring/ledger/output/output.hpp"
+#include "ring/ledger/output/output_reader.hpp"
 #include "tests/unit/ledger/world/mortal.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"
@@ -48,7 +48,7 @@ class AtRename : public FileSystem {
 public:
     explicit AtRename(std::function<void()> look) : look_{std::move(look)} {}
     int rename(int folder, const char* from, const char* name) override {
-        if (std::string_view{name} == Output::name) look_();
+        if (std::string_view{name} == output_name) look_();
         return FileSystem::rename(folder, from, name);
     }
 

@@ -5,7 +5,7 @@
 
 #include "ring/inspect/audit.hpp"
 #include "ring/inspect/backup.hpp"
-#include "ring/ledger/output/output.hpp"
+#include "ring/ledger/output/output_reader.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"
 

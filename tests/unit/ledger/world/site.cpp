@@ -6,7 +6,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "ring/inspect/audit.hpp"
-#include "ring/ledger/output/output.hpp"
+#include "ring/ledger/output/output_reader.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
 #include "tests/unit/why.hpp"
 
@@ -30,7 +30,7 @@ std::size_t size_of_output(const std::filesystem::path& folder) {
     FileSystem files;
     auto folders = open_folder_to_read(folder);
     BOOST_REQUIRE(folders && open_inner_folders(*folders));
-    const auto output = Output::open(files, *folders, false);
+    const auto output = OutputReader::open(files, *folders);
     return output && *output ? (*output)->size().value() : 0;
 }
 

@@ -1,0 +1,149 @@
+#include "ring/ledger/output/output_reader.hpp"
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <array>
+
+#include "ring/core/xxh3.hpp"
+#include "ring/ledger/disk/errors.hpp"
+
+namespace anel {
+
+OutputReader::OutputReader(FileSystem& files, const Folders& folders, bool writable)
+    : files_{&files}, data_{folders.data.get()}, anel_{folders.anel.get()}, path_{folders.path}, writable_{writable} {}
+
+Result<std::optional<OutputReader>> OutputReader::open(FileSystem& files, const Folders& folders) {
+    OutputReader output{files, folders, false};
+    if (!ANEL_TRY(output.open_newest())) return std::nullopt;
+    return output;
+}
+
+std::uint64_t OutputReader::end_of(std::uint64_t file) const {
+    return file < newest().number ? series_.after(file).base : std::numeric_limits<std::uint64_t>::max();
+}
+
+Result<OutputReader::OpenFile*> OutputReader::opened(std::uint64_t number) const {
+    const auto known = open_.find(number);
+    if (known != open_.end()) return &known->second;
+    // An output may have more files than a process can have open.
+    std::erase_if(open_, [&](const auto& one) { return one.first != newest().number && !one.second.vouches; });
+    auto file = ANEL_TRY(open_text(number));
+    if (!file.fd.valid()) return nullptr;
+    return &open_.emplace(number, std::move(file)).first->second;
+}
+
+Result<std::uint64_t> OutputReader::size() const {
+    if (!has_newest()) return newest().base;
+    auto status = ANEL_TRY(status_of(open_.rbegin()->second.fd.get(), output_name));
+    return newest().base + status.bytes;
+}
+
+Result<OutputFile> OutputReader::oldest() const {
+    if (!ANEL_TRY(is_removed(series_.file(1)))) return series_.file(1);
+    // Files that were removed by hand keep their entries, so the listing may be far shorter than the series.
+    std::uint64_t lowest = newest().number;
+    const auto names = ANEL_TRY(list_names(data_, "the data folder"));
+    for (const auto& one : names) {
+        const auto number = finished_number(one).value_or(0);
+        if (number > 0 && number < lowest && !ANEL_TRY(is_removed(series_.file(number)))) lowest = number;
+    }
+    // A listing may miss both names of a file that becomes an archive meanwhile.
+    while (lowest > 1 && !ANEL_TRY(is_removed(series_.file(lowest - 1)))) --lowest;
+    return series_.file(lowest);
+}
+
+Result<bool> OutputReader::is_removed(const ByteRange& range) const {
+    for (auto at = range.begin; at < range.end; at = end_of(series_.with_offset(at).number)) {
+        if (ANEL_TRY(is_removed(series_.with_offset(at)))) return true;
+    }
+    return false;
+}
+
+Result<std::size_t> OutputReader::read(std::span<std::byte> into, std::uint64_t offset) const {
+    std::size_t done = 0;
+    while (done < into.size()) {
+        const std::uint64_t at = offset + done;
+        const auto& one = series_.with_offset(at);
+        const auto wanted = std::min<std::uint64_t>(into.size() - done, end_of(one.number) - at);
+        const auto got = ANEL_TRY(read_file(one.number, into.subspan(done, wanted), at - one.base));
+        done += got;
+        if (got < wanted) break;
+    }
+    return done;
+}
+
+Result<bool> OutputReader::ends_with_line_feed() const {
+    const auto bytes = ANEL_TRY(size());
+    if (bytes == newest().base) return true;  // each file begins a line, and the one before may be gone
+    std::array<std::byte, 1> last{};
+    ANEL_TRY(read(last, bytes - 1));
+    return last[0] == std::byte{'\n'};
+}
+
+Result<std::uint64_t> OutputReader::tail_hash(std::uint64_t end) const {
+    if (end > 0 && is_finished(end - 1)) return 0;
+    Bytes tail(std::min(end - std::min(end, newest().base), tail_bytes));
+    auto got = ANEL_TRY(read(tail, end - tail.size()));
+    if (got < tail.size()) {
+        return modified_externally("output.txt is shorter than the {} bytes that are certain", end);
+    }
+    return XXH3_64bits(tail.data(), tail.size());
+}
+
+Result<bool> OutputReader::waits(const OutputFile& file) const {
+    return file.number == 1 ? Result<bool>{false} : is_named(data_, waiting_name(file));
+}
+
+void OutputReader::set_series(Series series) {
+    series_ = std::move(series);
+    // Nobody knows any more where a trimmed file begins, so nothing may be read or written through its descriptor.
+    std::erase_if(open_, [&](const auto& one) { return series_.is_trimmed(one.first); });
+}
+
+Result<bool> OutputReader::open_newest() {
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+        auto series = ANEL_TRY(read_series(*files_, anel_));
+        const bool waiting = ANEL_TRY(waits(series.back()));
+        auto fd = ANEL_TRY(open_existing(*files_, data_, output_name, writable_ ? O_RDWR : O_RDONLY));
+        if (!fd.valid()) return false;
+        const auto identity = ANEL_TRY(identity_of(fd.get(), output_name));
+        if (!ANEL_TRY(status_of(fd.get(), output_name)).is_regular) {
+            return unusable(fmt::format("{} is not a regular file: move it away", (path_ / output_name).string()));
+        }
+        // A newer file is entered in the series before it gets the name. So if the series is the same before and after
+        // the open, this is the file that the series ends with.
+        const auto series_now = ANEL_TRY(read_series(*files_, anel_));
+        const bool waiting_now = ANEL_TRY(waits(series.back()));
+        if (waiting != waiting_now || series.back() != series_now.back()) continue;
+        if (waiting) series.pop_back();  // nothing is decided for it yet
+        set_series(std::move(series));
+        // A descriptor that is already open stays, because it reports failed writes that a new one would miss.
+        open_.try_emplace(newest().number,
+                          OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}, .vouches = writable_});
+        return true;
+    }
+    return failure(ErrorCode::io_failed, "new output files are started faster than they can be opened");
+}
+
+Result<OutputReader> OutputReader::open_without_newest(FileSystem& files, const Folders& folders) {
+    OutputReader output{files, folders, false};
+    output.series_ = ANEL_TRY(read_series(files, output.anel_));
+    output.open_.try_emplace(output.newest().number, OpenFile{});
+    return output;
+}
+
+Result<void> OutputReader::open_up_to(const OutputFile& file) {
+    if (file.number > newest().number && !ANEL_TRY(open_newest())) {
+        return modified_externally("output.txt was removed while the ring ran");
+    }
+    // Each file is entered in the series before the next one can be begun.
+    return file.number > newest().number + 1 ? series_is_cut(path_) : Result<void>{};
+}
+
+void OutputReader::forget_below(std::uint64_t offset) {
+    std::erase_if(open_, [&](const auto& one) { return end_of(one.first) <= offset; });
+    if (unpacker_ && unpacker_->has_met_damage()) unpacker_.reset();  // a good copy may be written over it
+}
+
+}  // namespace anel

@@ -1,0 +1,189 @@
+#include "ring/ledger/output/output_writer.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/disk/fail_points.hpp"
+
+namespace anel {
+
+Result<std::optional<OutputWriter>> OutputWriter::open(FileSystem& files, const Folders& folders) {
+    OutputWriter output{files, folders};
+    if (!ANEL_TRY(output.open_newest())) return std::nullopt;
+    return output;
+}
+
+Result<OutputWriter> OutputWriter::reopen(FileSystem& files, const Folders& folders) {
+    auto output = ANEL_TRY(open(files, folders));
+    if (!output) return modified_externally("output.txt was removed while the ring ran");
+    return std::move(*output);
+}
+
+Result<void> OutputWriter::create(FileSystem& files, const Folders& folders) {
+    const auto fd = ANEL_TRY(open_or_make(files, folders.data.get(), output_name));
+    if (files.fsync(fd.get()) != 0) return sync_failure(output_name, errno);
+    return fsync_folder(files, folders.data.get(), "the data folder");
+}
+
+Result<OutputWriter::OpenFile*> OutputWriter::kept_open(std::uint64_t number) const {
+    auto* file = ANEL_TRY(opened(number));
+    if (file == nullptr || file->archive) return nullptr;
+    file->vouches = true;
+    return file;
+}
+
+Result<void> OutputWriter::reserve(std::uint64_t from, std::uint64_t end) {
+    const auto& one = series_.with_offset(from);
+    auto* file = ANEL_TRY(opened(one.number));
+    if (file == nullptr || file->archive) return {};
+    return file->reservation.ensure(*files_, file->fd.get(), from - one.base, end - one.base, "output.reserve",
+                                    output_name);
+}
+
+Result<void> OutputWriter::write(std::string_view text, std::uint64_t offset) {
+    const auto effect = fail_points::pass("output.write");
+    if (effect.error != 0) return io_failure("write output.txt", effect.error);
+    const auto& one = series_.with_offset(offset);
+    const auto* file = ANEL_TRY(kept_open(one.number));
+    if (file == nullptr) return {};
+    const int fd = file->fd.get();
+    const std::uint64_t at = offset - one.base;
+    const auto bytes = as_bytes(text);
+    // Two pieces only while a test may want to stop between them.
+    const std::size_t cut = fail_points::hook != nullptr ? bytes.size() / 2 : 0;
+    if (cut > 0) {
+        ANEL_TRY(write_all(*files_, fd, {bytes.first(cut)}, at, "output.first_half", output_name));
+    }
+    ANEL_TRY(write_all(*files_, fd, {bytes.subspan(cut)}, at + cut, "output.middle", output_name));
+    const auto block_of = [](std::uint64_t byte) { return byte / write_back_bytes * write_back_bytes; };
+    const auto begin = block_of(at);
+    if (const auto end = block_of(at + bytes.size()); begin < end) {
+        files_->start_write_back(fd, static_cast<off_t>(begin), static_cast<off_t>(end - begin));
+    }
+    return {};
+}
+
+Result<void> OutputWriter::write_if_missing(std::string_view text, std::uint64_t offset) {
+    Bytes there(text.size());
+    auto got = ANEL_TRY(read(there, offset));
+    return got == there.size() && as_text(there) == text ? Result<void>{} : write(text, offset);
+}
+
+Result<void> for_each_filler(std::uint64_t begin, std::uint64_t end,
+                             const std::function<Result<void>(std::string_view, std::uint64_t)>& piece) {
+    constexpr std::uint64_t part_bytes = 64 * 1024;
+    std::string part;
+    for (; begin < end; begin += part.size()) {
+        part.assign(std::min(part_bytes, end - begin), ' ');
+        if (begin + part.size() == end) {
+            part.back() = '\n';
+        }
+        ANEL_TRY(piece(part, begin));
+    }
+    return {};
+}
+
+Result<void> OutputWriter::write_filler(std::uint64_t begin, std::uint64_t end) {
+    if (begin == end) return {};
+    ANEL_TRY(reserve(begin, std::min(end, end_of(series_.with_offset(begin).number))));
+    return for_each_filler(begin, end, [this](std::string_view part, std::uint64_t offset) -> Result<void> {
+        // Only a repair fills a gap that continues in the next file.
+        while (!part.empty()) {
+            const auto& one = series_.with_offset(offset);
+            const auto here = part.substr(0, std::min<std::uint64_t>(part.size(), end_of(one.number) - offset));
+            if (const auto* file = ANEL_TRY(kept_open(one.number))) {
+                ANEL_TRY(write_all(*files_, file->fd.get(), {as_bytes(here)}, offset - one.base, "output.filler",
+                                   output_name));
+            }
+            part.remove_prefix(here.size());
+            offset += here.size();
+        }
+        return {};
+    });
+}
+
+Result<void> OutputWriter::cut_off(std::uint64_t end) {
+    if (ANEL_TRY(size()) <= end) return {};
+    const auto left = static_cast<off_t>(end - std::min(end, newest().base));
+    if (files_->shorten(open_.rbegin()->second.fd.get(), left) != 0) return io_failure("shorten output.txt", errno);
+    return {};
+}
+
+Result<void> OutputWriter::make_durable(std::uint64_t from) {
+    const auto effect = fail_points::pass("output.sync");
+    if (effect.error != 0) return sync_failure(output_name, effect.error);
+    for (auto number = series_.with_offset(from).number;; number = series_.after(number).number) {
+        auto found = ANEL_TRY(opened(number));
+        if (found != nullptr && files_->fdatasync(found->fd.get()) != 0) return sync_failure(output_name, errno);
+        if (number == newest().number) return {};
+    }
+}
+
+void OutputWriter::evict_old_text(std::uint64_t begin, std::uint64_t end) const {
+    const auto old_part_at = [this](std::uint64_t durable) {
+        constexpr std::uint64_t folio_bytes_max = 2 * 1024 * 1024;  // the kernel evicts whole ones only
+        const auto bytes = durable - std::min(durable, newest().base + cached_bytes);
+        return static_cast<off_t>(bytes / folio_bytes_max * folio_bytes_max);
+    };
+    const off_t from = old_part_at(begin);
+    const off_t to = old_part_at(end);
+    if (from < to) ::posix_fadvise(open_.rbegin()->second.fd.get(), from, to - from, POSIX_FADV_DONTNEED);
+}
+
+void OutputWriter::opened_before(Round round) {
+    for (auto& [number, file] : open_) {
+        file.opened_after = std::min(file.opened_after, round);
+        file.vouches = true;
+    }
+}
+
+Result<bool> OutputWriter::reports_write_errors(Round round, std::uint64_t offset) const {
+    const auto* one = ANEL_TRY(opened(series_.with_offset(offset).number));
+    return one == nullptr || round > one->opened_after;
+}
+
+Result<std::uint64_t> OutputWriter::checked_size(std::uint64_t bytes) const {
+    const auto status = status_if_same(data_, output_name, identity().inode);
+    if (!status) {
+        return modified_externally(
+            "output.txt was removed or replaced while the ring ran: put the old file back, or {}",
+            remedy::adopt(path_));
+    }
+    const std::uint64_t least = bytes - std::min(bytes, newest().base);
+    const auto size = status->bytes;
+    if (size < least) {
+        return modified_externally("output.txt was shortened to {} bytes, {} were written: {}", size, least,
+                                   remedy::repair(path_));
+    }
+    return size;
+}
+
+Result<void> OutputWriter::check(std::uint64_t bytes) const {
+    return checked_size(bytes).map([](std::uint64_t) {});
+}
+
+Result<void> OutputWriter::check_end(std::uint64_t bytes) const {
+    const auto size = ANEL_TRY(checked_size(bytes));
+    const std::uint64_t written = bytes - std::min(bytes, newest().base);
+    if (size <= written) return {};
+    return modified_externally("output.txt has {} bytes, {} were written; somebody else wrote after them: {}", size,
+                               written, remedy::cut_off(path_, written));
+}
+
+void OutputWriter::take(OutputWriter other) {
+    open_.merge(other.open_);
+    set_series(std::move(other.series_));
+}
+
+void OutputWriter::forget_removed() {
+    std::erase_if(open_, [&](const auto& one) {
+        const auto status = one.first != newest().number ? status_at(one.second.fd.get(), "") : std::nullopt;
+        return status && status->names == 0;
+    });
+}
+
+}  // namespace anel
