@@ -5,6 +5,7 @@ add_library(ring_inspect STATIC
   audit_report.cpp
   audit_sessions.cpp
   backup.cpp
+  ledger_files.cpp
   migrate.cpp
   new_ledger.cpp
   repair.cpp

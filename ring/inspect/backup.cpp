@@ -7,12 +7,11 @@
 #include <cerrno>
 
 #include "common/descriptor_limit.hpp"
-#include "ring/keys/shared_key_files.hpp"
+#include "ring/inspect/ledger_files.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/reading/opened_ledger.hpp"
-#include "ring/reading/reader_names.hpp"
 
 namespace anel {
 namespace {
@@ -84,7 +83,7 @@ Result<void> copy_journal(FileSystem& files, Moment& moment, const Folders& to) 
 
 /// Copies all files of the output, up to the last round. If the newest one does not have output.txt's name yet, it gets
 /// that name in the copy. It may lack the last round, which a repair of the copy takes from the journal.
-Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders& from, OutputReader& output,
+Result<void> copy_output(FileSystem& files, const Moment& moment, const LedgerView& from, OutputReader& output,
                          const Folders& to, const Progress& progress) {
     const OutputFile newest = moment.segments.empty() ? OutputFile{} : moment.segments.back()->header().output;
     auto series = output.series();
@@ -92,9 +91,11 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders&
     const std::uint64_t total = moment.end.output_end - std::min(ANEL_TRY(output.begin()), moment.end.output_end);
     std::uint64_t done = 0;
     progress("copying", done, total);
-    // Retention removes an index after its text. So any text that is still there afterwards has its index in the copy.
-    ANEL_TRY(copy_index(files, from, to, series, moment.index));
-    if (series.back().number < newest.number) series.push_back(newest);
+    ANEL_TRY(copy_text_metadata(from, to, series, moment.index));
+    if (series.back().number < newest.number) {
+        series.push_back(newest);
+        ANEL_TRY(write_series_entry(files, to.anel.get(), newest));
+    }
     // The newest first: if the oldest files are removed meanwhile, the copy begins later, and has no gap.
     for (auto next = series.end(); next != series.begin(); --next) {
         const auto& one = *std::prev(next);
@@ -112,16 +113,13 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const Folders&
             ANEL_TRY(copy_bytes(files, read, bytes, {}, to.data.get(), last ? output_name : finished_name(one.number)));
         }
     }
-    return write_series(files, to.anel.get(), series);
+    return {};
 }
 
 Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView& view, OutputReader& output,
                        const Folders& to, const Progress& progress) {
-    ANEL_TRY(copy_output(files, moment, view.folders, output, to, progress));
-    ANEL_TRY(copy_keys(files, view.folders, to));
-    ANEL_TRY(copy_shared_keys(files, view.folders, to));
-    // A copy of one machine's folder goes to another machine, where nobody would ever move its names.
-    if (!ANEL_TRY(follows_log(view.folders))) ANEL_TRY(copy_readers(files, view.folders, to, moment.end.sequence));
+    ANEL_TRY(copy_output(files, moment, view, output, to, progress));
+    ANEL_TRY(copy_side_files(view, to, CopyPurpose::backup, moment.end.sequence));
     const Bytes words = page_of({{LedgerFile::named_segment_word, moment.kept.newest.value}});
     const auto read = reader_of(view.file.fd(), "ledger");
     return copy_bytes(files, read, 2 * MappedPage::bytes, words, to.anel.get(), "ledger");

@@ -4,11 +4,9 @@
 
 #include <algorithm>
 
-#include "ring/keys/shared_key_files.hpp"
+#include "ring/inspect/ledger_files.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/folder_notes.hpp"
-#include "ring/reading/reader_names.hpp"
 
 namespace anel {
 namespace {
@@ -59,9 +57,8 @@ Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders&
     newest.identity = output.identity();
     series.pop_back();
     series.push_back(newest);
-    ANEL_TRY(write_series(old.files, fresh.anel.get(), series));
     const auto index = ANEL_TRY(hold_index(old.files, old.folders, output.newest()));
-    ANEL_TRY(copy_index(old.files, old.folders, fresh, series, index));
+    ANEL_TRY(copy_text_metadata(old, fresh, series, index));
     ANEL_TRY(end.index.write(old.files, fresh));
     std::vector<TextSum> gaps;
     for (const auto& file : series) {
@@ -136,12 +133,9 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     std::error_code ignored;  // what an interrupted repair left; if it cannot be removed, the next step fails
     std::filesystem::remove_all(old.folders.path / unfinished_ledger, ignored);
     ANEL_TRY(make_inner_folders(old.files, fresh, unfinished_ledger));
-    // Without the keys, the ring would serve every client, even those without a key.
-    ANEL_TRY(copy_keys(old.files, old.folders, fresh));
-    if (id == old.file.identity().id) ANEL_TRY(copy_shared_keys(old.files, old.folders, fresh));
-    ANEL_TRY(copy_readers(old.files, old.folders, fresh, end.at.sequence));
     LedgerIdentity identity = old.file.identity();
-    if (id == identity.id) ANEL_TRY(copy_notes(old.files, old.folders, fresh));
+    const auto purpose = id == identity.id ? CopyPurpose::take_over : CopyPurpose::adoption;
+    ANEL_TRY(copy_side_files(old, fresh, purpose, end.at.sequence));
     if (id != identity.id) {
         std::shift_right(identity.ancestors.begin(), identity.ancestors.end(), 1);
         identity.ancestors.front() = {identity.id, end.at.sequence};

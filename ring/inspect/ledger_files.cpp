@@ -1,0 +1,27 @@
+#include "ring/inspect/ledger_files.hpp"
+
+#include "ring/keys/shared_key_files.hpp"
+#include "ring/ledger/check_start.hpp"
+#include "ring/ledger/folder_notes.hpp"
+#include "ring/reading/reader_names.hpp"
+
+namespace anel {
+
+Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Series& series,
+                                const Descriptor& newest_index) {
+    ANEL_TRY(write_series(from.files, to.anel.get(), series));
+    return copy_index(from.files, from.folders, to, series, newest_index);
+}
+
+Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurpose purpose, Sequence end) {
+    // Without the keys, the ring would serve every client, even those without a key.
+    ANEL_TRY(copy_keys(from.files, from.folders, to));
+    if (purpose != CopyPurpose::adoption) ANEL_TRY(copy_shared_keys(from.files, from.folders, to));
+    // The backup of a replica goes to another machine, where nobody would ever move the cursors of its readers.
+    if (purpose != CopyPurpose::backup || !ANEL_TRY(follows_log(from.folders))) {
+        ANEL_TRY(copy_readers(from.files, from.folders, to, end));
+    }
+    return purpose == CopyPurpose::take_over ? copy_notes(from.files, from.folders, to) : Result<void>{};
+}
+
+}  // namespace anel

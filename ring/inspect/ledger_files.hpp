@@ -1,0 +1,37 @@
+// What a copy of a ledger takes from `.anel`. A new kind of file there needs a line in this list, and in docs/DISK.md.
+//
+//                                     backup                   adoption       take-over by a replica
+//     series.*, index/                copied                   copied         copied
+//     clients/, server.*, page.token  copied                   copied         copied
+//     keys                            copied                   -              copied
+//     readers/                        unless of a replica      copied         copied
+//     follower, newcomer, founder     -                        -              copied
+//     ledger, journal/, checkpoint/   as of one moment         made anew      made anew
+//     all others                      -                        -              -
+//
+// backup.cpp and new_ledger.cpp make the ledger, the journal and the checkpoint themselves.
+#pragma once
+
+#include "ring/ledger/journal/kept_journal.hpp"
+#include "ring/ledger/output/series_file.hpp"
+
+namespace anel {
+
+enum class CopyPurpose {
+    backup,
+    adoption,   ///< the copy gets a new id
+    take_over,  ///< a replica continues in a copied folder, under the same id
+};
+
+/// Copies the series and the index. Do this before the text: retention removes an index after its text, so any text
+/// that is still there afterwards has its index in the copy.
+/// @param newest_index  from hold_index(), for the last file of the series
+[[nodiscard]] Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Series& series,
+                                              const Descriptor& newest_index);
+
+/// Copies keys, named readers and markers. Do this after the text, so that no reader is in a file that the copy lacks.
+/// @param end  the last message of the copy
+[[nodiscard]] Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurpose purpose,
+                                           Sequence end);
+
+}  // namespace anel
