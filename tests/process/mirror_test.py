@@ -97,6 +97,16 @@ class Mirror(ReadingTest):
         self.assertEqual(self.stop(mirror), "")
         self.assertEqual(b"".join(texts(ring.rows)[name] for name in names), self.must("read", ring.data))
 
+    def test_it_goes_on_after_retention_has_removed_many_files_and_their_entries(self):
+        ring = self.filled(1, ANEL_OUTPUT_BYTES="1000", ANEL_OUTPUT_SECONDS_MIN="0")
+        self.copy_once(ring)
+        for _ in range(80):
+            ring.write([b"x" * 1000])
+        ring.rotate()
+        self.must("prune", ring.data, "--keep-bytes", "65536")
+        self.assertFalse(pathlib.Path(ring.data, ".anel", "series.2").exists())
+        self.assertEqual(self.copy_once(ring), "")
+
     def test_files_that_were_removed_or_cut_come_back(self):
         ring = self.filled(1)
         mirror = self.mirror(ring)
