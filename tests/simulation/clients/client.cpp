@@ -29,8 +29,8 @@ void Client::new_instance() {
     sent_ = {};
     acked_ = {};
     birth_ = {};
-    earlier_ = false;
-    for (auto& item : outbox_) item.sequence = {};
+    probing_ = false;
+    for (auto& item : unacked_) item.sequence = {};
     cursor_ = 0;
     history_.clear();
     connect();
@@ -38,43 +38,69 @@ void Client::new_instance() {
 
 void Client::crash() {
     world_.strike(Fault::client_killed);
-    if (world_.random.chance(world_.plan.outbox_lost)) {
-        world_.strike(Fault::outbox_lost);
-        world_.tell([&] { return fmt::format("client {} loses its outbox", id_); });
+    if (world_.random.chance(world_.plan.state_lost)) {
+        world_.strike(Fault::state_lost);
+        world_.tell([&] { return fmt::format("client {} loses its state", id_); });
         begin_anew();
     } else if (may_push() == 0 || sent_.value == 0) {
         new_instance();
     } else {
-        earlier_ = true;
+        is_copy_ = is_copy_ && probing_;
+        probing_ = true;
         connect();
     }
 }
 
 void Client::begin_anew() {
-    outbox_.clear();
+    unacked_.clear();
+    in_doubt_.clear();
     new_instance();
 }
 
 void Client::become_copy_of(const Client& other) {
-    world_.strike(Fault::outbox_copied);
-    world_.tell([&] { return fmt::format("client {} begins with the outbox of {}", name_, other.name_); });
+    world_.strike(Fault::state_copied);
+    world_.tell([&] { return fmt::format("client {} begins with the state of {}", name_, other.name_); });
     const std::size_t count = other.sent_.value == 0 ? 0 : other.may_push();
-    // What was never pushed would be pushed by both, and rightly written twice.
-    outbox_.assign(other.outbox_.begin(), other.outbox_.begin() + static_cast<std::ptrdiff_t>(count));
-    if (outbox_.empty()) return new_instance();
+    in_doubt_.clear();
+    unacked_.assign(other.unacked_.begin(), other.unacked_.begin() + static_cast<std::ptrdiff_t>(count));
+    if (unacked_.empty()) return new_instance();
     instance_ = other.instance_;
     sent_ = other.sent_;
     acked_ = other.acked_;
     birth_ = other.birth_;
     history_.clear();
-    earlier_ = true;
+    is_copy_ = true;
+    probing_ = true;
     connect();
 }
 
-/// How many at the front of the outbox may go out under this instance.
+/// The probe was welcomed. A new instance fences the old one, so that the count of the session stands still.
+void Client::take_over() {
+    const auto pushed = unacked_.begin() + static_cast<std::ptrdiff_t>(may_push());
+    in_doubt_.assign(unacked_.begin(), pushed);
+    unacked_.erase(unacked_.begin(), pushed);
+    probed_birth_ = birth_;
+    new_instance();
+}
+
+/// The judge checks the count both ways: what it covers must be durable, and the rest must not be written twice.
+void Client::settle_in_doubt(const Welcome& welcome) {
+    auto items = std::exchange(in_doubt_, {});
+    // A producer's count is exact only if no stranger gets between its probe and its takeover (decision 0051).
+    if (!judge_.took_over(id_, welcome.birth, probed_birth_)) return world_.count("resumes with somebody in between");
+    if (welcome.last.next() < items.front().sequence || (welcome.last > items.back().sequence && !is_copy_))
+        throw Violation{fmt::format("S2: client {} resumes at {}, outside of its messages", id_, welcome.last.value)};
+    world_.count("resumes");
+    for (; !items.empty() && items.front().sequence <= welcome.last; items.pop_front())
+        judge_.acked(items.front().payload);
+    // The original of a copy is no producer: when it is fenced, it pushes the rest again by itself.
+    if (!is_copy_) unacked_.insert(unacked_.begin(), items.begin(), items.end());
+}
+
+/// How many at the front were pushed under this instance.
 std::size_t Client::may_push() const {
     const auto pushed = [this](const Item& item) { return item.sequence.value > 0 && item.sequence <= sent_; };
-    return static_cast<std::size_t>(std::find_if_not(outbox_.begin(), outbox_.end(), pushed) - outbox_.begin());
+    return static_cast<std::size_t>(std::find_if_not(unacked_.begin(), unacked_.end(), pushed) - unacked_.begin());
 }
 
 void Client::fail_over() {
@@ -85,7 +111,8 @@ void Client::fail_over() {
 
 void Client::vanish() {
     left_ = 0;
-    outbox_.clear();
+    unacked_.clear();
+    in_doubt_.clear();
     if (line_) mail_.close(*line_);
     line_.reset();
     welcomed_ = true;
@@ -148,7 +175,7 @@ void Client::make_messages() {
         payload.append(world_.plan.padding, 'x');
         // Clocks of clients are coarse and wrong, so that ties and steps back happen.
         const auto time = static_cast<Timestamp>(world_.random.below(20));
-        outbox_.push_back({ClientSequence{}, time, std::move(payload)});
+        unacked_.push_back({ClientSequence{}, time, std::move(payload)});
     }
     number_new();
 }
@@ -157,24 +184,23 @@ void Client::make_messages() {
 void Client::number_new() {
     if (!welcomed_ && sent_.value == 0) return;
     auto next = acked_.next();
-    for (auto& item : outbox_) {
+    for (auto& item : unacked_) {
         item.sequence = next;
         next = next.next();
     }
 }
 
 void Client::push_some() {
-    const std::size_t ready = earlier_ ? may_push() : outbox_.size();
-    if (earlier_ && ready == 0) return new_instance();
+    const std::size_t ready = unacked_.size();
     const std::size_t window = 1 + world_.random.below(30);
     while (cursor_ < ready && cursor_ < window) {
         const auto count = std::min<std::size_t>(1 + world_.random.below(6), ready - cursor_);
         if (cursor_ == 0) wait_for(200ms, 1500ms);
-        push(outbox_, cursor_, count);
+        push(unacked_, cursor_, count);
         cursor_ += count;
     }
     if (!history_.empty() && world_.fault(world_.plan.repeats)) push_acked_again();
-    if (outbox_.empty() && sent_.value > 0 && world_.fault(world_.plan.bye)) {
+    if (unacked_.empty() && sent_.value > 0 && world_.fault(world_.plan.bye)) {
         world_.count("byes");
         leaving_ = true;
         judge_.said_bye(id_, instance_);
@@ -231,11 +257,13 @@ void Client::on(const Welcome& welcome) {
     }
     birth_ = welcome.birth;
     // What an instance that has sent nothing believes is what it inherited; that session may have retired since.
-    if (sent_.value > 0 && (welcome.last < acked_ || (welcome.last > sent_ && !earlier_))) {
+    if (sent_.value > 0 && (welcome.last < acked_ || (welcome.last > sent_ && !(probing_ && is_copy_)))) {
         throw Violation{fmt::format("S2: client {} is welcomed at {}, acked are {}, sent {}", id_, welcome.last.value,
                                     acked_.value, sent_.value)};
     }
     world_.tell([&] { return fmt::format("client {} <- node {} welcome {}", id_, node_.value, welcome.last.value); });
+    if (probing_) return take_over();
+    if (!in_doubt_.empty()) settle_in_doubt(welcome);
     welcomed_ = true;
     cursor_ = 0;
     if (sent_.value == 0) acked_ = welcome.last;
@@ -243,7 +271,7 @@ void Client::on(const Welcome& welcome) {
 }
 
 void Client::on(const Ack& ack) {
-    if (ack.client_id != id_ || (ack.last > sent_ && !earlier_)) {
+    if (ack.client_id != id_ || (ack.last > sent_ && !probing_)) {
         throw Violation{fmt::format("{}: an ack of what was not sent", id_)};
     }
     const auto of = [&](const std::deque<Item>& items) {
@@ -252,12 +280,12 @@ void Client::on(const Ack& ack) {
         }
     };
     of(history_);
-    of(outbox_);
-    while (may_push() > 0 && outbox_.front().sequence <= ack.last) {
-        judge_.acked(outbox_.front().payload);
-        history_.push_back(std::move(outbox_.front()));
+    of(unacked_);
+    while (may_push() > 0 && unacked_.front().sequence <= ack.last) {
+        judge_.acked(unacked_.front().payload);
+        history_.push_back(std::move(unacked_.front()));
         if (history_.size() > 20) history_.pop_front();
-        outbox_.pop_front();
+        unacked_.pop_front();
         acked_ = acked_.next();
         if (cursor_ > 0) --cursor_;
         wait_for(200ms, 1500ms);
@@ -302,12 +330,12 @@ void Client::on(const Reject& reject) {
 /// @param unwritten  the first number that is not written; 0: a hello was refused
 void Client::go_on_anew(ClientSequence unwritten) {
     const std::size_t pushed = may_push();
-    if ((unwritten.value == 0 || earlier_) && pushed > 0) {  // a copy of the outbox would push it again, too
-        world_.count("outboxes given up");
-        outbox_.erase(outbox_.begin(), outbox_.begin() + static_cast<std::ptrdiff_t>(pushed));
-    } else if (pushed > 0 && outbox_.front().sequence < unwritten) {
+    if ((unwritten.value == 0 || probing_) && pushed > 0) {
+        world_.count("messages given up");
+        unacked_.erase(unacked_.begin(), unacked_.begin() + static_cast<std::ptrdiff_t>(pushed));
+    } else if (pushed > 0 && unacked_.front().sequence < unwritten) {
         throw Violation{fmt::format("S6: {} is told that {} is not written, and nothing of {}", id_, unwritten.value,
-                                    outbox_.front().sequence.value)};
+                                    unacked_.front().sequence.value)};
     } else if (pushed > 0) {
         world_.count("pushed again under another instance");
     }
@@ -324,7 +352,7 @@ void Client::on(const Byed& byed) {
 
 std::string Client::describe() const {
     return fmt::format("client {} at node {}: {} unacked, acked {}, sent {}, welcomed {}, cursor {}, leaving {}", id_,
-                       node_.value, outbox_.size(), acked_.value, sent_.value, welcomed_, cursor_, leaving_);
+                       node_.value, unacked_.size(), acked_.value, sent_.value, welcomed_, cursor_, leaving_);
 }
 
 }  // namespace anel::simulation

@@ -1,4 +1,5 @@
-// A client as docs/PROTOCOL.md wants it, with an outbox, in a world where everything it talks to fails.
+// A client as docs/PROTOCOL.md wants it, in a world where everything it talks to fails. After a crash it resumes
+// as a producer does.
 #pragma once
 
 #include <deque>
@@ -18,19 +19,19 @@ public:
         : world_{world}, mail_{mail}, judge_{judge}, id_{std::move(id)}, name_{std::move(name)} {}
 
     void start();
-    /// The process dies and comes back, with its outbox or without.
+    /// The process dies and comes back, with its state and its messages or without.
     void crash();
-    /// The process dies and comes back with a copy of another one's outbox, as a machine does that was cloned.
+    /// The process dies and comes back with a copy of another one's state, as a machine does that was cloned.
     void become_copy_of(const Client& other);
     /// Leaves its node for another one with whatever is under way.
     void fail_over();
-    /// Forgets its outbox and its session.
+    /// Forgets its messages and its session.
     void begin_anew();
     /// Gives up for good, without a word.
     void vanish();
     /// Makes the last messages at once; after them it only waits for acks.
     void hurry();
-    [[nodiscard]] bool done() const { return left_ == 0 && outbox_.empty(); }
+    [[nodiscard]] bool done() const { return left_ == 0 && unacked_.empty() && in_doubt_.empty(); }
     /// Done, and it will do nothing more by itself.
     [[nodiscard]] bool at_rest() const { return done() && !ticking_; }
     /// Another client takes its place.
@@ -45,6 +46,8 @@ private:
     };
 
     void new_instance();
+    void take_over();
+    void settle_in_doubt(const Welcome& welcome);
     void go_on_anew(ClientSequence unwritten);
     [[nodiscard]] std::size_t may_push() const;
     void connect();
@@ -76,15 +79,18 @@ private:
     std::string id_;
     std::string name_;
 
-    // What survives with the outbox.
+    // What survives a crash.
     Instance instance_;
     ClientSequence sent_;  ///< highest ever pushed by this instance
     ClientSequence acked_;
     Round birth_;  ///< of the session that it pushed under
-    std::deque<Item> outbox_;
+    std::deque<Item> unacked_;
     std::deque<Item> history_;  ///< acked lately
-    /// Of an earlier process: what it may have pushed is settled before anything goes out under another instance.
-    bool earlier_ = false;
+    bool probing_ = false;      ///< the instance is an earlier process's. It only says hello, and pushes nothing
+    bool is_copy_ = false;      ///< its original still has the same messages, and may push them
+    /// What the probed instance has pushed without an ack. The welcome of the takeover says how much of it is written.
+    std::deque<Item> in_doubt_;
+    Round probed_birth_;
 
     std::uint64_t left_ = 0;  ///< messages still to make
     std::uint64_t made_ = 0;
@@ -93,7 +99,7 @@ private:
     bool ticking_ = false;
     bool welcomed_ = false;
     bool leaving_ = false;    ///< bye was sent on this line
-    std::size_t cursor_ = 0;  ///< outbox items before it were pushed on this line
+    std::size_t cursor_ = 0;  ///< items before it were pushed on this line
     SimTime patience_until_{0};
     SimTime quiet_until_{0};  ///< after busy or reject
 };

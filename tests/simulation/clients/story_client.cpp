@@ -21,8 +21,8 @@ void StoryClient::meet(NodeId node) {
 }
 
 void StoryClient::say(const std::string& payload) {
-    outbox_.push_back(payload);
-    if (welcomed_) push(payload, {acked_.value + outbox_.size()});
+    unacked_.push_back(payload);
+    if (welcomed_) push(payload, {acked_.value + unacked_.size()});
 }
 
 void StoryClient::push(const std::string& payload, ClientSequence sequence) {
@@ -43,13 +43,13 @@ void StoryClient::heard(LineNumber line, const ClientReply& reply) {
 
 void StoryClient::on(const Welcome& welcome) {
     world_.tell([&] { return fmt::format("client {} <- welcome last={}", id_, welcome.last.value); });
-    while (acked_ < welcome.last && !outbox_.empty()) {
-        outbox_.pop_front();
+    while (acked_ < welcome.last && !unacked_.empty()) {
+        unacked_.pop_front();
         acked_ = acked_.next();
     }
     welcomed_ = true;
     auto sequence = acked_;
-    for (const auto& payload : outbox_) push(payload, sequence = sequence.next());
+    for (const auto& payload : unacked_) push(payload, sequence = sequence.next());
 }
 
 void StoryClient::on(const Ack& ack) {
@@ -57,9 +57,9 @@ void StoryClient::on(const Ack& ack) {
         return fmt::format("client {} <- ack last={} sequence={} round={}", id_, ack.last.value, ack.sequence.value,
                            ack.round.value);
     });
-    while (acked_ < ack.last && !outbox_.empty()) {
-        judge_.acked(outbox_.front());
-        outbox_.pop_front();
+    while (acked_ < ack.last && !unacked_.empty()) {
+        judge_.acked(unacked_.front());
+        unacked_.pop_front();
         acked_ = acked_.next();
     }
 }

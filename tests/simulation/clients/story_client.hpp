@@ -20,7 +20,7 @@ public:
     void meet(NodeId node);
     void say(const std::string& payload);
     /// It has met nobody yet, or is welcome and everything is acked.
-    [[nodiscard]] bool at_rest() const { return !line_ || (welcomed_ && outbox_.empty()); }
+    [[nodiscard]] bool at_rest() const { return !line_ || (welcomed_ && unacked_.empty()); }
 
 private:
     void push(const std::string& payload, ClientSequence sequence);
@@ -41,7 +41,7 @@ private:
     std::optional<LineNumber> line_;
     bool welcomed_ = false;
     ClientSequence acked_;
-    std::deque<std::string> outbox_;  ///< behind `acked_`, in order
+    std::deque<std::string> unacked_;  ///< behind `acked_`, in order
     ClientSequence sent_;
 };
 

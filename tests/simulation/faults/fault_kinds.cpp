@@ -77,8 +77,8 @@ std::string_view name_of(Fault fault) {
         case Fault::reader_told_restored: return "reader told of a restore";
         case Fault::reader_told_removed: return "reader told of a removal";
         case Fault::client_killed: return "client killed";
-        case Fault::outbox_lost: return "outbox lost";
-        case Fault::outbox_copied: return "outbox copied";
+        case Fault::state_lost: return "state lost";
+        case Fault::state_copied: return "state copied";
         case Fault::failover_in_batch: return "fail-over in a batch";
         case Fault::two_clients_with_one_id: return "two clients with one id";
         case Fault::client_line_lost: return "client line lost";

@@ -88,8 +88,8 @@ enum class Fault : std::size_t {
     reader_told_removed,
     // Clients.
     client_killed,
-    outbox_lost,
-    outbox_copied,
+    state_lost,
+    state_copied,
     failover_in_batch,
     two_clients_with_one_id,
     client_line_lost,

@@ -112,7 +112,7 @@ struct Plan {
     // Clients.
     Duration client_crash_mean{0};
     Duration failover_mean{0};  ///< a client leaves its node with pushes under way
-    double outbox_lost = 0.3;   ///< of client crashes
+    double state_lost = 0.3;    ///< of client crashes
     double repeats = 0.02;      ///< an acked batch is pushed again
     double bye = 0;             ///< an idle client says bye
     double hello_sleeps = 0;    ///< of hellos: another node, which was frozen, reads it late

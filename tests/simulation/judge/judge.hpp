@@ -38,6 +38,11 @@ public:
     /// The client says that its session may end.
     void said_bye(const std::string& client_id, Instance instance) { leaving_.insert({client_id, instance}); }
     void byed(const std::string& client_id, Instance instance) const;
+    /// Whether the session with the birth `later` has taken over the one with the birth `earlier`, with none between.
+    [[nodiscard]] bool took_over(const std::string& client_id, Round later, Round earlier) const {
+        const auto found = predecessors_.find({client_id, later});
+        return found != predecessors_.end() && found->second == earlier;
+    }
 
     // --- what nodes do ---------------------------------------------------------------------------
     void replied(NodeId node, const ClientReply& reply) const;
@@ -132,6 +137,7 @@ private:
     Sessions forgotten_sessions_;
     Sessions sessions_;
     std::map<std::pair<std::string, Instance>, Round> retired_;
+    std::map<std::pair<std::string, Round>, Round> predecessors_;  ///< of sessions, by their births; 0: none
     mutable Round vouched_;
     std::set<Epoch> granted_;
     std::map<std::pair<Epoch, Hop>, Process> hops_;
