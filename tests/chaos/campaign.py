@@ -15,7 +15,7 @@ from common import IMPATIENT, free_ports, is_stopped, output_bytes, wait_until
 from history import Advised, Beside, Ended, Seen, Swapped, judge, rows_of
 from ring import Node
 from snapshot import empty
-from witnesses import CursorReader, FeedReader, Library, Outbox, PlainText
+from witnesses import CursorReader, FeedReader, Library, PlainText, Resuming
 
 
 def settings_for(seed):
@@ -60,8 +60,8 @@ class Campaign:
         self.backups = []
         self.made = 0
         self.library = Library("library", ring, self.events)
-        self.outbox = Outbox("outbox", ring, self.events)
-        self.rare_outbox = Outbox("rare", ring, self.events)
+        self.sender = Resuming("sender", ring, self.events)
+        self.rare_sender = Resuming("rare", ring, self.events)
         self.plain = PlainText("plain", ring, self.events)
         self.feed_reader = FeedReader("feed", ring, self.events)
         self.cursor_reader = CursorReader("cursor", ring, self.events)
@@ -111,9 +111,9 @@ class Campaign:
             self.plain.ask([self.chance.choice(nodes)])
         self.library.send()
         if everybody or self.chance.random() < 0.3:
-            self.rare_outbox.send(first)
-        self.outbox.send(first)
-        last = f"{self.outbox.name} {self.outbox.count}"
+            self.rare_sender.send(first, nodes)
+        self.sender.send(first, nodes)
+        last = f"{self.sender.name} {self.sender.count}"
         folders = sorted(set(map(folder_of, nodes)))
         wait_until(lambda: all(f'"{last}"'.encode() in output_of(folder) for folder in folders),
                    f"each folder has {last!r}")
@@ -149,7 +149,7 @@ class Campaign:
         if self.chance.random() < 0.5:
             self.library.push()
         if self.chance.random() < 0.3:
-            self.outbox.leave_one()
+            self.sender.leave_one()
 
     def last_line(self, node, is_stale):
         with open(node.log, encoding="utf-8", errors="replace") as file:

@@ -1,4 +1,4 @@
-"""Clients of the wire protocol with windows, batches and an outbox: they fail over and resend under one instance.
+"""Clients of the wire protocol with windows and batches: they fail over and resend under one instance.
 
 `width` is the number of connections, each to another node: a client of two pushes all it has to both.
 """
@@ -58,7 +58,7 @@ class WireClient(Client):
         self.width = width
         self.pace = pace       # new messages in one step, on average
         self.connections = []
-        # The outbox: what a client that dies finds again. Messages are made from their numbers.
+        # What a client that dies finds again. Messages are made from their numbers.
         self.made = 0
         self.sent = 0
         self.birth = 0         # of the session, as its welcomes tell it
@@ -72,7 +72,7 @@ class WireClient(Client):
         return self.ending and self.acked == self.made
 
     def kill(self, seconds):
-        """All but the outbox is lost, and for so long it does nothing. @return True: it always lives."""
+        """Its connections are lost, and for so long it does nothing. @return True: it always lives."""
         self.dead_for = seconds
         return True
 

@@ -74,28 +74,19 @@ class Judge:
 
     # --- clients ------------------------------------------------------------------------------------
     def judge_wire(self, client):
+        self.judge_all(client, lambda number: timestamp(client.client_id, number), payload)
+
+    def judge_sender(self, sender):
+        self.judge_all(sender, lambda _: sender.timestamp, lambda *name: payload(*name, one_line=True))
+
+    def judge_all(self, client, when, text):
         """All it made stands there once and in order."""
-        numbers = self.take(client.client_id, lambda number: timestamp(client.client_id, number))
+        numbers = self.take(client.client_id, when)
         self.expect(client.acked == client.made, client.client_id,
                     f"{client.client_id}: {client.acked} of {client.made} acked")
         self.expect(numbers == list(range(1, client.made + 1)), client.client_id,
                     f"{client.client_id}: {self.first_wrong(numbers)}")
-        self.judge_acks(client, payload)
-
-    def judge_sender(self, sender):
-        """All of a run that ended, and of one that was killed the first ones, as far as it had taken them."""
-        runs = {number: run for run in sender.runs for number in range(run.first, run.last + 1)}
-        numbers = self.take(sender.client_id, lambda number: runs[number].timestamp if number in runs else 0)
-        at = 0
-        for run in sender.runs:
-            wanted = run.first
-            while at < len(numbers) and numbers[at] == wanted <= run.last:
-                at, wanted = at + 1, wanted + 1
-            self.expect(run.killed or wanted > run.last, sender.client_id,
-                        f"{sender.client_id}: message {wanted} of {run} is missing")
-        self.expect(at == len(numbers), sender.client_id,
-                    f"{sender.client_id}: {numbers[at:at + 5]} stand where they should not")
-        self.judge_acks(sender, lambda *name: payload(*name, one_line=True))
+        self.judge_acks(client, text)
 
     def judge_text(self, client):
         """What was answered with OK is where the answer says; the rest once at most."""
@@ -121,7 +112,7 @@ class Judge:
 
     def judge_acks(self, client, text):
         for number, sequence, ledger_round in client.acks:
-            if self.judge_place(client.client_id, number, sequence, text(client.client_id, number)):
+            if self.judge_place(client.client_id, number, sequence, text(client.client_id, number)) and ledger_round:
                 block = self.messages[sequence - 1].block
                 self.expect(self.rounds.setdefault(ledger_round, block) == block, "rounds",
                             f"acks name round {ledger_round} for messages of two rounds")

@@ -76,29 +76,40 @@ class Library(Witness):
             pass  # it repeats what the events have, or the run has failed
 
 
-class Outbox(Witness):
-    """`anel send --outbox`, one message in each run."""
+class Resuming(Witness):
+    """`anel send --resume` of a file that gets one more line before each run."""
+
+    def anel(self, *options):
+        path = os.path.join(self.ring.folder, self.name)
+        return self.ring.anel("send", "--id", self.name, "--resume", "--file", f"{path}.lines", "--state", f"{path}.state",
+                              "--json", *options)
 
     def run(self, *options):
-        """@return whether the message was acked."""
+        """@return the exit code, or None after a loss."""
         text = self.next_text()
-        done = self.ring.anel("send", "--id", self.name, "--outbox", os.path.join(self.ring.folder, f"{self.name}.box"),
-                              "--json", *options, text)
-        assert done.stdout, f"{self.name} ended with {done.returncode}: {done.stderr}"
-        said = json.loads(done.stdout)
-        self.events += [Warned(self.name)] * len(said["lost"])
-        failed = said["refused"] + said["unknown"] + said["kept"]
-        is_acked = text not in [one["text"] for one in failed]
+        with open(os.path.join(self.ring.folder, f"{self.name}.lines"), "a", encoding="utf-8") as file:
+            print(text, file=file)
+        done = self.anel(*options)
+        said = json.loads(done.stdout or "{}")
+        is_acked = said.get("last_line") == self.count
         self.events.append(Outcome(text, "acked", said["last_sequence"]) if is_acked else Outcome(text, "unknown"))
-        self.events.append(Exited(self.name, done.returncode, not failed and not said["lost"]))
-        return is_acked
+        self.events.append(Exited(self.name, done.returncode, is_acked))
+        self.said = done.stderr
+        return None if "lost: " in done.stderr else done.returncode
 
     def leave_one(self):
         """While the ring is down. The next run sends it."""
         self.run("--retry-for", "1")
 
-    def send(self, first_node):
-        assert self.run("--first-node", str(first_node), "--retry-for", str(PATIENCE - 10)), f"{self.name} is stuck"
+    def send(self, first_node, nodes):
+        """nodes: those of the true ring. After a loss the operator names them, and the line at which to go on."""
+        patience = ("--retry-for", str(PATIENCE - 10))
+        code = self.run("--first-node", str(first_node), *patience)
+        if code is None:
+            self.events.append(Warned(self.name))
+            assert self.anel("--restart-at", str(self.count + 1)).returncode == 0
+            code = self.run("--nodes", ",".join(self.ring.address(node.id) for node in nodes), *patience)
+        assert code == 0, f"{self.name} is stuck: {self.said}"
 
 
 class PlainText(Witness):
