@@ -6,6 +6,7 @@
 #include <functional>
 #include <future>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -17,7 +18,7 @@
 
 namespace anel::client {
 
-struct Standing;
+class Shell;  ///< not part of the interface
 
 /// Receives the outcome of one message.
 using Callback = std::function<void(const Outcome&)>;
@@ -40,16 +41,17 @@ enum class Farewell {
 /// deadline of flush() or close() to give up. The ledger has the messages in the order of their pushes. The client stays
 /// with the ring of the first node that answers, and passes over nodes of any other. While it is busy it follows the
 /// holder of the token (Options::stay).
+///
+/// It stores nothing. A program whose messages must be written exactly once across its own restarts uses a Producer.
 class Client {
 public:
-    /// Starts a client. The error says what is wrong with the options or the outbox file, or that the process has run
+    /// Starts a client. The error says what is wrong with the options, or that the process has run
     /// out of descriptors or threads.
     [[nodiscard]] static Result<std::unique_ptr<Client>> start(Options options);
     /// Like start(), but throws instead of returning an error.
     /// @throws std::invalid_argument
     explicit Client(Options options);
-    /// Closes without waiting. Messages without an ack are Unknown, messages that were never sent are Refused. If there
-    /// is an outbox file, all of them are Unknown, and the file keeps them.
+    /// Closes without waiting. Messages without an ack are Unknown, messages that were never sent are Refused.
     ~Client();
     Client(const Client&) = delete;
     Client& operator=(const Client&) = delete;
@@ -59,18 +61,18 @@ public:
     /// @param timestamp  orders the messages of a round; microseconds since 1970, unless you mean something else
     /// @param deadline  If it passes while the window is full, the message is Refused. If it passes later, the outcome
     /// is Unknown and the client keeps sending the message, so do not send it again. The call may overrun the deadline
-    /// by 5 ms, or with `sync_outbox` until the outbox file is synced.
+    /// by 5 ms.
     [[nodiscard]] Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
     /// Pushes one message and does not wait for its outcome.
     /// @return a future that is ready when the outcome is known. For many messages a callback or post() costs less.
     [[nodiscard]] std::future<Outcome> push(std::string_view payload, Timestamp timestamp);
     /// `callback` is called once, on the client's thread, while no lock is held. It may push. Such a push never waits
-    /// for room; with `sync_outbox` it still waits for the disk.
+    /// for room.
     /// @return the message's ordinal, or a refusal, in which case the callback is not called.
     [[nodiscard]] tl::expected<Ordinal, Refused> push(std::string_view payload, Timestamp timestamp, Callback callback);
     /// Like push(), but without a callback. Only Options::on_settled reports the outcome.
     [[nodiscard]] tl::expected<Ordinal, Refused> post(std::string_view payload, Timestamp timestamp);
-    /// The cheapest way to send one or many messages: it checks the window once and writes to the outbox file once. It
+    /// The cheapest way to send one or many messages: it checks the window once. It
     /// stops before a message that is too large. Post that one alone to learn why. For an empty span, count() is 0.
     [[nodiscard]] tl::expected<Taken, Refused> post(std::span<const std::string_view> payloads, Timestamp timestamp);
 
@@ -79,31 +81,25 @@ public:
     /// Waits until the outcome of all messages is known. @return false if the deadline passed first.
     [[nodiscard]] bool flush(std::chrono::milliseconds deadline);
     /// Flushes, says `bye` if `farewell` asks for it, and ends the thread. Messages that are left are treated as in the
-    /// destructor. When the thread has ended, another client may use the outbox file.
+    /// destructor.
     /// @return whether each message was Durable or Refused before the deadline (and the bye is durable), and no
     /// message was Lost.
     bool close(std::chrono::milliseconds deadline, Farewell farewell = Farewell::keep);
 
-    /// The client id of the options or of the outbox file, or the generated one.
+    /// The client id of the options, or the generated one.
     [[nodiscard]] const std::string& client_id() const;
     /// The current instance. It is random, and changes whenever a new session begins.
     [[nodiscard]] Instance instance() const;
-    /// How many messages an earlier process left in the outbox file. They have the ordinals from 1 to restored().
-    [[nodiscard]] std::uint64_t restored() const;
     /// How many messages have no outcome yet.
     [[nodiscard]] std::size_t unsettled() const;
     /// Whether the client has stopped for good, for example because another process has its client id. Every push is
     /// then refused with the reason.
     [[nodiscard]] bool ended() const;
-    /// Why the client makes no progress, with the name of the node; empty if all is well.
-    [[nodiscard]] std::string trouble() const;
-    /// Only with Options::pinned.
-    [[nodiscard]] Standing standing() const;
+    /// Why the client makes no progress, or has ended; none if all is well. The text names the present node.
+    [[nodiscard]] std::optional<ClientError> last_error() const;
 
 private:
-    class Shell;
     explicit Client(std::unique_ptr<Shell> shell);
-    [[nodiscard]] static Result<std::unique_ptr<Shell>> start_shell(Options options);
     std::unique_ptr<Shell> shell_;
 };
 

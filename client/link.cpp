@@ -94,20 +94,18 @@ std::optional<Input> Link::next_event() {
     const auto event = dealer_.next_event();
     if (!event) return std::nullopt;
     if (const auto* gone = std::get_if<Dealer::Gone>(&*event))
-        return Disconnected{gone->why, gone->kind == Dealer::Gone::wrong_way};
+        return Disconnected{gone->why, gone->kind == Dealer::Gone::wrong_way ? Code::handshake : Code::unreachable};
     return Connected{};
 }
 
 std::optional<Input> Link::next_reply() {
     zmq::message_t frame;
     while (dealer_.socket().recv(frame, zmq::recv_flags::dontwait)) {
-        auto reply = decode_reply({frame.data<std::byte>(), frame.size()});
+        auto input = decode_input({frame.data<std::byte>(), frame.size()});
         while (frame.more()) {
             if (!dealer_.socket().recv(frame, zmq::recv_flags::dontwait)) break;
         }
-        if (!reply) return Disconnected{reply.error().text};
-        if (*reply) return Replied{std::move(**reply)};
-        // Replies of unknown kinds, which a newer node may send, are ignored.
+        if (input) return input;
     }
     return std::nullopt;
 }

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,8 +14,6 @@
 
 namespace anel::client {
 
-struct Pinned;
-
 /// What push() does when the window is full.
 enum class WhenFull {
     block,   ///< it waits until there is room
@@ -26,18 +23,11 @@ enum class WhenFull {
 /// Only `nodes` has to be set: Options{.nodes = {"127.0.0.1:5000"}}.
 struct Options {
     std::vector<std::string> nodes;  ///< "host:port" each; tried in this order, beginning with `first_node`
-    std::string client_id{};         ///< 1 to 64 bytes; empty: a random one, or that of the outbox file
+    std::string client_id{};         ///< 1 to 64 bytes; empty: a random one
     /// The file that `anel key new` made for this client. With it, the client is accepted by rings that require keys,
     /// and its traffic is encrypted.
     std::optional<std::filesystem::path> key_file{};
-    std::size_t first_node = 0;  ///< index in `nodes` of the node to try first
-    /// Keeps every message from the moment when push() returns until its outcome is known, even while no node can be
-    /// reached. The next client that starts with this file sends what is left, exactly once. The file survives a crash
-    /// of the process, and with `sync_outbox` a power cut.
-    std::optional<std::filesystem::path> outbox_file{};
-    /// push() returns only when the message is on the disk, which takes some milliseconds. If the sync fails, ended()
-    /// is true when push() returns, and the outcome is Unknown and not `kept`: the next client may find it or not.
-    bool sync_outbox = false;
+    std::size_t first_node = 0;            ///< index in `nodes` of the node to try first
     std::uint32_t batch_messages = 256;    ///< most messages in one push frame, 1 to 65535
     std::size_t batch_bytes = 256 * 1024;  ///< largest push frame; a larger message gets a frame of its own
     /// The largest message. A larger one is refused at once. A node may allow less, or more if this is raised.
@@ -49,18 +39,13 @@ struct Options {
     /// Called on the client's own thread with each run of messages whose outcome is known. This is the cheap way to
     /// follow many messages.
     std::function<void(const Settled&)> on_settled{};
-    /// Called once on the client's own thread if the ring has lost messages that it had acked to this client or to its
-    /// outbox file. Messages in flight are Unknown then, and later ones are sent as usual. Without this function the
-    /// client prints a line on standard error.
+    /// Called once on the client's own thread if the ring has lost messages that it had acked to this client. Messages
+    /// in flight are Unknown then, and later ones are sent as usual. Without this function the client prints a line on
+    /// standard error. A Producer ends instead, and does not call it.
     std::function<void(const Lost&)> on_lost{};
-    /// An outbox file stays with its ring, and passes over nodes of any other. This makes it forget that ring, and
-    /// continue in the first one that answers. Set it only for the one start at which the ring is meant to change.
-    bool new_ring = false;
     /// Under lasting load the client goes to the node that holds the token, where it is served faster, even if `nodes`
     /// does not name that one. With this it stays at its node for as long as that serves it.
     bool stay = false;
-    /// For `anel send --resume`, and not with an outbox file. The type is not among the installed headers.
-    std::shared_ptr<const Pinned> pinned{};
 };
 
 /// Checks the options as far as that is possible without a node.

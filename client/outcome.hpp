@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "client/error.hpp"
 #include "common/ids.hpp"
 
 namespace anel::client {
@@ -19,23 +20,12 @@ struct Durable {
     friend bool operator==(const Durable&, const Durable&) = default;
 };
 
-/// The message is not in the ledger, and will not be unless it is pushed again.
-struct Refused {
-    /// A reject code of the protocol (docs/PROTOCOL.md), `would_block` or `closed`. If the client gave up, this is the
-    /// last code that a node sent.
-    std::string code;
-    std::string text;  ///< one line for people
-    friend bool operator==(const Refused&, const Refused&) = default;
-};
+/// The message is not in the ledger, and will not be unless it is pushed again. If the client gave up, the code is the
+/// last one that a node sent, or `closed`.
+struct Refused : ClientError {};
 
-/// Nobody can say whether the message is in the ledger: it was sent, and no node has reported its outcome. This is also
-/// the outcome of a message that an outbox file keeps: the next client that starts with the file sends it, exactly
-/// once, and nobody else should send it.
-struct Unknown {
-    std::string why;    ///< one line for people
-    bool kept = false;  ///< the outbox file has the message; with `sync_outbox`, on the disk
-    friend bool operator==(const Unknown&, const Unknown&) = default;
-};
+/// Nobody can say whether the message is in the ledger: it was sent, and no node has reported its outcome.
+struct Unknown : ClientError {};
 
 /// The outcome of a message. It is reported exactly once.
 using Outcome = std::variant<Durable, Refused, Unknown>;

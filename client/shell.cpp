@@ -14,6 +14,7 @@
 #include "client/clock.hpp"
 #include "common/assert.hpp"
 #include "common/random_number.hpp"
+#include "common/try.hpp"
 
 namespace anel::client {
 namespace {
@@ -63,18 +64,27 @@ std::shared_ptr<zmq::context_t> shared_context() {
 
 }  // namespace
 
-Client::Shell::Shell(Options options, std::optional<Key> key, std::optional<OutboxFile> outbox)
+Result<std::unique_ptr<Shell>> Shell::start(Options options, const std::optional<Claim>& claim) {
+    ANEL_TRY(check(options));
+    std::optional<Key> key;
+    if (options.key_file) key = ANEL_TRY(read_key(*options.key_file));
+    if (options.client_id.empty())
+        options.client_id = key ? fresh_client_id(*key) : fmt::format("anel-{:016x}", random_number());
+    try {
+        return std::make_unique<Shell>(std::move(options), std::move(key), claim);
+    } catch (const std::exception& error) {  // the system or libzmq has run out of threads or descriptors
+        return failure(ErrorCode::io_failed, std::string{"a client cannot start: "} + error.what());
+    }
+}
+
+Shell::Shell(Options options, std::optional<Key> key, const std::optional<Claim>& claim)
     : options_{std::move(options)},
       context_{shared_context()},
       link_{*context_, options_.timing, std::move(key)},
       wake_fd_{::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)},
       resolver_{[this] { wake(); }},
-      outbox_{std::move(outbox)},
-      session_{options_, [] { return Instance{random_number()}; },
-               outbox_ ? std::exchange(outbox_->kept(), {}) : KeptOutbox{}} {
+      session_{options_, [] { return Instance{random_number()}; }, claim} {
     if (!wake_fd_.valid()) throw std::system_error{errno, std::generic_category()};
-    restored = session_.last_ordinal().value;
-    last_synced_ = session_.last_ordinal();
     thread_ = std::thread{[this] {
         thread_id_ = std::this_thread::get_id();
         run();
@@ -82,70 +92,46 @@ Client::Shell::Shell(Options options, std::optional<Key> key, std::optional<Outb
     }};
 }
 
-Client::Shell::~Shell() { (void)close(std::chrono::milliseconds{0}, Farewell::keep); }
+Shell::~Shell() { (void)close(std::chrono::milliseconds{0}, Farewell::keep); }
 
 // --- for the threads of the user -----------------------------------------------------------------
 
-tl::expected<Taken, Refused> Client::Shell::push(std::span<const std::string_view> payloads, Timestamp timestamp,
-                                                 Callback callback,
-                                                 std::optional<std::chrono::steady_clock::time_point> awaited_until) {
+tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> payloads, Timestamp timestamp,
+                                         Callback callback,
+                                         std::optional<std::chrono::steady_clock::time_point> awaited_until) {
     std::unique_lock lock{mutex_};
     auto taken = add(timestamp, payloads);
     // A callback runs on the client's own thread. If it waited for room, it would wait for itself.
     const bool in_callback = is_own_thread();
-    while (!taken && taken.error().code == "would_block" && options_.when_full == WhenFull::block && !in_callback) {
+    while (!taken && taken.error().code == Code::would_block && options_.when_full == WhenFull::block && !in_callback) {
         const auto until = awaited_until.value_or(after(std::chrono::milliseconds::max()));
         if (!changed_.wait_until(lock, until, [&] { return session_.has_room() || ended_; })) break;
         taken = add(timestamp, payloads);
     }
     if (!taken) return taken;
     if (callback) callbacks_.push_back({taken->last, std::move(callback)});
-    const bool to_sync = outbox_ && options_.sync_outbox;
-    const bool wanted = to_sync || session_.wants_step();
+    const bool wanted = session_.wants_step();
     const bool alone = wanted && !in_callback && session_.sends_alone();
-    const auto written = written_;
     lock.unlock();
     if (wanted && !(alone && send_alone(awaited_until ? std::optional{taken->last} : std::nullopt))) wake();
-    wait_until_synced(written);
     return taken;
 }
 
-/// With `sync_outbox`, waits until this many records of the outbox file are on the disk.
-void Client::Shell::wait_until_synced(std::uint64_t written) {
-    if (!options_.sync_outbox) return;
-    if (is_own_thread()) {
-        sync_outbox();
-        return;
-    }
-    std::unique_lock lock{mutex_};
-    changed_.wait(lock, [&] { return synced_ >= written || ended_; });
-}
-
-Outcome Client::Shell::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline) {
+Outcome Shell::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline) {
     const auto until = end_of_wait(deadline);
     const auto outcome = std::make_shared<std::promise<Outcome>>();
     auto future = outcome->get_future();
     const auto fulfil = [outcome](const Outcome& told) { outcome->set_value(told); };
     if (const auto taken = push({&payload, 1}, timestamp, fulfil, until); !taken) return taken.error();
     if (future.wait_until(until) == std::future_status::ready) return future.get();
-    const auto why = trouble();
-    return Unknown{why.empty() ? "no ack came in time" : why, options_.outbox_file.has_value()};
+    return Unknown{last_error().value_or(ClientError{Code::timeout, "no ack came in time"})};
 }
 
-/// Adds messages to the outbox file and to the session. A message is accepted when the file has it.
-tl::expected<Taken, Refused> Client::Shell::add(Timestamp timestamp, std::span<const std::string_view> payloads) {
+tl::expected<Taken, Refused> Shell::add(Timestamp timestamp, std::span<const std::string_view> payloads) {
     if (auto refused = session_.refusal(payloads.front())) return tl::unexpected{std::move(*refused)};
     const auto fits = [this](std::string_view payload) { return session_.fits(payload); };
     const auto count = std::find_if_not(payloads.begin(), payloads.end(), fits) - payloads.begin();
     payloads = payloads.first(static_cast<std::size_t>(count));
-    if (outbox_ && outbox_error_.empty()) {
-        if (const auto written = outbox_->add(timestamp, payloads); !written) outbox_error_ = written.error().text;
-        ++written_;
-    }
-    if (!outbox_error_.empty()) {
-        wake();
-        return tl::unexpected{Refused{"closed", outbox_error_}};
-    }
     Taken taken{session_.last_ordinal().next(), {}};
     for (const auto payload : payloads) taken.last = session_.add(timestamp, payload);
     return taken;
@@ -155,7 +141,7 @@ tl::expected<Taken, Refused> Client::Shell::add(Timestamp timestamp, std::span<c
 /// thread is awake.
 /// @param awaited  the caller waits for the outcome of this message, so it may as well read the ack
 /// @return false if the client's own thread has something to do.
-bool Client::Shell::send_alone(std::optional<Ordinal> awaited) {
+bool Shell::send_alone(std::optional<Ordinal> awaited) {
     const std::unique_lock link{link_mutex_, std::try_to_lock};
     if (!link || pending_input_ || !link_.is_open()) return false;
     Actions actions;
@@ -178,7 +164,7 @@ bool Client::Shell::send_alone(std::optional<Ordinal> awaited) {
 
 /// Reads the answer to a lone message. Only the usual case is handled here: it is an ack, and no other message was
 /// pushed meanwhile. Everything else is left to the client's own thread.
-void Client::Shell::await_ack() {
+void Shell::await_ack() {
     pending_input_ = link_.wait_for_reply(ack_wait_max);
     link_.unmute();
     const auto* replied = pending_input_ ? std::get_if<Replied>(&*pending_input_) : nullptr;
@@ -188,23 +174,28 @@ void Client::Shell::await_ack() {
 }
 
 /// A callback does not wait, because it would wait for its own thread.
-std::chrono::steady_clock::time_point Client::Shell::end_of_wait(std::chrono::milliseconds deadline) const {
+std::chrono::steady_clock::time_point Shell::end_of_wait(std::chrono::milliseconds deadline) const {
     return after(is_own_thread() ? std::chrono::milliseconds{0} : deadline);
 }
 
-bool Client::Shell::wait_for_room(std::chrono::milliseconds deadline) {
+bool Shell::wait_for_room(std::chrono::milliseconds deadline) {
     std::unique_lock lock{mutex_};
     return changed_.wait_until(lock, end_of_wait(deadline), [&] { return session_.has_room() || ended_; });
 }
 
-bool Client::Shell::flush(std::chrono::milliseconds deadline) {
+bool Shell::wait_for_welcome(std::chrono::milliseconds deadline) {
+    std::unique_lock lock{mutex_};
+    return changed_.wait_until(lock, end_of_wait(deadline), [&] { return session_.was_welcomed() || ended_; });
+}
+
+bool Shell::flush(std::chrono::milliseconds deadline) {
     std::unique_lock lock{mutex_};
     return changed_.wait_until(lock, end_of_wait(deadline), [&] {
         return session_.unsettled_messages() == 0 && (undelivered_ == 0 || is_own_thread());
     });
 }
 
-bool Client::Shell::close(std::chrono::milliseconds deadline, Farewell farewell) {
+bool Shell::close(std::chrono::milliseconds deadline, Farewell farewell) {
     const auto until = end_of_wait(deadline);
     bool done = flush(deadline);
     if (farewell == Farewell::bye && done) {
@@ -223,33 +214,34 @@ bool Client::Shell::close(std::chrono::milliseconds deadline, Farewell farewell)
     return done;
 }
 
-Instance Client::Shell::instance() {
+Instance Shell::instance() {
     const std::lock_guard lock{mutex_};
     return session_.instance();
 }
 
-std::size_t Client::Shell::unsettled() {
+std::size_t Shell::unsettled() {
     const std::lock_guard lock{mutex_};
     return session_.unsettled_messages();
 }
 
-bool Client::Shell::ended() {
+bool Shell::ended() {
     const std::lock_guard lock{mutex_};
-    return ended_ || !outbox_error_.empty();
+    return ended_;
 }
 
-std::string Client::Shell::trouble() {
+std::optional<ClientError> Shell::last_error() {
     const std::lock_guard lock{mutex_};
-    if (session_.trouble().empty()) return {};
-    return fmt::format("{} (now at {})", session_.trouble(), session_.node());
+    auto error = session_.last_error();
+    if (error) error->text += fmt::format(" (now at {})", session_.node());
+    return error;
 }
 
-Standing Client::Shell::standing() {
+SessionState Shell::session_state() {
     const std::lock_guard lock{mutex_};
-    return session_.standing();
+    return session_.snapshot();
 }
 
-void Client::Shell::wake() {
+void Shell::wake() {
     if (woken_.exchange(true)) return;
     const std::uint64_t one = 1;
     (void)!::write(wake_fd_.get(), &one, sizeof one);
@@ -258,9 +250,9 @@ void Client::Shell::wake() {
 // --- the client's own thread ---------------------------------------------------------------------
 
 /// The session's clock stops during callbacks. Nothing is sent or read then, and that is not the fault of the node.
-Instant Client::Shell::session_time() const { return now() - in_callbacks_; }
+Instant Shell::session_time() const { return now() - in_callbacks_; }
 
-int Client::Shell::poll_milliseconds() {
+int Shell::poll_milliseconds() {
     const std::lock_guard lock{mutex_};
     if (stopping_ || session_.wants_step()) return 0;
     // A message that is sent on a user's thread does not wake this thread, which must still be awake when the answer is
@@ -271,13 +263,10 @@ int Client::Shell::poll_milliseconds() {
     return static_cast<int>(std::clamp<std::int64_t>(wait, 0, 60'000));
 }
 
-void Client::Shell::run() {
+void Shell::run() {
     const SignalBlock blocked;
     std::unique_lock link{link_mutex_};
     while (true) {
-        shrink_outbox();
-        sync_outbox();
-        end_if_outbox_failed();
         step(Ticked{});
         bool stop = false;
         bool leave = false;
@@ -306,12 +295,10 @@ void Client::Shell::run() {
     std::unique_lock lock{mutex_};
     session_.give_up(actions);
     perform_all(actions, std::move(lock));
-    lock = std::unique_lock{mutex_};
-    outbox_.reset();  // the next client may have the file
 }
 
 /// @param lock  of `mutex_`; it is released before the actions are performed
-void Client::Shell::step(const Input& input, std::unique_lock<std::mutex> lock) {
+void Shell::step(const Input& input, std::unique_lock<std::mutex> lock) {
     auto actions = std::exchange(spare_actions_, {});
     session_.step(input, session_time(), actions);
     perform_all(actions, std::move(lock));
@@ -321,13 +308,13 @@ void Client::Shell::step(const Input& input, std::unique_lock<std::mutex> lock) 
 }
 
 /// @param lock  of `mutex_`, held since the session returned these actions
-void Client::Shell::perform_all(const Actions& actions, std::unique_lock<std::mutex> lock) {
+void Shell::perform_all(const Actions& actions, std::unique_lock<std::mutex> lock) {
     for (const auto& action : actions) undelivered_ += std::holds_alternative<Settled>(action) ? 1 : 0;
     lock.unlock();
     for (const auto& action : actions) perform(action);
 }
 
-void Client::Shell::connect() {
+void Shell::connect() {
     const auto endpoint = resolver_.endpoint_of(*target_node_);
     if (!endpoint) {
         pending_input_ = LookingUp{target_node_->host};
@@ -343,137 +330,37 @@ void Client::Shell::connect() {
     }
 }
 
-void Client::Shell::perform(const Action& action) {
-    std::visit(
-        Overloaded{
-            [&](const OpenLink& open) {
-                const auto address = parse_address(open.node);
-                if (address) {
-                    target_node_ = *address;
-                    heartbeat_timeout_ = open.heartbeat_timeout;
-                    connect();
-                } else {
-                    pending_input_ = Disconnected{address.error().text};
-                }
-            },
-            [&](const CloseLink&) {
-                target_node_.reset();
-                link_.close();
-            },
-            [&](const SendFrame& send) { link_.send(send.frame); },
-            [&](const KeepUnsent&) { keep([](OutboxFile& outbox) { return outbox.take_numbers_back(); }); },
-            [&](const KeepSession& session) {
-                keep([&](OutboxFile& outbox) {
-                    ++written_;
-                    return outbox.begin_session(session.instance, session.birth, session.acked, session.place);
-                });
-                sync_outbox();
-                end_if_outbox_failed();
-            },
-            [&](const KeepSent& sent) {
-                keep([&](OutboxFile& outbox) {
-                    ++written_;
-                    return outbox.note_pushed(sent.last);
-                });
-                sync_outbox();
-                end_if_outbox_failed();
-            },
-            [&](const ForgetKept& forget) {
-                keep([&](OutboxFile& outbox) { return outbox.forget(forget.last, forget.place); });
-            },
-            [&](const ReplaceKept&) { keep([&](OutboxFile& outbox) { return outbox.replace(session_.outbox()); }); },
-            [&](const SetAside& aside) { keep([&](OutboxFile& outbox) { return outbox.set_aside(aside.payloads); }); },
-            [&](const Settled& run) { settled(run); },
-            [&](const Lost& lost) { deliver_loss(lost); },
-            [&](const Ended& end) {
-                if (outbox_ && end.why.empty()) outbox_->remove();
-                const std::lock_guard lock{mutex_};
-                ended_ = true;
-                bye_durable_ = end.why.empty();
-                changed_.notify_all();
-            },
-        },
-        action);
+void Shell::perform(const Action& action) {
+    std::visit(Overloaded{
+                   [&](const OpenLink& open) {
+                       const auto address = parse_address(open.node);
+                       if (address) {
+                           target_node_ = *address;
+                           heartbeat_timeout_ = open.heartbeat_timeout;
+                           connect();
+                       } else {
+                           pending_input_ = Disconnected{address.error().text};
+                       }
+                   },
+                   [&](const CloseLink&) {
+                       target_node_.reset();
+                       link_.close();
+                   },
+                   [&](const SendFrame& send) { link_.send(send.frame); },
+                   [&](const Welcomed&) { changed_.notify_all(); },
+                   [&](const Settled& run) { deliver(run); },
+                   [&](const Lost& lost) { deliver_loss(lost); },
+                   [&](const Ended& end) {
+                       const std::lock_guard lock{mutex_};
+                       ended_ = true;
+                       bye_durable_ = end.bye_is_durable;
+                       changed_.notify_all();
+                   },
+               },
+               action);
 }
 
-/// Writes to the outbox file, if there is one, while no other thread does.
-template <class Write>
-void Client::Shell::keep(Write write) {
-    if (!options_.outbox_file) return;
-    std::unique_lock lock{mutex_};
-    if (outbox_error_.empty()) {
-        if (const Result<void> written = write(*outbox_); !written) outbox_failed(written.error());
-    }
-    lock.unlock();
-    end_if_outbox_failed();
-}
-
-/// Rewrites a bloated outbox file. The session has the same messages as the file only between two steps, and only until
-/// it ends.
-void Client::Shell::shrink_outbox() {
-    keep([&](OutboxFile& outbox) -> Result<void> {
-        if (ended_ || !outbox.is_bloated(session_.unsettled_messages(), session_.unsettled_bytes())) return {};
-        auto replaced = outbox.replace(session_.outbox());
-        // A rewrite only saves space, so its error matters only if a power cut could now lose records that are written
-        // later.
-        if (!replaced && replaced.error().code == ErrorCode::sync_failed) return replaced;
-        return {};
-    });
-}
-
-/// Syncs the outbox file. One sync covers all that was written before it began.
-void Client::Shell::sync_outbox() {
-    if (!options_.sync_outbox) return;
-    std::unique_lock lock{mutex_};
-    if (!outbox_ || synced_ == written_) return;
-    const auto written = written_;
-    const auto last = session_.last_ordinal();
-    lock.unlock();
-    const auto synced = outbox_->sync();
-    lock.lock();
-    if (!synced) {
-        outbox_failed(synced.error());
-        return;
-    }
-    synced_ = written;
-    last_synced_ = last;
-    changed_.notify_all();
-}
-
-/// Nothing more is written to the file. The caller holds `mutex_`.
-void Client::Shell::outbox_failed(const Error& error) {
-    outbox_error_ = error.text;
-    // A second sync may succeed without writing what the first one lost.
-    if (error.code == ErrorCode::sync_failed) outbox_.reset();
-}
-
-/// An outbox file that cannot be written cannot keep its promise, so the client ends.
-void Client::Shell::end_if_outbox_failed() {
-    if (!options_.outbox_file) return;
-    Actions actions;
-    std::unique_lock lock{mutex_};
-    if (!outbox_error_.empty()) session_.abandon(outbox_error_, actions);
-    perform_all(actions, std::move(lock));
-}
-
-/// With `sync_outbox`, a message counts as kept only if it is on the disk.
-void Client::Shell::settled(const Settled& run) {
-    const auto* unknown = std::get_if<Unknown>(&run.outcome);
-    if (unknown && unknown->kept && options_.sync_outbox) {
-        sync_outbox();
-        if (run.first <= last_synced_) deliver({run.first, std::min(run.last, last_synced_), run.outcome});
-        if (run.last > last_synced_)
-            deliver({std::max(run.first, last_synced_.next()), run.last, Unknown{outbox_error_}});
-    } else {
-        deliver(run);
-    }
-    const std::lock_guard lock{mutex_};
-    ANEL_ASSERT(undelivered_ > 0);
-    --undelivered_;
-    changed_.notify_all();
-}
-
-void Client::Shell::deliver_loss(const Lost& lost) {
+void Shell::deliver_loss(const Lost& lost) {
     {
         const std::lock_guard lock{mutex_};
         any_unknown_ = true;
@@ -484,7 +371,7 @@ void Client::Shell::deliver_loss(const Lost& lost) {
     in_callbacks_ += now() - begun;
 }
 
-void Client::Shell::deliver(const Settled& run) {
+void Shell::deliver(const Settled& run) {
     std::vector<Waiting> due;
     {
         const std::lock_guard lock{mutex_};
@@ -502,6 +389,10 @@ void Client::Shell::deliver(const Settled& run) {
         if (one.callback) one.callback(run.outcome_of(one.ordinal));
     }
     in_callbacks_ += now() - begun;
+    const std::lock_guard lock{mutex_};
+    ANEL_ASSERT(undelivered_ > 0);
+    --undelivered_;
+    changed_.notify_all();
 }
 
 }  // namespace anel::client

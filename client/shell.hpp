@@ -14,15 +14,17 @@
 #include "client/address.hpp"
 #include "client/client.hpp"
 #include "client/link.hpp"
-#include "client/outbox/outbox_file.hpp"
 #include "client/resolver.hpp"
 #include "client/session/session.hpp"
+#include "common/descriptor.hpp"
 
 namespace anel::client {
 
-class Client::Shell {
+class Shell {
 public:
-    Shell(Options options, std::optional<Key> key, std::optional<OutboxFile> outbox);
+    /// @param claim  for the shell of a Producer
+    [[nodiscard]] static Result<std::unique_ptr<Shell>> start(Options options, const std::optional<Claim>& claim = {});
+    Shell(Options options, std::optional<Key> key, const std::optional<Claim>& claim);
     ~Shell();
     Shell(const Shell&) = delete;
     Shell& operator=(const Shell&) = delete;
@@ -36,16 +38,17 @@ public:
                                       std::optional<std::chrono::steady_clock::time_point> awaited_until = {});
     Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
     bool wait_for_room(std::chrono::milliseconds deadline);
+    /// Only with a claim. @return false if it was neither welcomed nor has ended when the deadline passed.
+    bool wait_for_welcome(std::chrono::milliseconds deadline);
     bool flush(std::chrono::milliseconds deadline);
     bool close(std::chrono::milliseconds deadline, Farewell farewell);
 
     const std::string& client_id() const { return options_.client_id; }
-    std::uint64_t restored = 0;
     Instance instance();
     std::size_t unsettled();
     bool ended();
-    std::string trouble();
-    Standing standing();
+    std::optional<ClientError> last_error();
+    SessionState session_state();
 
 private:
     struct Waiting {
@@ -63,17 +66,9 @@ private:
     void perform_all(const Actions& actions, std::unique_lock<std::mutex> lock);
     void perform(const Action& action);
     void connect();
-    void settled(const Settled& run);
     void deliver(const Settled& run);
     void deliver_loss(const Lost& lost);
     tl::expected<Taken, Refused> add(Timestamp timestamp, std::span<const std::string_view> payloads);
-    template <class Write>
-    void keep(Write write);
-    void shrink_outbox();
-    void sync_outbox();
-    void wait_until_synced(std::uint64_t written);
-    void outbox_failed(const Error& error);
-    void end_if_outbox_failed();
     void wake();
     int poll_milliseconds();
     [[nodiscard]] Instant session_time() const;
@@ -95,11 +90,6 @@ private:
 
     std::mutex mutex_;  ///< guards everything below
     std::condition_variable changed_;
-    std::optional<OutboxFile> outbox_;  ///< only the client's own thread syncs, replaces and closes it
-    std::string outbox_error_;          ///< why the outbox file cannot be written any more
-    std::uint64_t written_ = 0;         ///< how many records were written that must survive a power cut
-    std::uint64_t synced_ = 0;          ///< how many of those are on the disk
-    Ordinal last_synced_;               ///< the last message that is on the disk
     Session session_;
     std::deque<Waiting> callbacks_;  ///< in the order of ordinals
     std::size_t undelivered_ = 0;    ///< runs of outcomes that callbacks have not received yet

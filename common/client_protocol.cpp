@@ -216,7 +216,7 @@ public:
         take(code);
         take(reply.text);
         const auto known = reject_code_named(code);
-        if (reader_.ok() && !known) return failure(ErrorCode::unsupported, "unknown reject code " + code);
+        if (reader_.ok() && !known) return failure(ErrorCode::unsupported, code + ": " + reply.text);
         if (known) reply.code = *known;
         return finish(std::move(reply));
     }

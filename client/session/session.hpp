@@ -1,4 +1,4 @@
-// What a client says to nodes, and when: outbox, window, resending and fail-over. Pure: no socket, file, clock, thread
+// What a client says to nodes, and when: batches, window, resending and fail-over. Pure: no socket, file, clock, thread
 // or randomness. A shell (shell.cpp, or a simulator) does what the actions say.
 #pragma once
 
@@ -14,30 +14,12 @@
 
 #include "client/options.hpp"
 #include "client/session/batch.hpp"
+#include "client/session/claim.hpp"
 #include "client/session/following.hpp"
-#include "client/session/pinned.hpp"
 #include "common/client_protocol.hpp"
 #include "common/instant.hpp"
 
 namespace anel::client {
-
-struct KeptMessage {
-    Timestamp timestamp = 0;
-    std::string payload;
-    friend bool operator==(const KeptMessage&, const KeptMessage&) = default;
-};
-/// What an outbox keeps: the messages whose outcome is not known, in their order.
-struct KeptOutbox {
-    std::deque<KeptMessage> messages{};
-    /// How many at the front may have been pushed. They have the client sequences that follow `acked`. No node has seen
-    /// the others.
-    std::size_t sent = 0;
-    Instance instance{};  ///< the one under which they were pushed
-    Round birth{};        ///< of that session; 0 if unknown
-    ClientSequence acked{};
-    Cursor place{};                       ///< after the last message that was acked, under any instance
-    std::set<LedgerId> former_ledgers{};  ///< those that it has left for another one
-};
 
 // --- inputs --------------------------------------------------------------------------------------
 struct LookingUp {  ///< the name of the node of the last OpenLink is being looked up
@@ -47,7 +29,7 @@ struct LookedUp {};    ///< its address is known, and the link is being made
 struct Connected {};   ///< the link of the last OpenLink works
 struct Disconnected {  ///< the link dropped, was refused, or could not be made
     std::string why;
-    bool wrong_way = false;  ///< the ring needs a key and this client has none, or the other way round
+    Code code = Code::unreachable;  ///< or `handshake`, or `unsupported`
 };
 struct Replied {
     ClientReply reply;
@@ -55,6 +37,9 @@ struct Replied {
 struct Ticked {};          ///< time has passed, or a message was added
 struct LeaveRequested {};  ///< say `bye` when the outcome of all messages is known
 using Input = std::variant<LookingUp, LookedUp, Connected, Disconnected, Replied, Ticked, LeaveRequested>;
+
+/// The input for a frame from a node. None for a reply of an unknown kind, which a newer node may send.
+[[nodiscard]] std::optional<Input> decode_input(BytesView frame);
 
 // --- actions, to be performed in order -----------------------------------------------------------
 struct OpenLink {  ///< a new socket to the node at this address; the last one is closed already
@@ -65,36 +50,13 @@ struct CloseLink {};
 struct SendFrame {
     Blob frame;
 };
-/// Tells the outbox: its messages have no client sequences any more. They go out as if they had never been pushed.
-struct KeepUnsent {};
-/// Tells the outbox: its messages, including later ones, get the client sequences that follow `acked` in this session.
-struct KeepSession {
-    Instance instance;
-    Round birth;
-    ClientSequence acked;
-    Cursor place{};
-};
-/// Tells the outbox, before a batch goes out for the first time: client sequences up to here may have been pushed.
-struct KeepSent {
-    ClientSequence last;
-};
-/// The outcome of all messages up to here is known: forget them.
-struct ForgetKept {
-    ClientSequence last;
-    Cursor place{};
-};
-/// A message in the middle was refused. What the outbox keeps is replaced by Session::outbox().
-struct ReplaceKept {};
-/// The outcome of these messages cannot be found out any more. They are put aside for the user to look at.
-struct SetAside {
-    std::vector<std::string> payloads;
-};
+/// The first welcome of a session with a claim has come.
+struct Welcomed {};
 /// The `bye` is durable, or the session cannot continue. Nothing follows.
 struct Ended {
-    std::string why;
+    bool bye_is_durable = false;
 };
-using Action = std::variant<OpenLink, CloseLink, SendFrame, KeepUnsent, KeepSession, KeepSent, ForgetKept, ReplaceKept,
-                            SetAside, Settled, Lost, Ended>;
+using Action = std::variant<OpenLink, CloseLink, SendFrame, Welcomed, Settled, Lost, Ended>;
 using Actions = std::vector<Action>;
 
 /// The state of the link to the current node.
@@ -108,32 +70,20 @@ enum class LinkState {
     ended,       ///< sends nothing any more
 };
 
-/// Whether a message that has no client sequence may get one.
-enum class Numbering {
-    open,  ///< each message gets the next one
-    /// Not under this instance: a message was refused, and copies of the outbox may still have it under its number.
-    closed,
-    inherited,  ///< not yet: the instance is an earlier process's, whose messages must be settled first
-};
-
-/// One outbox of one client id. Its invariants:
-/// 1. The batches in `outbox_` are in the order of their pushes. Those with client sequences come first, and their
+/// The messages of one client id that have no outcome yet, and the link that carries them. Its invariants:
+/// 1. The batches in `backlog_` are in the order of their pushes. Those with client sequences come first, and their
 ///    sequences have no gaps.
-/// 2. Once the outbox was told of a client sequence, that number names the same message for ever, in every copy of the
-///    outbox.
-/// 3. A process gives no client sequences under an instance that an earlier process used.
-/// 4. The outcome of each message is reported exactly once.
-/// 5. Nothing is pushed to a ledger that does not contain `place_`, unless the user was told what is lost.
+/// 2. Once a client sequence was sent, it names the same message for ever, unless the only node that saw it refused it
+///    for good.
+/// 3. The outcome of each message is reported exactly once.
+/// 4. Nothing is pushed to a ledger that does not contain `place_`, unless the user was told what is lost.
 ///
-/// For example, a program that pushed up to 9 as instance A crashes when 7 is acked, and is started again with its
-/// outbox. The session says hello as A, sends 8 and 9 once more, and waits for their acks. They are written once,
-/// however often they were sent. Only then does it become instance B and send new messages. If somebody had copied the
-/// outbox file, both copies would settle the same 8 and 9, and neither would give number 10 to a message of its own.
+/// The Python library has the same rules, and both run the traces in tests/sessions.
 class Session {
 public:
-    /// @param options  must have a client id. Of `outbox_file`, the session only needs to know whether there is one.
+    /// @param options  must have a client id
     /// @param fresh_instance  returns a random instance that was never used; not 0
-    Session(Options options, std::function<Instance()> fresh_instance, const KeptOutbox& kept);
+    Session(Options options, std::function<Instance()> fresh_instance, const std::optional<Claim>& claim = {});
 
     /// Why this message cannot be accepted now: `too_large`, `would_block` (the window is full), or why the session
     /// ended. None if it can be accepted.
@@ -141,7 +91,7 @@ public:
     /// Whether the message is small enough. When refusal() accepted the first message of a run, the others get only
     /// this check, so a run may exceed the window.
     [[nodiscard]] bool fits(std::string_view payload) const { return payload.size() <= message_bytes(); }
-    /// Adds a message to the outbox. If wants_step() is true after it, step with Ticked.
+    /// Adds a message to the backlog. If wants_step() is true after it, step with Ticked.
     /// @return its ordinal
     Ordinal add(Timestamp timestamp, std::string_view payload);
 
@@ -156,11 +106,8 @@ public:
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
     /// Ends the session and reports the outcome of all messages that are left. Those that were sent are unknown, the
-    /// others are refused. If there is an outbox, it keeps all of them. The reason is what a node said last, or why
-    /// there was no progress.
+    /// others are refused. The reason is what a node said last, or why there was no progress.
     void give_up(Actions& actions);
-    /// Like give_up(), but with this reason and the code `closed`.
-    void abandon(const std::string& why, Actions& actions);
 
     [[nodiscard]] LinkState state() const { return state_; }
     [[nodiscard]] Instance instance() const { return instance_; }
@@ -169,13 +116,13 @@ public:
     [[nodiscard]] std::size_t unsettled_messages() const { return unsettled_messages_; }
     [[nodiscard]] std::size_t unsettled_bytes() const { return unsettled_bytes_; }
     [[nodiscard]] bool has_room() const;
-    /// The last ordinal that was given to a message. Messages that the outbox kept have the first ones.
+    /// The last ordinal that was given to a message.
     [[nodiscard]] Ordinal last_ordinal() const { return last_ordinal_; }
-    /// Why there is no progress, for people; empty if all is well.
-    [[nodiscard]] std::string trouble() const;
-    /// What a restart needs: all messages whose outcome is not known. Do not call it after the session has ended.
-    [[nodiscard]] KeptOutbox outbox() const;
-    [[nodiscard]] Standing standing() const;
+    /// Why there is no progress, or why the session has ended; none if all is well.
+    [[nodiscard]] const std::optional<ClientError>& last_error() const { return last_error_; }
+    /// These two are for a session with a claim.
+    [[nodiscard]] bool was_welcomed() const { return was_welcomed_; }
+    [[nodiscard]] SessionState snapshot() const;
 
 private:
     struct Entry {
@@ -193,31 +140,25 @@ private:
         std::size_t at;  ///< what failures_in_row_ was then
     };
 
-    [[nodiscard]] static std::string text_of(const Refused& refusal) { return refusal.code + ": " + refusal.text; }
-
-    // session.cpp: the outbox
+    // session.cpp: the backlog
     [[nodiscard]] std::size_t message_bytes() const {
         return std::min(options_.message_bytes, node_limits_.message_bytes);
     }
     void seal_open();
-    [[nodiscard]] bool has_numbered() const { return !outbox_.empty() && outbox_.front().numbered(); }
+    [[nodiscard]] bool has_numbered() const { return !backlog_.empty() && backlog_.front().numbered(); }
     void count_as_settled(const Entry& entry);
     void settle(const Entry& entry, Outcome outcome, Actions& actions);
     void settle_durable(const Entry& entry, RunReader& sequences, Round round, Actions& actions);
-    void settle_acked(ClientSequence last, const Ack& ack, Actions& actions);
-    void settle_unknown(const std::string& why, Actions& actions);
+    void settle_acked(const Ack& ack, Actions& actions);
+    void settle_unknown(const ClientError& error, Actions& actions);
     void split(std::size_t index, std::uint32_t count);
     void cut_before(ClientSequence sequence);
     [[nodiscard]] std::optional<std::size_t> find(ClientSequence sequence) const;
     void resend_from(ClientSequence sequence);
     void take_numbers_back(std::size_t index);
-    void refuse_entry(std::size_t index, const Refused& refusal, Actions& actions);
-    void end(const std::string& why, const Refused& unsent, Actions& actions);
+    void refuse_entry(std::size_t index, const ClientError& error, Actions& actions);
+    void end(const ClientError& error, Actions& actions);
     void send_next_from(std::size_t index);
-
-    // session_pinned.cpp
-    void pin(const Pinned& pinned);
-    void pin_count(const Welcome& welcome, Actions& actions);
 
     // session_link.cpp: the link, what goes out over it, and time-outs
     void on(const LookingUp& input, Instant now, Actions& actions);
@@ -228,7 +169,8 @@ private:
     void on(const LeaveRequested&, Instant now, Actions& actions);
     void open_link(Instant now, Actions& actions);
     void close_link(Actions& actions);
-    void fail_over(const std::string& why, Instant now, Actions& actions);
+    void note_error(const ClientError& error);
+    void fail_over(const ClientError& error, Instant now, Actions& actions);
     [[nodiscard]] bool go_to(const std::string& address);
     [[nodiscard]] bool follow_holder(Instant now, Actions& actions);
     void lose_link(const std::string& why, Instant now, Actions& actions);
@@ -256,20 +198,19 @@ private:
     void on_reply(const Other&, Instant, Actions&) {}  // a status, for example, which nobody asked for here
     void learn_nodes(const std::vector<std::string>& living);
     void follow_ledger();
-    void pass_over(const Refused& refusal, Instant now, Actions& actions);
+    void finish_leaving(Actions& actions);
+    void pass_over(const ClientError& error, Instant now, Actions& actions);
     void forget_doubt();
     void lose_session(const Reject& reject, Instant now, Actions& actions);
-    void leave_session(const Refused& refusal, Instant now, Actions& actions);
+    void leave_session(const ClientError& error, Instant now, Actions& actions);
     void lose_history(const Lost& lost, Instant now, Actions& actions);
     void renew_instance(Instant now, Actions& actions);
-    void leave_node(const Refused& refusal, Instant now, Actions& actions);
     void on_refused_batch(const Reject& reject, Instant now, Actions& actions);
-    void retry_elsewhere(const Refused& refusal, Instant now, Actions& actions);
+    void retry_elsewhere(const ClientError& error, Instant now, Actions& actions);
 
     Options options_;
     std::function<Instance()> fresh_instance_;
     Instance instance_;
-    Numbering numbering_ = Numbering::open;
     LinkState state_ = LinkState::waiting;
     std::vector<std::string> nodes_;     ///< configured and learned nodes, in the order in which they are tried
     std::size_t node_ = 0;               ///< index in `nodes_`
@@ -290,25 +231,22 @@ private:
     Instant timed_since_{};
     Instant slow_until_{};
     bool leave_requested_ = false;
-    bool bye_sent_ = false;
-    bool count_is_pinned_ = false;
+    std::optional<Claim::Purpose> claim_;
+    bool was_welcomed_ = false;
     limits::ClientLimits node_limits_;
     Instant pause_until_{};
     Instant answer_deadline_{};
     Instant progress_deadline_{};
     std::string resolving_;  ///< the name that is being looked up, if any
-    std::string trouble_;
-    /// The last `busy` or other refusal that was not final. An ack resets it.
-    std::optional<Refused> last_refusal_;
-    std::size_t last_refusal_at_ = 0;  ///< what failures_in_row_ was then
-    Refused ended_because_;
+    std::optional<ClientError> last_error_;
+    std::size_t last_error_at_ = 0;  ///< what failures_in_row_ was then
 
-    std::deque<Entry> outbox_;
+    std::deque<Entry> backlog_;
     std::size_t next_ = 0;     ///< index of the next batch to send over this link
     std::size_t skipped_ = 0;  ///< the batches before this index are written, and only wait for an ack
-    Batch open_;               ///< the batch that new messages go to. It comes after all of outbox_
+    Batch open_;               ///< the batch that new messages go to. It comes after all of backlog_
     Ordinal last_ordinal_{0};
-    ClientSequence sent_{0};  ///< the highest one that may have been pushed; the outbox knows it
+    ClientSequence sent_{0};  ///< the highest one that may have been pushed
     Round birth_{0};          ///< of the session in which they were pushed; 0 until the first welcome
     ClientSequence acked_{0};
     ClientSequence assigned_{0};       ///< the last one that was given to a message

@@ -32,24 +32,23 @@ void Session::step(const Input& input, Instant now, Actions& actions) {
     std::visit([&](const auto& one) { on(one, now, actions); }, input);
 }
 
-/// If this instance gives no more numbers, a message without one waits until all messages with one are settled. So it
-/// does before a move to the holder, because a message that is sent again may not learn its ledger sequence.
+/// New messages wait for a move to the holder, because a message that is sent again may not learn its ledger sequence.
 bool Session::may_send(const Entry& entry) const {
-    if (!entry.numbered() && (numbering_ != Numbering::open || following_.target()) && next_ > 0) return false;
+    if (!entry.numbered() && following_.target() && next_ > 0) return false;
     return in_flight_bytes_ == 0 || in_flight_bytes_ + entry.batch.frame_bytes() <= node_limits_.window_bytes;
 }
 
 bool Session::wants_step() const {
     if (state_ != LinkState::pushing) return false;
-    if (next_ < outbox_.size()) return may_send(outbox_[next_]);
+    if (next_ < backlog_.size()) return may_send(backlog_[next_]);
     return next_ == 0 && !open_.empty();
 }
 
 bool Session::sends_alone() const {
     if (has_more_time()) return false;  // the ack may lead to a new link
     if (following_.target()) return false;
-    return state_ == LinkState::pushing && numbering_ == Numbering::open && outbox_.empty() && !open_.empty() &&
-           !why_too_large(open_, node_limits_) && !options_.outbox_file && !leave_requested_;
+    return state_ == LinkState::pushing && backlog_.empty() && !open_.empty() && !why_too_large(open_, node_limits_) &&
+           !leave_requested_;
 }
 
 std::optional<Instant> Session::next_wakeup() const {
@@ -83,11 +82,19 @@ void Session::open_link(Instant now, Actions& actions) {
 
 void Session::close_link(Actions& actions) {
     actions.emplace_back(CloseLink{});
-    for (auto& entry : outbox_) {
+    for (auto& entry : backlog_) {
         if (!entry.numbered()) break;
         entry.sent_before = true;
     }
     send_next_from(0);
+}
+
+/// A node's refusal says more than a failure to reach the other nodes, so it stays until it is that node's turn again.
+void Session::note_error(const ClientError& error) {
+    const bool has_refusal = last_error_ && last_error_->code != Code::unreachable;
+    if (error.code == Code::unreachable && has_refusal && failures_in_row_ < last_error_at_ + nodes_.size()) return;
+    last_error_ = error;
+    last_error_at_ = failures_in_row_;
 }
 
 /// Moves to the next node. Until every node has been tried, that happens at once. After that each attempt follows a
@@ -95,9 +102,8 @@ void Session::close_link(Actions& actions) {
 ///
 /// For example, with three nodes and the default times: nodes 0, 1 and 2 are tried one after the other. In the second
 /// lap there are 100 ms before each attempt, in the third 200 ms, and 400 ms from the fourth on.
-void Session::fail_over(const std::string& why, Instant now, Actions& actions) {
-    trouble_ = why;
-    if (last_refusal_ && failures_in_row_ >= last_refusal_at_ + nodes_.size()) last_refusal_.reset();
+void Session::fail_over(const ClientError& error, Instant now, Actions& actions) {
+    note_error(error);
     close_link(actions);
     if (const auto back = following_.way_back(node()); !back || !go_to(*back)) node_ = (node_ + 1) % nodes_.size();
     ++failures_in_row_;
@@ -133,8 +139,8 @@ bool Session::follow_holder(Instant now, Actions& actions) {
 ///
 /// For example, 900 kB need 3.6 s at 2 Mbit/s. They get 2 s, 2 s again, then 4 s, and never more than 64 s.
 void Session::lose_link(const std::string& why, Instant now, Actions& actions) {
-    if (skipped_ < next_ && outbox_[skipped_].batch.frame_bytes() > slow_link_bytes << stalls_) ++stalls_;
-    fail_over(why, now, actions);
+    if (skipped_ < next_ && backlog_[skipped_].batch.frame_bytes() > slow_link_bytes << stalls_) ++stalls_;
+    fail_over({Code::unreachable, why}, now, actions);
 }
 
 /// Whether a link that got more time no longer needs it: everything that was in flight at one moment was acked within
@@ -154,11 +160,11 @@ void Session::greet(Instant now, Actions& actions) {
 }
 
 void Session::send_next(Actions& actions) {
-    auto& entry = outbox_[next_++];
+    auto& entry = backlog_[next_++];
     if (!entry.numbered()) {
         entry.first = assigned_.next();
-        assigned_ = sent_ = entry.last();
-        actions.emplace_back(KeepSent{sent_});
+        assigned_ = entry.last();
+        sent_ = std::max(sent_, assigned_);
     }
     actions.emplace_back(SendFrame{entry.batch.frame(instance_, entry.first)});
     in_flight_bytes_ += entry.batch.frame_bytes();
@@ -172,25 +178,21 @@ void Session::send_pending(Instant now, Actions& actions) {
     while (true) {
         // If nothing is in flight, the open batch goes at once. Otherwise it waits until it is full, or for the next
         // ack. So a lone message is not delayed, and under load batches are large.
-        if (outbox_.empty() && !open_.empty()) seal_open();
-        if (next_ == outbox_.size() || !may_send(outbox_[next_])) break;
-        const auto& entry = outbox_[next_];
-        if (!entry.numbered() && numbering_ != Numbering::open) {
-            renew_instance(now, actions);
-            return;
-        }
+        if (backlog_.empty() && !open_.empty()) seal_open();
+        if (next_ == backlog_.size() || !may_send(backlog_[next_])) break;
+        const auto& entry = backlog_[next_];
         const auto too_large = why_too_large(entry.batch, node_limits_);
         if (!too_large) {
             send_next(actions);
         } else if (entry.batch.count() > 1) {
             split(next_, entry.batch.count() / 2);
-        } else if (options_.pinned && !entry.sent_before) {
-            end("too_large: " + *too_large, {"too_large", *too_large}, actions);
+        } else if (claim_ && !entry.sent_before) {
+            end({Code::too_large, *too_large}, actions);
             return;
         } else if (!entry.sent_before) {
-            refuse_entry(next_, {"too_large", *too_large}, actions);
+            refuse_entry(next_, {Code::too_large, *too_large}, actions);
         } else {
-            retry_elsewhere({"too_large", *too_large}, now, actions);
+            retry_elsewhere({Code::too_large, *too_large}, now, actions);
             return;
         }
     }
@@ -204,7 +206,6 @@ void Session::send_pending(Instant now, Actions& actions) {
 void Session::leave_if_asked(Instant now, Actions& actions) {
     if (!leave_requested_ || unsettled_messages_ > 0) return;
     state_ = LinkState::leaving;
-    bye_sent_ = true;
     expect_answer(now);
     actions.emplace_back(SendFrame{Blob::of(encode(ByeRequest{options_.client_id, instance_}))});
 }
@@ -226,8 +227,9 @@ void Session::on(const Connected&, Instant now, Actions& actions) {
 
 void Session::on(const Disconnected& input, Instant now, Actions& actions) {
     if (state_ == LinkState::waiting) return;
-    if (input.wrong_way) leave_node({"handshake", input.why}, now, actions);
-    else lose_link(input.why, now, actions);
+    if (input.code == Code::unsupported) forget_doubt();  // like any other refusal that is not final
+    if (input.code == Code::unreachable) lose_link(input.why, now, actions);
+    else fail_over({input.code, input.why}, now, actions);
 }
 
 void Session::on(const LeaveRequested&, Instant now, Actions& actions) {
@@ -242,16 +244,18 @@ void Session::on(const Ticked&, Instant now, Actions& actions) {
             return;
         case LinkState::connecting:
             if (now < answer_deadline_) return;
-            if (resolving_.empty()) fail_over("no connection in time", now, actions);
-            else fail_over(fmt::format("the name '{}' was not resolved in time", resolving_), now, actions);
+            if (resolving_.empty()) fail_over({Code::unreachable, "no connection in time"}, now, actions);
+            else
+                fail_over({Code::unreachable, fmt::format("the name '{}' was not resolved in time", resolving_)}, now,
+                          actions);
             return;
         case LinkState::greeting:
         case LinkState::leaving:
-            if (now >= answer_deadline_) fail_over("no answer in time", now, actions);
+            if (now >= answer_deadline_) fail_over({Code::unreachable, "no answer in time"}, now, actions);
             return;
         case LinkState::paused:
             if (now >= progress_deadline_) {
-                fail_over("busy for too long", now, actions);
+                fail_over({Code::unreachable, "busy for too long"}, now, actions);
             } else if (now >= pause_until_) {
                 state_ = LinkState::pushing;
                 expect_answer(now);
@@ -260,7 +264,8 @@ void Session::on(const Ticked&, Instant now, Actions& actions) {
             return;
         case LinkState::pushing:
             if (next_ > 0 && now >= answer_deadline_) lose_link("no answer in time", now, actions);
-            else if (next_ > 0 && now >= progress_deadline_) fail_over("no ack in time", now, actions);
+            else if (next_ > 0 && now >= progress_deadline_)
+                fail_over({Code::unreachable, "no ack in time"}, now, actions);
             else send_pending(now, actions);
             return;
         case LinkState::ended: return;

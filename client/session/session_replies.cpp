@@ -13,12 +13,38 @@ namespace {
 
 constexpr std::size_t hellos_in_row_max = 3;
 constexpr auto busy_text = "the node takes no more messages for now";
-constexpr auto stale_outbox_hint =
-    "perhaps the outbox file was copied or restored, or another process had its client id meanwhile";
 
-Refused refusal_of(const Reject& reject) { return {std::string{name_of(reject.code)}, reject.text}; }
+Code code_of(RejectCode code) {
+    switch (code) {
+        case RejectCode::too_large: return Code::too_large;
+        case RejectCode::malformed: return Code::malformed;
+        case RejectCode::conflict: return Code::conflict;
+        case RejectCode::session_retired: return Code::session_retired;
+        case RejectCode::wrong_name: return Code::wrong_name;
+        case RejectCode::other_ledger: return Code::other_ledger;
+        case RejectCode::other_history: return Code::other_history;
+        case RejectCode::gap: return Code::gap;
+        case RejectCode::hello_first: return Code::hello_first;
+        case RejectCode::no_ring: return Code::no_ring;
+        case RejectCode::too_many_sessions: return Code::too_many_sessions;
+        case RejectCode::shutting_down: return Code::shutting_down;
+        case RejectCode::disk_full: return Code::disk_full;
+        case RejectCode::ledger_away: return Code::ledger_away;
+        case RejectCode::busy: return Code::busy;
+    }
+    return Code::unsupported;
+}
+
+ClientError error_of(const Reject& reject) { return {code_of(reject.code), reject.text}; }
 
 }  // namespace
+
+std::optional<Input> decode_input(BytesView frame) {
+    auto reply = decode_reply(frame);
+    if (reply) return *reply ? std::optional<Input>{Replied{std::move(**reply)}} : std::nullopt;
+    const bool is_newer = reply.error().code == ErrorCode::unsupported;
+    return Disconnected{reply.error().text, is_newer ? Code::unsupported : Code::unreachable};
+}
 
 void Session::on(const Replied& input, Instant now, Actions& actions) {
     if (state_ == LinkState::waiting || state_ == LinkState::connecting) return;
@@ -59,9 +85,8 @@ void Session::learn_nodes(const std::vector<std::string>& living) {
 void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
     if (place_.ledger == LedgerId{}) place_.ledger = ring.ledger;
     const auto other_ledger = [&](std::string_view what) {
-        return Refused{std::string{name_of(RejectCode::other_ledger)},
-                       fmt::format("{} {}: it has ledger {:016x}, and this client {:016x}", node(), what,
-                                   ring.ledger.value, place_.ledger.value)};
+        return ClientError{Code::other_ledger, fmt::format("{} {}: it has ledger {:016x}, and this client {:016x}",
+                                                           node(), what, ring.ledger.value, place_.ledger.value)};
     };
     if (!are_related(ring.ledger, place_.ledger)) {
         pass_over(other_ledger("is a node of another ring"), now, actions);
@@ -83,9 +108,9 @@ void Session::follow_ledger() {
 }
 
 /// Leaves a node at which the client cannot continue, however long it waits.
-void Session::pass_over(const Refused& refusal, Instant now, Actions& actions) {
+void Session::pass_over(const ClientError& error, Instant now, Actions& actions) {
     lacking_.insert(node());
-    leave_node(refusal, now, actions);
+    fail_over(error, now, actions);
 }
 
 /// A node has the place, or may have it. So what the others have said before counts no longer.
@@ -102,18 +127,16 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     // node welcomes a client to a session other than the one that it names. But this process may have been restored
     // from an earlier time.)
     if (birth_to_name().value != 0 && welcome.birth != birth_) {
-        leave_session({"session_retired", "what was sent belongs to a session that has ended"}, now, actions);
+        leave_session({Code::session_retired, "what was sent belongs to a session that has ended"}, now, actions);
         return;
     }
     birth_ = welcome.birth;
-    if (sent_.value == 0 || welcome.last >= acked_) follow_ledger();  // otherwise it lacks the place: see below
-    if (sent_.value == 0) {
-        // The session is new, or was taken over from another instance. Our numbers follow those that it has.
+    if (sent_.value == 0 || (claim_ && !was_welcomed_)) {
+        // The session is new, or an earlier instance has written to it. Our numbers follow those that it has.
         acked_ = welcome.last;
         assigned_ = welcome.last;
-        actions.emplace_back(KeepSession{instance_, birth_, acked_, place_});
-    } else if (welcome.last > assigned_ && numbering_ != Numbering::inherited) {
-        leave_session({"conflict", "another process pushes under this client id and instance"}, now, actions);
+    } else if (welcome.last > assigned_) {
+        end({Code::conflict, "another process pushes under this client id and instance"}, actions);
         return;
     } else if (welcome.last < acked_) {
         // The node could not check the place, because its index is damaged there.
@@ -122,30 +145,34 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         lose_history({std::nullopt, place_.sequence, text}, now, actions);
         return;
     }
+    follow_ledger();
     forget_doubt();
-    if (options_.pinned && !count_is_pinned_) pin_count(welcome, actions);
-    if (state_ == LinkState::ended) return;
+    if (claim_ && !std::exchange(was_welcomed_, true)) {
+        // Every later hello names the birth, even if nothing was pushed. Otherwise the client could take the session
+        // back from a stranger, and its numbers would begin elsewhere.
+        sent_ = std::max(welcome.last, ClientSequence{1});
+        actions.emplace_back(Welcomed{});
+    }
+    if (claim_ == Claim::Purpose::probe) {
+        end({Code::closed, "the probe has its answer"}, actions);
+        return;
+    }
     // A welcome is not an ack: what it calls written need not be durable yet. So the last message that is written is
     // sent again, in a batch of its own. Its ack covers all before it.
     //
     // For example, messages 1 to 9 were sent, and the welcome says 6. Message 6 goes out again, alone, and 7 to 9
     // follow. The ack for 6 settles 1 to 6.
-    //
-    // (An old copy of an outbox may end before what its session has written. Its numbers name the same messages.)
-    const auto written = std::min(welcome.last, assigned_);
-    if (written > acked_) {
-        cut_before(written.next());
-        resend_from(written);
+    if (welcome.last > acked_) {
+        cut_before(welcome.last.next());
+        resend_from(welcome.last);
     } else {
-        resend_from(written.next());
+        resend_from(welcome.last.next());
     }
     skipped_ = next_;
     in_flight_bytes_ = 0;
-    trouble_.clear();
-    if (unsettled_messages_ == 0) {
-        failures_in_row_ = 0;
-        last_refusal_.reset();
-    }
+    // A refusal stays while messages wait: a node with a full disk, for example, welcomes and then refuses again.
+    if (unsettled_messages_ == 0 || (last_error_ && last_error_->code == Code::unreachable)) last_error_.reset();
+    if (unsettled_messages_ == 0) failures_in_row_ = 0;
     state_ = LinkState::pushing;
     expect_answer(now);
     expect_progress(now);
@@ -153,15 +180,13 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
 }
 
 void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
-    const auto last = numbering_ == Numbering::inherited ? std::min(ack.last, assigned_) : ack.last;
-    if (last > assigned_ || last <= acked_) return;
-    settle_acked(last, ack, actions);
-    last_refusal_.reset();
+    if (ack.last > assigned_ || ack.last <= acked_) return;
+    settle_acked(ack, actions);
+    last_error_.reset();
     failures_in_row_ = 0;
     hellos_in_row_ = 0;
     stalls_ = 0;
     final_refusals_ = 0;
-    trouble_.clear();
     if (!options_.stay) following_.acked(ack.holder, node(), now);
     if (unsettled_messages_ == 0) following_.pauses(now);
     if (proves_fast(now)) {  // only a new socket can have another time for heartbeats
@@ -177,7 +202,7 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
 void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
     if (state_ == LinkState::greeting || state_ == LinkState::leaving) {
         forget_doubt();
-        leave_node({"busy", busy_text}, now, actions);
+        fail_over({Code::busy, busy_text}, now, actions);
         return;
     }
     if (!find(busy.first)) return;
@@ -185,42 +210,28 @@ void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
     const std::chrono::milliseconds asked{std::clamp<std::uint64_t>(busy.retry_after_ms, 1, 60'000)};
     pause_until_ = now + std::min<Duration>(asked, options_.timing.answer_timeout);
     state_ = LinkState::paused;
-    last_refusal_ = Refused{"busy", busy_text};
-    last_refusal_at_ = failures_in_row_;
+    note_error({Code::busy, busy_text});
 }
 
 /// The session is over: the ledger has forgotten it, or another instance has the client id. If this answers a push, it
 /// comes after all acks, and from `sequence` on nothing was written and never will be. So those messages can go out
-/// again under another instance. That does not hold for messages that an earlier process left: a copy of its outbox
-/// would send them again, too.
+/// again under another instance.
 void Session::lose_session(const Reject& reject, Instant now, Actions& actions) {
     // Another instance said its first hello in the same round, and won. Its process may be dead by now.
     if (sent_.value == 0 && reject.code == RejectCode::conflict) {
-        leave_node(refusal_of(reject), now, actions);
+        fail_over(error_of(reject), now, actions);
         return;
     }
-    if (numbering_ != Numbering::inherited) {
-        cut_before(reject.sequence);
-        if (const auto index = find(reject.sequence)) take_numbers_back(*index);
-    }
-    leave_session(refusal_of(reject), now, actions);
+    cut_before(reject.sequence);
+    if (const auto index = find(reject.sequence)) take_numbers_back(*index);
+    leave_session(error_of(reject), now, actions);
 }
 
 /// Ends the session. The outcome of the messages that still have numbers stays unknown. The client continues as a new
-/// instance if it only had to settle the messages of an earlier process, or if it lost nothing but a session that was
-/// idle for long.
-void Session::leave_session(const Refused& refusal, Instant now, Actions& actions) {
-    const auto text = text_of(refusal);
-    const bool inherited = numbering_ == Numbering::inherited;
-    const bool nothing_lost = !has_numbered();
-    settle_unknown(inherited ? fmt::format("{}; {}", text, stale_outbox_hint) : text, actions);
-    const bool goes_on = inherited || (nothing_lost && refusal.code == name_of(RejectCode::session_retired));
-    if (goes_on && !options_.pinned) {
-        renew_instance(now, actions);
-        return;
-    }
-    actions.emplace_back(KeepUnsent{});
-    end(text, refusal, actions);
+/// instance if it lost nothing but a session that was idle for long.
+void Session::leave_session(const ClientError& error, Instant now, Actions& actions) {
+    if (error.code == Code::session_retired && !has_numbered() && !claim_) renew_instance(now, actions);
+    else end(error, actions);
 }
 
 /// This node lacks messages that were acked. It may be an old copy beside the true ring, so every other node is asked
@@ -230,26 +241,26 @@ void Session::leave_session(const Refused& refusal, Instant now, Actions& action
 /// Then the user is told, and the client continues as a new instance: no number of the old one is used again, so no new
 /// message can be taken for a repeat of a lost one.
 void Session::lose_history(const Lost& lost, Instant now, Actions& actions) {
-    const Refused refusal{std::string{name_of(RejectCode::other_history)}, lost.text};
+    const ClientError error{Code::other_history, lost.text};
     if (!doubt_) doubt_ = Doubt{now, failures_in_row_};
     lacking_.insert(node());
     const bool all_tried = failures_in_row_ + 1 >= doubt_->at + nodes_.size();
     const bool all_lack = std::ranges::all_of(options_.nodes, [&](const auto& one) { return lacking_.contains(one); });
     if (!all_tried || (!all_lack && now < doubt_->since + options_.timing.loss_timeout())) {
-        leave_node(refusal, now, actions);
+        fail_over(error, now, actions);
         return;
     }
-    actions.emplace_back(lost);  // before the outbox forgets the place, so that a crash cannot keep it secret
-    if (options_.pinned) {
-        end(text_of(refusal), refusal, actions);
+    if (claim_) {
+        end(error, actions);
         return;
     }
+    actions.emplace_back(lost);
     follow_ledger();
     // What is left of its messages is still shown, if only without a hash, because an older backup may come next.
     place_ = {.ledger = ledger_, .sequence = Sequence{lost.first ? lost.first->value - 1 : 0}};
     forget_doubt();
-    last_refusal_.reset();
-    settle_unknown(text_of(refusal), actions);
+    last_error_.reset();
+    settle_unknown(error, actions);
     renew_instance(now, actions);
 }
 
@@ -258,13 +269,11 @@ void Session::lose_history(const Lost& lost, Instant now, Actions& actions) {
 void Session::renew_instance(Instant now, Actions& actions) {
     ANEL_ASSERT(!has_numbered());
     instance_ = fresh_instance_();
-    numbering_ = Numbering::open;
     sent_ = {};
     birth_ = {};
     acked_ = {};
     assigned_ = {};
     final_refusals_ = 0;
-    actions.emplace_back(KeepUnsent{});
     actions.emplace_back(CloseLink{});
     open_link(now, actions);
 }
@@ -274,11 +283,12 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
         case RejectCode::too_large:
         case RejectCode::malformed: on_refused_batch(reject, now, actions); return;
         case RejectCode::session_retired:
-            if (bye_sent_) end({}, {"closed", "the client was closed"}, actions);  // the ring has decided the bye
+            // The ring has decided the bye, or needs none.
+            if (leave_requested_ && unsettled_messages_ == 0) finish_leaving(actions);
             else lose_session(reject, now, actions);
             return;
         case RejectCode::conflict: lose_session(reject, now, actions); return;
-        case RejectCode::wrong_name: end(text_of(refusal_of(reject)), refusal_of(reject), actions); return;
+        case RejectCode::wrong_name: end(error_of(reject), actions); return;
         case RejectCode::other_history: {
             const auto first =
                 reject.sequence.value == 0 ? std::nullopt : std::optional{Sequence{reject.sequence.value}};
@@ -290,10 +300,10 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
             // With a sequence, this answers a batch sent before the hello, and the answer to the hello is still to
             // come. Without one, it answers the hello: the session changed while the hello waited.
             if (state_ == LinkState::greeting && reject.sequence.value != 0) return;
-            if (hellos_in_row_ >= hellos_in_row_max) leave_node(refusal_of(reject), now, actions);
+            if (hellos_in_row_ >= hellos_in_row_max) fail_over(error_of(reject), now, actions);
             else greet(now, actions);
             return;
-        case RejectCode::other_ledger: pass_over(refusal_of(reject), now, actions); return;
+        case RejectCode::other_ledger: pass_over(error_of(reject), now, actions); return;
         case RejectCode::busy:  // only for plain text; a push gets a Busy
         case RejectCode::no_ring:
         case RejectCode::too_many_sessions:
@@ -301,39 +311,32 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
         case RejectCode::disk_full:
         case RejectCode::ledger_away:
             forget_doubt();
-            leave_node(refusal_of(reject), now, actions);
+            fail_over(error_of(reject), now, actions);
             return;
     }
-}
-
-void Session::leave_node(const Refused& refusal, Instant now, Actions& actions) {
-    last_refusal_ = refusal;
-    last_refusal_at_ = failures_in_row_;
-    fail_over(trouble(), now, actions);
 }
 
 /// `too_large` or `malformed` is final for one message. If its batch has several, the batch is halved until the message
 /// is found. The messages after it must not be lost.
 void Session::on_refused_batch(const Reject& reject, Instant now, Actions& actions) {
-    const auto refusal = refusal_of(reject);
-    if ((state_ == LinkState::greeting && reject.sequence.value == 0) || options_.pinned) {
+    const auto error = error_of(reject);
+    if ((state_ == LinkState::greeting && reject.sequence.value == 0) || claim_) {
         // The hello itself is refused, as any node would do. Or this client must leave no message out.
-        end(text_of(refusal), refusal, actions);
+        end(error, actions);
         return;
     }
-    if (reject.sequence > assigned_) return;  // its number was taken back since, and it goes out again
     const auto index = find(reject.sequence);
-    if (!index || outbox_[*index].sent_before) {
-        retry_elsewhere(refusal, now, actions);
+    if (!index || backlog_[*index].sent_before) {
+        retry_elsewhere(error, now, actions);
         return;
     }
-    const auto first = outbox_[*index].first;
-    if (first == reject.sequence && outbox_[*index].batch.count() > 1) {
-        split(*index, outbox_[*index].batch.count() / 2);
+    const auto first = backlog_[*index].first;
+    if (first == reject.sequence && backlog_[*index].batch.count() > 1) {
+        split(*index, backlog_[*index].batch.count() / 2);
     } else {
         cut_before(reject.sequence);
         cut_before(reject.sequence.next());
-        refuse_entry(*find(reject.sequence), refusal, actions);
+        refuse_entry(*find(reject.sequence), error, actions);
     }
     resend_from(first);
     send_pending(now, actions);
@@ -341,13 +344,20 @@ void Session::on_refused_batch(const Reject& reject, Instant now, Actions& actio
 
 /// Another node may have taken the message, so its number cannot be reused. Tries the other nodes for two laps, and
 /// then gives up the session.
-void Session::retry_elsewhere(const Refused& refusal, Instant now, Actions& actions) {
-    if (++final_refusals_ > 2 * nodes_.size()) leave_session(refusal, now, actions);
-    else leave_node(refusal, now, actions);
+void Session::retry_elsewhere(const ClientError& error, Instant now, Actions& actions) {
+    if (++final_refusals_ > 2 * nodes_.size()) end(error, actions);
+    else fail_over(error, now, actions);
 }
 
 void Session::on_reply(const Byed&, Instant, Actions& actions) {
-    if (state_ == LinkState::leaving) end({}, {"closed", "the client was closed"}, actions);
+    if (state_ == LinkState::leaving) finish_leaving(actions);
+}
+
+void Session::finish_leaving(Actions& actions) {
+    state_ = LinkState::ended;
+    last_error_.reset();
+    actions.emplace_back(CloseLink{});
+    actions.emplace_back(Ended{.bye_is_durable = true});
 }
 
 }  // namespace anel::client

@@ -33,7 +33,7 @@ add_executable(anel
   mirror/command.cpp mirror/mirror.cpp
   send/command.cpp send/follower.cpp send/line_reader.cpp
   send/one_source.cpp send/plain.cpp send/resuming.cpp send/rotation.cpp
-  send/summary.cpp send/takeover.cpp
+  send/resume_errors.cpp send/summary.cpp
   status/status.cpp
   up/demo.cpp up/up.cpp
   read/options.cpp read/read.cpp)

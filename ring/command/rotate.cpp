@@ -30,16 +30,17 @@ int run(const RotateOptions& options) {
     if ((*started)->close(std::chrono::ceil<std::chrono::milliseconds>(patience), client::Farewell::bye)) {
         return exit_success;
     }
-    const auto why = (*started)->trouble();
-    if (why.starts_with(name_of(RejectCode::wrong_name)) || why.find("needs a key") != why.npos) {
+    const auto error =
+        (*started)->last_error().value_or(client::ClientError{client::Code::timeout, "no answer in time"});
+    const auto why = to_text(error);
+    if (error.code == client::Code::wrong_name || (error.code == client::Code::handshake && options.key_file.empty())) {
         return fail("rotate",
                     fmt::format("{}. Rotating needs a key for the client ids {}*: make one with anel key new rotate, "
                                 "and pass it with --key",
                                 why, rotate_prefix),
                     exit_incomplete);
     }
-    return fail("rotate", fmt::format("{}; output.txt may not be finished", why.empty() ? "no answer in time" : why),
-                exit_incomplete);
+    return fail("rotate", fmt::format("{}; output.txt may not be finished", why), exit_incomplete);
 }
 
 }  // namespace

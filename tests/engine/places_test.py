@@ -12,15 +12,20 @@ from parts.reading import ReadingTest, run  # noqa: E402
 
 
 class Places(ReadingTest):
-    def test_an_outbox_and_a_reader_are_told_while_the_ledger_still_ends_before_their_place(self):
+    def test_a_producer_and_a_reader_are_told_while_the_ledger_still_ends_before_their_place(self):
         ring = EngineRing(BINARIES)
         feed, = free_ports(1)
         ring.nodes[0].environment["ANEL_FEED_PORT"] = str(feed)
-        outbox, cursor = os.path.join(ring.folder, "outbox"), os.path.join(ring.folder, "cursor")
+        source, cursor = os.path.join(ring.folder, "source"), os.path.join(ring.folder, "cursor")
         disks = [os.path.join(ring.folder, f"{kind}_{number}") for kind in ("data", "server") for number in range(3)]
 
+        def resume(*options):
+            return ring.anel("send", "--id", "tea", "--resume", "--file", source, "--state", source + ".state", *options)
+
         def send(node, text):
-            return ring.anel("send", "--outbox", outbox, "--nodes", ring.address(node), text)
+            with open(source, "a", encoding="utf-8") as file:
+                print(text, file=file)
+            return resume("--nodes", ring.address(node))
 
         def while_stopped(deed):
             ring.stop()
@@ -48,6 +53,7 @@ class Places(ReadingTest):
             self.assertEqual((code, said.count("no longer has sequences 4 to 6")), (1, 1), said)
             told = send(1, "new")
             self.assertEqual((told.returncode, told.stderr.count("lost: ")), (3, 1), told.stderr)
+            self.assertEqual(resume("--restart-at", "acked").returncode, 0)
             self.assertEqual(send(2, "next").returncode, 0)
             ring.wait_same(5)
             self.assertEqual(ring.output().messages[3:], [b"new", b"next"])

@@ -1,4 +1,4 @@
-// Files that other processes write: of the ledger, of the register, of a client's outbox, keys, and settings.
+// Files that other processes write: of the ledger, of the register, of a producer's state, keys, and settings.
 //
 // no_checksums.cpp makes all checksums and hashes 0. Otherwise every changed input would end at the first checksum.
 #include <unistd.h>
@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "client/outbox/outbox_file.hpp"
+#include "client/producer_state.hpp"
 #include "common/certificate.hpp"
 #include "ring/command/read/rows.hpp"
 #include "ring/core/output_format.hpp"
@@ -207,36 +207,13 @@ std::vector<Bytes> registrations() {
          "key rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7\nend\n"});
 }
 
-/// The input is a row of records: kind, number, length, text. They get their checksums here. In every second
-/// input one byte is damaged then.
-void read_outbox(BytesView input) {
-    std::string records;
-    for (ByteReader reader{input}; reader.left() > 0;) {
-        const auto kind = reader.number<char>();
-        const auto number = reader.number<std::uint64_t>();
-        client::put_record(records, kind, number, reader.short_text());
-    }
-    if (input.size() % 2 == 1) records[std::to_integer<std::size_t>(input.back()) % records.size()] ^= 1;
-    data().write("outbox", as_bytes(records));
-    static_cast<void>(
-        client::OutboxFile::open(data().path() / "outbox", {.client_id = "", .fresh_client_id = "alice"}));
+/// The input gets its checksum here, or it would end at that.
+void read_producer_state(BytesView input) {
+    static_cast<void>(client::parse_producer_state(as_text(input)));
+    const auto state = client::parse_producer_state(client::with_crc(as_text(input)));
+    if (state) require(client::parse_producer_state(to_text(*state)).has_value(), "a state is read as it was written");
 }
-std::vector<Bytes> outboxes() {
-    Bytes bytes;
-    ByteWriter writer{bytes};
-    const auto put = [&](char kind, std::uint64_t number, std::string_view text) {
-        writer.number(kind);
-        writer.number(number);
-        writer.short_text(text);
-    };
-    put(client::kind_identity, 7, "alice");
-    put(client::kind_birth, 2, "");
-    put(client::kind_message, 1'700'000'000'000'000, "hello");
-    put(client::kind_message, 1'700'000'000'000'001, "there");
-    put(client::kind_pushed, 2, "");
-    put(client::kind_acked, 1, "");
-    return {bytes};
-}
+std::vector<Bytes> producer_states() { return inputs({"1 40 42 7 3 0 5 142 99 2 8 9 4"}); }
 
 void read_keys(BytesView input) {
     if (const auto keys = parse_shared_keys(as_text(input)))
@@ -274,7 +251,7 @@ std::vector<Target> file_targets() {
             {"output", read_output, outputs},
             {"series", read_list_of_files, lists_of_files},
             {"register", read_register, registrations},
-            {"outbox", read_outbox, outboxes},
+            {"producer_state", read_producer_state, producer_states},
             {"key", read_keys, key_files},
             {"settings", read_settings, settings}};
 }

@@ -19,8 +19,8 @@ from ring import Ring  # noqa: E402
 
 BUILD = pathlib.Path(BINARIES).parent
 EXAMPLE = HERE.parent.parent / "client" / "example"
-PUBLIC = {"client.hpp", "ids.hpp", "options.hpp", "outcome.hpp", "reader.hpp", "result.hpp", "strong.hpp",
-          "timing.hpp"}
+PUBLIC = {"client.hpp", "error.hpp", "ids.hpp", "options.hpp", "outcome.hpp", "producer.hpp", "reader.hpp", "result.hpp",
+          "strong.hpp", "timing.hpp"}
 
 
 def run(*command, **options):

@@ -95,7 +95,7 @@ class Bash(unittest.TestCase):
         self.assertEqual(self.complete("completion", ""), {"bash", "zsh"})
         self.assertIn("/usr", self.complete("verify", "/us"))
         self.assertIn("/usr", self.complete("watch", "/us"))
-        self.assertIn("/usr", self.complete("send", "--outbox", "/us"))
+        self.assertIn("/usr", self.complete("send", "--state", "/us"))
         self.assertEqual(self.complete("send", "--count", ""), set())
 
 

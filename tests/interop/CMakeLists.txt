@@ -5,11 +5,16 @@ endforeach()
 
 # The Python package of client/python: its session without sockets, then under rings that are killed and paused, then in
 # programs that are interrupted, fork, or end without a word.
-foreach(name session session_following session_trouble parts client)
+foreach(name session parts client)
   anel_test(python_${name})
 endforeach()
 anel_test(python_program FIGURES)
 anel_test(python_logging TIER full)
+
+# The producers of both libraries.
+set(producer ${python} ${CMAKE_CURRENT_SOURCE_DIR}/producer_test.py)
+anel_test(producer_Python COMMAND ${producer} Python -v)
+anel_test(producer_Cpp TIER full COMPILES COMMAND ${producer} C++ -v)
 
 # The readers of both libraries, and the programs of docs/READING.md.
 add_executable(driven_reader driven_reader.cpp)

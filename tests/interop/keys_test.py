@@ -145,7 +145,7 @@ class Keys(unittest.TestCase):
         with self.assertRaisesRegex(anel.Closed, why):
             with anel.Client(f"127.0.0.1:{node.port}", key=key) as client:
                 client.push("hello")
-                wait_until(lambda: why in client.trouble, "the library knows why")
+                wait_until(lambda: why in str(client.last_error), "the library knows why")
                 client.close(0)
 
     def test_a_client_whose_key_is_not_let_in_is_told_so(self):

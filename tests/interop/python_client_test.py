@@ -302,7 +302,7 @@ class OnOneRing(unittest.TestCase):
                 wait_until(client._link.is_ready, "the ack has come")
                 with mock.patch("anel.shell.monotonic", lambda: time.monotonic() + 601):
                     client._pump()
-                self.assertEqual((future.done(), client.trouble), (True, ""))
+                self.assertEqual((future.done(), client.last_error), (True, None))
         asyncio.run(body())
 
     def test_the_examples_of_its_readme_run(self):
@@ -473,7 +473,7 @@ class WithoutARing(unittest.TestCase):
         self.assertEqual(full.exception.code, "would_block")
         with self.assertRaisesRegex(TimeoutError, "2 messages"):
             client.flush(timeout=0.05)
-        wait_until(lambda: "refused" in client.trouble, "the client says what is wrong")
+        wait_until(lambda: "refused" in str(client.last_error), "the client says what is wrong")
         with self.assertRaises(anel.Closed):
             client.close(timeout=0.05)
         self.assertIsInstance(future.exception(0), anel.Closed)

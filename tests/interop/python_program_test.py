@@ -275,7 +275,7 @@ class WithoutSessions(unittest.TestCase):
                 first.send("first", timeout=20)
                 second = anel.Client(ring.addresses())
                 future = second.push("second")
-                wait_until(lambda: "too_many_sessions" in second.trouble, "the second client is told why")
+                wait_until(lambda: "too_many_sessions" in str(second.last_error), "the second client is told why")
                 with self.assertRaisesRegex(anel.Closed, "^too_many_sessions: gave up: .* raise ANEL_SESSIONS"):
                     second.close(timeout=0)
                 self.assertIsInstance(future.exception(0), anel.Closed)
@@ -309,7 +309,7 @@ import sys, time, anel
 try:
     with anel.Client(sys.argv[1]) as client:
         client.push("m")
-        while "refused" not in client.trouble:
+        while "refused" not in str(client.last_error):
             time.sleep(0.01)
         began = time.monotonic()
         raise KeyboardInterrupt
@@ -323,7 +323,7 @@ finally:
     def test_a_name_that_has_no_address_is_told_with_the_reason(self):
         client = anel.Client("no-such-host.invalid:5000")
         client.push("m")
-        wait_until(lambda: "no-such-host.invalid" in client.trouble, "the client names the host")
+        wait_until(lambda: "no-such-host.invalid" in str(client.last_error), "the client names the host")
         with self.assertRaisesRegex(anel.Closed, "the name 'no-such-host.invalid' "):
             client.close(timeout=0)
 

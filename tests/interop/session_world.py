@@ -8,74 +8,52 @@ import msgpack
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
 
-from anel import Lost, Options, wire  # noqa: E402
-from anel.events import CloseLink, Connected, Disconnected, Ended, Opening, OpenLink, Send, State, Tick  # noqa: E402
+from anel import Options, wire  # noqa: E402
+from anel.backlog import Settled  # noqa: E402
+from anel.events import Connected, Disconnected, Opening, OpenLink, Send, State, Tick  # noqa: E402
 from anel.options import Address  # noqa: E402
-from anel.outbox import Settled  # noqa: E402
 from anel.session import Session  # noqa: E402
 
 
 class World:
-    """Records what the shell would have to do. Messages are known again by their own text."""
+    """Records what the shell would have to do. Node N has the address "N:1". A message's token is its own text."""
 
-    def __init__(self, nodes=3, **options):
+    def __init__(self, nodes=3, claim=None, **options):
         self.now = 1000.0
         options = Options(**{"batch_messages": 4, "window_messages": 64, **options})
         named = [Address(str(node), 1) for node in range(nodes)]
-        self.session = Session("tea", itertools.count(7).__next__, named, options)
-        self.opened, self.closed, self.hellos, self.pushes, self.byes, self.ended = [], [], [], [], 0, 0
-        self.named = []  # births, in hellos
-        self.birth = 3  # what welcomes tell
-        self.living, self.ledger = [], 5  # the same
-        self.outcomes = {}
-        self.lost = []
+        self.session = Session("tea", itertools.count(7).__next__, named, options, claim)
+        self.opened, self.hellos, self.pushes, self.outcomes = [], [], [], {}
 
     def step(self, event):
         for action in self.session.step(event, self.now):
-            match action:
-                case OpenLink(node):
-                    self.opened.append(int(node.host))
-                    self.step(Opening("no connection in time"))
-                case CloseLink(why):
-                    self.closed.append(why)
-                case Send(frame):
-                    self.sent(*msgpack.unpackb(frame))
-                case Settled():
-                    for token, outcome in zip(action.tokens, action.outcomes, strict=True):
-                        assert token not in self.outcomes, f"settled twice: {token}"
-                        self.outcomes[token] = outcome
-                case Lost():
-                    self.lost.append(action)
-                case Ended():
-                    self.ended += 1
+            self.record(action)
+            if isinstance(action, OpenLink):
+                self.step(Opening("no connection in time"))
 
-    def sent(self, version, kind, *fields):
-        if kind != "nodes":
-            self.sent_of_client(version, kind, *fields)
-
-    def sent_of_client(self, version, kind, client_id, instance, *fields):
-        assert (version, client_id, instance) == (1, "tea", self.session.instance)
-        if kind == "hello":
-            self.hellos.append(fields[0])
-            self.named.append(fields[1] if len(fields) > 1 else 0)
-        elif kind == "push":
-            self.pushes.append((fields[0], [payload.decode() for _, payload in fields[1]]))
-        else:
-            self.byes += 1
+    def record(self, action):
+        match action:
+            case OpenLink(node):
+                self.opened.append(int(node.host))
+            case Send(frame):
+                match msgpack.unpackb(frame):
+                    case [1, "hello", _, _, sent, *_]:
+                        self.hellos.append(sent)
+                    case [1, "push", _, _, first, messages]:
+                        self.pushes.append((first, [payload.decode() for _, payload in messages]))
+            case Settled():
+                for token, outcome in zip(action.tokens, action.outcomes, strict=True):
+                    assert token not in self.outcomes, f"settled twice: {token}"
+                    self.outcomes[token] = outcome
 
     def tick(self, seconds=0.0):
         self.now += seconds
         self.step(Tick())
 
     def push(self, *texts):
-        for text in texts:
-            self.session.check(len(text))
-            self.session.push([wire.message(1, text.encode())], [text])
-        if self.session.wants_step() or self.session.state is State.WAITING:
+        self.session.push([wire.message(1, text.encode()) for text in texts], texts)
+        if self.session.wants_step():
             self.tick()
-
-    def push_many(self, count, prefix="m"):
-        self.push(*(f"{prefix}{number}" for number in range(1, count + 1)))
 
     def ack(self, last):
         self.step(wire.Ack("tea", last, 100 + last, 9))
@@ -87,24 +65,15 @@ class World:
         self.step(wire.Busy("tea", first, milliseconds))
 
     def welcome(self, last=0, **limits):
-        self.step(wire.Nodes(self.ledger, self.living))
-        self.step(wire.Welcome("tea", last, 0, wire.Limits(**limits), self.birth))
+        self.step(wire.Nodes(5, []))
+        self.step(wire.Welcome("tea", last, 0, wire.Limits(**limits), 3))
 
     def meet(self, last=0, **limits):
-        """The link of the last OpenLink comes to stand and its node greets back."""
-        if self.session.state is State.WAITING:
-            self.tick()
-        self.step(Connected())
-        assert self.session.state is State.GREETING
-        self.welcome(last, **limits)
-
-    def begin(self, last=0, **limits):
+        """The next link works, and its node welcomes the client."""
         self.tick()
-        self.meet(last, **limits)
+        self.step(Connected())
+        self.welcome(last, **limits)
         return self
-
-    def are(self, kind, *texts):
-        return all(isinstance(self.outcomes.get(text), kind) for text in texts)
 
 
 class FakeRing:

@@ -2,11 +2,10 @@
 
 import json
 import os
-import shutil
 import subprocess
 import unittest
 
-from common import BINARIES, IMPATIENT, Dealer, Ring, TimedOut, end_session, is_stopped, main, open_bytes, try_until, wait_until
+from common import BINARIES, IMPATIENT, Dealer, Ring, TimedOut, end_session, main, try_until, wait_until
 from parts.load import numbers_in, verify
 
 
@@ -113,19 +112,13 @@ class Clients(unittest.TestCase):
     def test_of_two_processes_with_one_client_id_one_is_refused_and_told_what_to_do(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
-            outbox = os.path.join(ring.folder, "twin.box")
-            command = [os.path.join(BINARIES, "anel"), "send", "--nodes", ring.addresses(), "--id", "twin",
-                       "--outbox", outbox, "-"]
+            command = [os.path.join(BINARIES, "anel"), "send", "--nodes", ring.addresses(), "--id", "twin", "-"]
             first = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                      text=True)
             try:
                 first.stdin.write("of the first\n")
                 first.stdin.flush()
                 wait_until(lambda: b"of the first" in ring.output().messages, "the first has a session")
-                # One outbox is one instance: two processes cannot have it at once.
-                same = ring.anel("send", "--outbox", outbox, "of nobody")
-                self.assertEqual(same.returncode, 2, same.stderr)
-                self.assertIn(f"outbox file {outbox}: another process uses it", same.stderr)
                 second = ring.anel("send", "--id", "twin", "of the second")
                 self.assertEqual(second.returncode, 0, second.stderr)
                 said, complaint = first.communicate("too late\n", timeout=60)
@@ -153,79 +146,6 @@ class Clients(unittest.TestCase):
     def wait_written(self, ring, *lines):
         wanted = {line.encode() for line in lines}
         wait_until(lambda: wanted <= set(ring.output().messages), f"{lines} are written")
-
-    def test_what_a_sender_took_while_no_node_could_be_reached_goes_out_with_its_next_run(self):
-        lines = [f"line {number}" for number in range(400)]
-        for begins_alone in (False, True):
-            with self.subTest(begins_alone=begins_alone), Ring(BINARIES, nodes=1) as ring:
-                ring.wait_healthy()
-                outbox = os.path.join(ring.folder, "stream.box")
-                if begins_alone:
-                    ring.nodes[0].kill()
-                sender = self.start_sender(ring, "--outbox", outbox)
-                self.say(sender, *lines[:200])
-                if not begins_alone:
-                    self.wait_written(ring, *lines[:200])
-                    ring.nodes[0].kill()
-                self.say(sender, *lines[200:])
-                wait_until(lambda: os.path.exists(outbox) and lines[-1].encode() in open_bytes(outbox),
-                           "the outbox has the last line")
-                sender.kill()
-                sender.wait()
-                ring.nodes[0].start()
-                ring.wait_healthy()
-                again = ring.anel("send", "--outbox", outbox)
-                self.assertEqual(again.returncode, 0, again.stderr)
-                self.assertEqual(ring.output().messages, [line.encode() for line in lines])
-                verify(self, ring)
-
-    def test_of_two_live_copies_of_one_outbox_the_older_is_refused_and_its_messages_wait_for_its_next_run(self):
-        with Ring(BINARIES, nodes=3) as ring:
-            ring.wait_healthy()
-            boxes = [os.path.join(ring.folder, name) for name in ("a.box", "b.box")]
-            self.assertEqual(ring.anel("send", "--outbox", boxes[0], "golden image").returncode, 0)
-            shutil.copy(boxes[0], boxes[1])
-            first = self.start_sender(ring, "--outbox", boxes[0], "--first-node", "0")
-            self.say(first, "of the first")
-            self.wait_written(ring, "of the first")
-            second = self.start_sender(ring, "--outbox", boxes[1], "--first-node", "1")
-            self.say(second, "of the second")
-            self.wait_written(ring, "of the second")
-            self.say(first, "too late")
-            self.assertEqual(first.wait(60), 3)  # though more lines could come
-            complaint = first.stderr.read()
-            self.assertIn("kept: message 2: 'too late': conflict: ", complaint)
-            self.assertIn("what to do: another process is pushing under client id", complaint)
-            self.assertNotIn("unknown", complaint)
-            self.assertEqual(second.communicate("more\n", timeout=60)[1], "")
-            self.assertEqual(second.returncode, 0)
-            self.assertEqual(ring.anel("send", "--outbox", boxes[0]).returncode, 0)
-            self.assertEqual(ring.output().messages, [b"golden image", b"of the first", b"of the second", b"more",
-                                                      b"too late"])
-            verify(self, ring)
-
-    def test_an_old_outbox_is_told_once_what_nobody_knows_and_goes_on(self):
-        # The third round, after those of the hello and of the first line, has the second line.
-        with Ring(BINARIES, nodes=1, settings={"ANEL_FAIL_POINTS": "decide.after=stop@3"}) as ring:
-            ring.wait_healthy()
-            outbox = os.path.join(ring.folder, "old.box")
-            sender = self.start_sender(ring, "--outbox", outbox)
-            self.say(sender, "one")
-            self.wait_written(ring, "one")
-            self.say(sender, "two")
-            wait_until(lambda: is_stopped(ring.nodes[0]), "the node stops before it can ack the second line")
-            shutil.copy(outbox, outbox + ".backup")
-            ring.nodes[0].resume()
-            self.assertEqual(sender.communicate(timeout=60)[1], "")
-            self.assertEqual(ring.anel("send", "--outbox", outbox, "three").returncode, 0)
-            shutil.copy(outbox + ".backup", outbox)
-            sent = ring.anel("send", "--outbox", outbox, "four")
-            self.assertEqual(sent.returncode, 3, sent.stderr)
-            self.assertIn("perhaps the outbox file was copied or restored", sent.stderr)
-            self.assertEqual(open_bytes(outbox + ".unknown"), b"two\n")
-            sent = ring.anel("send", "--outbox", outbox, "five")
-            self.assertEqual((sent.returncode, sent.stderr), (0, ""))
-            self.assertEqual(ring.output().messages, [b"one", b"two", b"three", b"four", b"five"])
 
     def test_an_idle_client_begins_anew_each_time_its_session_has_ended(self):
         with Ring(BINARIES, nodes=1) as ring:

@@ -35,7 +35,7 @@ class Keys(unittest.TestCase):
                 for node in 0, 1:
                     ring.wait_needs_keys(node)
                 old.push("late")
-                wait_until(lambda: "this ring needs a key" in old.trouble, "the client that was connected is told why")
+                wait_until(lambda: "this ring needs a key" in str(old.last_error), "the client that was connected is told why")
                 with self.assertRaises(anel.Error):
                     old.close(0)
             with anel.Reader(ring.feed(0)) as feed:
@@ -84,7 +84,7 @@ class Keys(unittest.TestCase):
             try_until(says_it, f"anel {command[0]} says that {words}")
         with contextlib.suppress(anel.Error), anel.Client(ring.addresses(), key=key) as client:
             client.push("never")
-            wait_until(lambda: words in client.trouble, "the client in Python says so")
+            wait_until(lambda: words in str(client.last_error), "the client in Python says so")
             client.close(0)
         with anel.Reader(ring.feed(0), key=key) as feed:
             wait_until(lambda: feed.read(0.1) is None and words in feed.trouble, "the reader in Python says so")
@@ -233,7 +233,7 @@ class Keys(unittest.TestCase):
             bob.send("from bob", timeout=30)
             alice.send("from alice", timeout=30)
             ring.anel_key("remove", "alice")
-            wait_until(lambda: alice.push("too late") and "does not let this key in" in alice.trouble,
+            wait_until(lambda: alice.push("too late") and "does not let this key in" in str(alice.last_error),
                        "alice is shut out, also where she was connected", step=0.2)
             bob.send("bob stays", timeout=30)
             for client in alice, bob:

@@ -1,9 +1,10 @@
-"""Clients and outboxes show what they last knew. They stay with their ring, and are told once what a restore has taken."""
+"""Clients and producers show what they last knew. They stay with their ring, and are told what a restore has taken."""
 
 import json
 import os
 import pathlib
 import shutil
+import subprocess
 import sys
 import unittest
 
@@ -18,18 +19,29 @@ class Places(unittest.TestCase):
     def setUp(self):
         self.ring = self.enterContext(Ring(BINARIES, nodes=1))
         self.ring.wait_healthy()
-        self.outbox = os.path.join(self.ring.folder, "outbox")
+        self.source = pathlib.Path(self.ring.folder, "source")
 
     def must(self, *arguments):
         done = self.ring.anel(*arguments)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def send(self, *arguments):
-        """Through the outbox. @return the exit code, and the first and last sequence of each loss"""
-        done = self.ring.anel("send", "--outbox", self.outbox, "--json", *arguments)
-        lost = json.loads(done.stdout)["lost"]
-        self.assertEqual(done.stderr.count("lost: "), len(lost), done.stderr)
-        return done.returncode, [(one["first_sequence"], one["last_sequence"]) for one in lost]
+    def send(self, *lines, options=()):
+        """Appends lines to the source of `anel send --resume`, and runs that. @return its exit code"""
+        with self.source.open("a") as source:
+            source.writelines(f"{line}\n" for line in lines)
+        done = self.ring.anel("send", "--id", "tea", "--resume", "--file", self.source, "--state",
+                              f"{self.source}.state", *options)
+        self.said = done.stderr
+        return done.returncode
+
+    def go_on(self):
+        self.assertEqual(self.send(options=("--restart-at", "acked")), 0)
+
+    def is_told_of_a_loss(self, line, words):
+        self.assertEqual(self.send(line), 3, self.said)
+        self.assertRegex(self.said, f"^anel send: lost: .*{words}")
+        self.go_on()
+        self.assertEqual(self.send(), 0, self.said)
 
     def backup(self, name):
         self.must("backup", self.ring.data, os.path.join(self.ring.folder, name))
@@ -62,40 +74,40 @@ class Places(unittest.TestCase):
             self.ring.start()
         return put_back
 
-    def test_an_outbox_is_told_once_of_a_snapshot_although_the_ledger_has_grown_past_its_place(self):
-        self.assertEqual(self.send("kept"), (0, []))
+    def test_a_producer_is_told_of_a_snapshot_although_the_ledger_has_grown_past_its_place(self):
+        self.assertEqual(self.send("kept"), 0)
         put_back = self.snapshot()
-        self.assertEqual(self.send("gone"), (0, []))
+        self.assertEqual(self.send("gone"), 0)
         put_back()
         self.must("send", "other", "other")
-        self.assertEqual(self.send("new 1"), (3, [(None, 2)]))
-        self.assertEqual(self.send("new 2"), (0, []))
+        self.is_told_of_a_loss("new 1", "with sequence 2 is no longer")
+        self.assertEqual(self.send("new 2"), 0)
         self.assertEqual(self.ring.output().messages, [b"kept", b"other", b"other", b"new 1", b"new 2"])
 
-    def test_an_outbox_follows_adoptions_over_generations_and_to_a_second_child_of_one_backup(self):
-        self.assertEqual(self.send("1"), (0, []))
+    def test_a_producer_follows_adoptions_over_generations_and_to_a_second_child_of_one_backup(self):
+        self.assertEqual(self.send("1"), 0)
         self.backup("monday")
         self.restore("monday")
-        self.assertEqual(self.send("2"), (0, []))  # nothing of its own was lost
+        self.assertEqual(self.send("2"), 0)  # nothing of its own was lost
         self.backup("tuesday")
-        self.assertEqual(self.send("gone 3", "gone 4"), (0, []))
+        self.assertEqual(self.send("gone 3", "gone 4"), 0)
         self.restore("tuesday")
         self.must("send", "other", "other", "other")
         self.backup("wednesday")
         self.restore("wednesday")
-        self.assertEqual(self.send("6"), (3, [(3, 4)]))
+        self.is_told_of_a_loss("6", "after sequence 2: .* with sequences 3 to 4 ")
         self.restore("monday")
-        self.assertEqual(self.send("last"), (3, [(None, 6)]))
+        self.is_told_of_a_loss("last", "sequence 6 is no longer")
         self.assertEqual(self.ring.output().messages, [b"1", b"last"])
 
-    def test_an_outbox_does_not_go_back_to_a_folder_from_before_a_restore_until_it_is_told_to(self):
+    def test_a_producer_does_not_go_back_to_a_folder_from_before_a_restore_until_it_is_told_to(self):
         def stays_away_from(old):
             self.ring.stop()
             shutil.rmtree(self.ring.data)
             os.rename(old, self.ring.data)
             self.ring.start()
             self.ring.wait_healthy()
-            self.assertEqual(self.send("--retry-for", "1", "kept"), (3, []))
+            self.assertEqual(self.send("kept", options=("--retry-for", "1")), 1)
             self.assertNotIn(b"kept", self.ring.output().messages)
 
         def restore_and_keep(name):
@@ -108,15 +120,31 @@ class Places(unittest.TestCase):
             return old
 
         self.must("send", "other")
-        first = restore_and_keep("monday")  # the outbox never meets this one
-        self.assertEqual(self.send("1"), (0, []))
+        first = restore_and_keep("monday")  # the producer never meets this one
+        self.assertEqual(self.send("1"), 0)
         second = restore_and_keep("tuesday")
-        self.assertEqual(self.send("2"), (0, []))
+        self.assertEqual(self.send("2"), 0)
         stays_away_from(second)
         stays_away_from(first)
-        self.assertEqual(self.send("--new-ring"), (0, []))
-        self.assertEqual(self.send("next"), (0, []))
+        self.go_on()
+        self.assertEqual(self.send("next"), 0)
         self.assertEqual(self.ring.output().messages, [b"other", b"kept", b"kept", b"next"])
+
+    def test_a_running_sender_is_told_once_what_a_restore_has_taken_and_goes_on(self):
+        command = [os.path.join(BINARIES, "anel"), "send", "--nodes", self.ring.addresses(), "--json", "-"]
+        sender = self.enterContext(subprocess.Popen(command, bufsize=0, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                                    stderr=subprocess.PIPE))
+        self.addCleanup(sender.kill)
+        self.backup("empty")
+        for line in b"gone", b"gone too":  # the second goes out when the first is acked
+            sender.stdin.write(line + b"\n")
+            wait_until(lambda: line in self.ring.output().messages, "the line is written")
+        self.restore("empty")
+        self.assertRegex(sender.stderr.readline(), b"^lost: ")
+        printed, said = sender.communicate(b"new\n", timeout=PATIENCE)
+        lost, = json.loads(printed)["lost"]
+        self.assertEqual((sender.returncode, said, lost["first_sequence"]), (3, b"", 1))
+        self.assertEqual(self.ring.output().messages, [b"new"])
 
     def test_a_python_client_is_told_of_a_second_restore_before_its_next_ack(self):
         with anel.Client(self.ring.addresses()) as client, self.assertLogs("anel"):
@@ -130,18 +158,21 @@ class Places(unittest.TestCase):
                 client.flush()
         self.assertEqual([(lost.first, lost.last) for lost in client.losses], [(3, 3), (None, 2)])
 
-    def test_an_outbox_passes_over_another_ring_until_it_is_told_to_go_there(self):
-        self.assertEqual(self.send("ours 1"), (0, []))
+    def test_a_producer_passes_over_another_ring_until_it_is_told_to_go_there(self):
+        self.assertEqual(self.send("ours 1"), 0)
         with Ring(BINARIES, nodes=1) as theirs:
             theirs.wait_healthy()
             both = f"{theirs.addresses()},{self.ring.addresses()}"
-            self.assertEqual(self.send("--nodes", both, "ours 2"), (0, []))
+            self.assertEqual(self.send("ours 2", options=("--nodes", both)), 0)
             status = self.ring.anel("status", "--nodes", both)
             self.assertEqual((status.returncode, status.stdout.count("two rings")), (1, 1), status.stdout)
-            refused = theirs.anel("send", "--outbox", self.outbox, "--retry-for", "1", "moved")
-            self.assertEqual((refused.returncode, theirs.output().messages), (3, []), refused.stderr)
-            self.assertEqual(self.send("--nodes", theirs.addresses(), "--new-ring"), (0, []))
-            self.assertEqual(self.send("--nodes", both, "stays"), (0, []))
+            there = ("--nodes", theirs.addresses())
+            refused = self.send("moved", options=(*there, "--retry-for", "1"))
+            self.assertEqual((refused, theirs.output().messages), (1, []), self.said)
+            self.go_on()
+            self.assertEqual(self.send(options=there), 0)
+            both = f"{self.ring.addresses()},{theirs.addresses()}"
+            self.assertEqual(self.send("stays", options=("--nodes", both)), 0)
             self.assertEqual(theirs.output().messages, [b"moved", b"stays"])
         self.assertEqual(self.ring.output().messages, [b"ours 1", b"ours 2"])
 

@@ -26,12 +26,12 @@ class Steps(Sending):
                 if self.state_file.exists():  # before that, a rotated file is an old one
                     self.log.rename(self.logs / f"app.log.{20260000 + self.written}")
                 self.write(2)
-                before = self.state()["instance"]
+                before = self.state()["runs"]
                 sender = self.start_traced("-e", f"inject=/^{call}:signal=KILL:when={number}")
 
                 def has_all():
                     state = self.state()
-                    return state["instance"] != before and state["durable"] == len(self.expected)
+                    return state["runs"] != before and state["durable"] == len(self.expected)
                 wait_until(lambda: sender.poll() is not None or has_all(), "the sender is killed, or has sent all")
                 sender.terminate()
                 if sender.wait() != -signal.SIGKILL:
@@ -47,8 +47,9 @@ class Steps(Sending):
     def test_no_line_is_pushed_before_its_file_and_its_note_are_on_the_disk(self):
         resume = ("--resume", "--file", "app.log")
         self.write(2)
-        # After the new state file, the syncs of a run are: the state with its birth, the source, the portion.
-        for number, file in (2, "app.log"), (3, "tea.state"):
+        # The first save of a run replaces the state file, with fsync. The calls of fdatasync follow: the state with its
+        # birth, the state of a run that has begun, the source, the portion.
+        for number, file in (3, "app.log"), (4, "tea.state"):
             sender = self.start_traced("-e", f"inject=fdatasync:error=EIO:when={number}", mode=resume)
             self.assertNotEqual(sender.wait(), 0)
             self.assertRegex(self.said(), f"cannot sync .*{file}: Input/output error")

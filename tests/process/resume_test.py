@@ -214,7 +214,7 @@ class Resume(Sending):
 
     def test_options_that_make_no_sense_get_one_line(self):
         self.write(1)
-        for arguments in (["--resume", "text"], ["--resume", "--outbox", "box"], ["--state", "file", "text"],
+        for arguments in (["--resume", "text"], ["--resume", "--count", "2"], ["--state", "file", "text"],
                           ["--resume", "--restart-at", "0"], ["--follow", "."], ["--finished", "-"],
                           ["--resume", "--file", "missing"], ["--resume", "--state", "app.log"]):
             self.assertTrue(re.fullmatch(r"anel send: .*\n", self.send(*arguments, mode=(), code=2)), self.said())

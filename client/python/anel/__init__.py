@@ -3,9 +3,11 @@
 from .client import Client
 from .messages import Message
 from .options import Options
-from .outcome import Closed, Durable, Error, Lost, Refused, Unknown, Unreadable
+from .outcome import Closed, Durable, Error, Lost, Refused, ResumeError, Unknown, Unreadable
+from .producer import Producer, Progress
 from .reader import Reader
 
 __all__ = [
-    "Client", "Closed", "Durable", "Error", "Lost", "Message", "Options", "Reader", "Refused", "Unknown", "Unreadable"
+    "Client", "Closed", "Durable", "Error", "Lost", "Message", "Options", "Producer", "Progress", "Reader", "Refused",
+    "ResumeError", "Unknown", "Unreadable"
 ]

@@ -144,8 +144,8 @@ class Client(Shell):
     async def _wait_for_earlier_pushes(self) -> None:
         if self._line:
             await self._wait_in_line(lambda: True)
-        outbox, last = self._session.outbox, self._pushed
-        await self._wait_for(lambda: outbox.messages == 0 or outbox.oldest_token()[0] > last)
+        backlog, last = self._session.backlog, self._pushed
+        await self._wait_for(lambda: backlog.messages == 0 or backlog.oldest_token()[0] > last)
 
     async def _wait_in_line(self, condition: Callable[[], bool]) -> None:
         """Waits until all earlier calls have finished or were cancelled, and the condition is true."""

@@ -42,6 +42,8 @@ class Client(Threaded):
 
     The ledger has the messages in the order of their pushes. The client tries all nodes in turn, for ever; to give up,
     use the time-outs of `flush` or `close`. After a fork, the new process needs a client of its own.
+
+    It stores nothing. A program whose messages must be written exactly once across its own restarts uses a Producer.
     """
 
     def __init__(

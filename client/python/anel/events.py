@@ -6,10 +6,35 @@ from enum import Enum
 from typing import Any, NamedTuple, Union
 
 from . import wire
+from .backlog import Settled
 from .following import Following
 from .options import Address
-from .outbox import Settled
-from .outcome import Lost
+from .outcome import Error, Lost
+
+
+class Claim(NamedTuple):
+    """What a Producer asks of a session (docs/decisions/0051).
+
+    Such a session has one instance and one birth for all its life. Where another one would skip a message, or would
+    continue as a new instance, it ends.
+    """
+
+    is_probe: bool  # it only finds out whether the session has this instance, and ends. Otherwise it takes it over
+    instance: int
+    birth: int = 0  # of the session that is probed; 0: any
+    cursor: wire.Place = wire.Place()
+    former_ledgers: frozenset[int] = frozenset()
+
+
+class SessionState(NamedTuple):
+    """What a Producer learns from its session."""
+
+    welcomed: bool  # until then, `birth` and `durable` are not those of the ledger
+    birth: int
+    durable: int  # the `last` of the first welcome, or of the last ack
+    cursor: wire.Place
+    former_ledgers: frozenset[int]
+    ended: Error | None
 
 
 # --- events ---------------------------------------------------------------------------------------
@@ -87,11 +112,15 @@ class Send(NamedTuple):
     frame: bytes
 
 
+class Welcomed(NamedTuple):
+    """The first welcome of a session with a claim has come."""
+
+
 class Ended(NamedTuple):
     """The `bye` is durable, or the session cannot continue. Nothing follows."""
 
 
-Action = Union[OpenLink, CloseLink, Send, Settled, Lost, Ended]
+Action = Union[OpenLink, CloseLink, Send, Welcomed, Settled, Lost, Ended]
 
 
 class State(Enum):

@@ -13,13 +13,13 @@ from .route import Route
 
 
 class History:
-    def __init__(self, route: Route) -> None:
+    def __init__(self, route: Route, known: wire.Place, former_ledgers: frozenset[int]) -> None:
         """route: it learns the living nodes of this client's ring, and of no other."""
-        self.known = wire.Place()  # after the last message that was acked
+        self.known = known  # after the last message that was acked
         self._route = route
-        self._ledger = 0  # the ledger of the last node of this ring; 0 until a node has reported it
+        self._ledger = known.ledger  # the ledger of the last node of this ring; 0 until a node has reported it
         self._living: Sequence[str] = ()  # the nodes that the last node of this ring has reported
-        self._former_ledgers: set[int] = set()  # it has left these for another one, and never goes back
+        self.former_ledgers = former_ledgers  # it has left these for another one, and never goes back
         self._doubt: tuple[float, int] | None = None  # the time and `failures_in_row` when a node first lacked `known`
         self._lacking: set[Address] = set()  # the nodes that have said that they lack it, or are of another ring
 
@@ -31,7 +31,7 @@ class History:
         """
         if not self.known.ledger:
             self.known = wire.Place(ring.ledger)
-        is_former = ring.ledger in self._former_ledgers
+        is_former = ring.ledger in self.former_ledgers
         if self.known.is_related(ring.ledger) and not is_former:
             self._ledger, self._living = ring.ledger, ring.nodes
             # An adopted copy beside the true ring must not make the client forget the nodes of that ring.
@@ -47,7 +47,7 @@ class History:
     def follow_ledger(self) -> None:
         """Makes the ledger of the present node the client's own, if `anel repair --adopt` has begun it."""
         if self._ledger != self.known.ledger:
-            self._former_ledgers.add(self.known.ledger)
+            self.former_ledgers |= {self.known.ledger}
             self.known = self.known._replace(ledger=self._ledger)
             self._route.learn(self._living)
 

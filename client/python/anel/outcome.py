@@ -70,6 +70,10 @@ class Unknown(Error):
     """The message was sent, and nobody can say whether it is in the ledger or will be."""
 
 
+class ResumeError(Error):
+    """A Producer cannot tell how many of its messages the ring has. `Producer.resume` lists the codes."""
+
+
 class Lost(Error):
     """Messages that were acked to this client are no longer in the ledger: a backup or a snapshot was restored.
 

@@ -8,15 +8,14 @@ from __future__ import annotations
 from typing import Callable, Sequence
 
 from . import wire
-from .events import Action, CloseLink, Ended, OpenLink, Send, State
+from .backlog import Backlog, Batch
+from .events import Action, Claim, CloseLink, Ended, OpenLink, Send, State
 from .history import History
 from .options import Address, Options, Timing
-from .outbox import Batch, Outbox
 from .outcome import Closed, Error, Refused, Unknown
 from .route import Route
 
 PAUSE_DOUBLINGS_MAX = 2
-PATIENCE_DOUBLINGS_MAX = 5
 SLOW_LINK_BYTES = 16 * 1024  # even a slow link carries this much in the usual time
 
 
@@ -29,25 +28,31 @@ class Sender:
         new_instance: Callable[[], int],
         nodes: Sequence[Address],
         options: Options = Options(),
+        claim: Claim | None = None,
     ) -> None:
         """new_instance: makes a random one, for this session and for each one that replaces a retired one."""
         self.client_id = client_id
-        self.instance = new_instance()
+        self.instance = claim.instance if claim else new_instance()
+        self._claim = claim
+        self._was_welcomed = False  # only with a claim
         self._new_instance = new_instance
         self.options = options
         self.timing = options.timing
         self.link_timing = self.timing  # for answers and heartbeats on the present link
-        self._stalls = 0  # links since the last ack that may have been too slow for what was in flight
+        self._stalls = 0  # links since the last ack that may have been too slow for their first frame
         self._timed = 0  # the client sequence whose ack tells how fast this link is
         self._timed_since = 0.0
         self._slow_until = 0.0
         self._route = Route(nodes, options)
         self._following = self._route.following
-        self._history = History(self._route)
+        known, former_ledgers = (claim.cursor, claim.former_ledgers) if claim else (wire.Place(), frozenset())
+        self._history = History(self._route, known, former_ledgers)
         self.state = State.WAITING
-        self.outbox = Outbox()
+        self.backlog = Backlog()
+        if claim and claim.is_probe:
+            self.backlog.sent = 1  # no node creates a session, or takes one over, for a hello that has pushed something
         self.limits = wire.Limits()  # those of the present node
-        self._birth = 0  # of the session, as its welcome reported it; 0 until the first welcome
+        self._birth = claim.birth if claim else 0  # of the session, as its welcome reported it; 0 if unknown
         self._late = ""  # the error text for when the link does not come up in time
         self.reason = ""  # why there is no progress, for people
         self.reason_code = "closed"  # the code that a node gave with it
@@ -79,7 +84,7 @@ class Sender:
                 return self._answer_deadline
             case State.PAUSED:
                 return min(self._pause_until, self._progress_deadline)
-            case State.PUSHING if self.outbox.next > 0:
+            case State.PUSHING if self.backlog.next > 0:
                 return min(self._answer_deadline, self._progress_deadline)
         return None
 
@@ -98,9 +103,9 @@ class Sender:
                 self.state = State.PUSHING
                 self._expect_answer(now)
                 self._send_pending(now)
-            case State.PUSHING if self.outbox.next > 0 and now >= self._answer_deadline:
+            case State.PUSHING if self.backlog.next > 0 and now >= self._answer_deadline:
                 self._lose_link("no answer in time", now)
-            case State.PUSHING if self.outbox.next > 0 and now >= self._progress_deadline:
+            case State.PUSHING if self.backlog.next > 0 and now >= self._progress_deadline:
                 self._fail_over("no ack in time", now)
             case State.PUSHING:
                 self._send_pending(now)
@@ -110,18 +115,18 @@ class Sender:
         self._hellos_in_row = 0
         self._timed = 0
         self._following.start_over()
-        doublings = min(max(self._stalls - 1, 0), PATIENCE_DOUBLINGS_MAX)
+        doublings = max(self._stalls - 1, 0)
         self.link_timing = Timing(self.timing.answer_timeout * 2**doublings)
         self._actions.append(OpenLink(self.node))
 
     def _relink(self, why: str, now: float) -> None:
         self._actions.append(CloseLink(why))
-        self.outbox.leave_link()
+        self.backlog.leave_link()
         self._open_link(now)
 
     def _renew_instance(self, now: float) -> None:
         self.instance = self._new_instance()
-        self.outbox.renew()
+        self.backlog.renew()
         self._birth = 0
         # It gets a new link, so that a late answer to the old session cannot reach the new one.
         self._actions.append(CloseLink("a new session begins"))
@@ -133,7 +138,8 @@ class Sender:
         So from the second time on, each new link gets twice the time. For example, 1 MB needs 0.8 s at 10 Mbit/s. Its
         heartbeats get 0.25 s, 0.25 s again, 0.5 s, and then 1 s. The time grows only as far as the size can explain it.
         """
-        if self.outbox.in_flight_bytes > SLOW_LINK_BYTES << self._stalls:
+        in_flight = self.backlog.batches[self.backlog.skipped : self.backlog.next]
+        if in_flight and in_flight[0].frame_bytes > SLOW_LINK_BYTES << self._stalls:
             self._stalls += 1
         self._fail_over(why, now)
 
@@ -143,7 +149,7 @@ class Sender:
         That is so if everything that was in flight at one moment was acked within the usual time for a heartbeat. Small
         messages are quick on a slow link too, so a late ack counts for a while.
         """
-        if self.link_timing == self.timing or self.state is not State.PUSHING or self.outbox.acked < self._timed:
+        if self.link_timing == self.timing or self.state is not State.PUSHING or self.backlog.acked < self._timed:
             return False
         if now - self._timed_since > self.timing.heartbeat_timeout:
             self._slow_until = now + self.link_timing.progress_timeout
@@ -162,7 +168,7 @@ class Sender:
         """Moves to the next node: at once until every node has been tried, and after a growing pause from then on."""
         self._note_trouble(why, code)
         self._actions.append(CloseLink(why))
-        self.outbox.leave_link()
+        self.backlog.leave_link()
         laps = self._route.fail_over()
         self.state = State.WAITING
         self._pause_until = now
@@ -181,10 +187,10 @@ class Sender:
 
     def _follow_holder(self, now: float) -> bool:
         """Goes to the holder if that is due, a message waits, and none is in flight. @return whether it did."""
-        if self.outbox.messages == 0:
+        if self.backlog.messages == 0:
             return False
         self._following.works(now)
-        if self.outbox.numbered > 0 or not self._route.follow_holder(now):
+        if self.backlog.numbered > 0 or not self._route.follow_holder(now):
             return False
         self._relink("the client follows the holder", now)
         return True
@@ -201,7 +207,7 @@ class Sender:
         self.refusal = unsent
         self.has_ended = True
         self._actions.append(CloseLink(str(unsent)))
-        self._actions += self.outbox.settle_all(sent, unsent)
+        self._actions += self.backlog.settle_all(sent, unsent)
         self._actions.append(Ended())
 
     # --- what is sent -----------------------------------------------------------------------------------
@@ -211,12 +217,12 @@ class Sender:
         self._hellos_in_row += 1
         self._expect_answer(now)
         known = self._history.known
-        hello = wire.hello(self.client_id, self.instance, self.outbox.sent, self._birth_to_name(), known)
+        hello = wire.hello(self.client_id, self.instance, self.backlog.sent, self._birth_to_name(), known)
         self._actions.append(Send(hello))
 
     def _birth_to_name(self) -> int:
         """What was pushed may be written in that session. In another one it would be written a second time."""
-        return self._birth if self.outbox.sent > 0 else 0
+        return self._birth if self.backlog.sent > 0 else 0
 
     def _set_limits(self, limits: wire.Limits) -> None:
         self.limits = limits
@@ -224,12 +230,12 @@ class Sender:
         self._batch_bytes = min(self.options.batch_bytes, limits.max_batch_bytes)
 
     def _window_open(self) -> bool:
-        outbox = self.outbox
+        backlog = self.backlog
         # New messages wait for a move to the holder, because one that is sent again may not learn its ledger sequence.
-        if self._following.target is not None and 0 < outbox.numbered <= outbox.next:
+        if self._following.target is not None and 0 < backlog.numbered <= backlog.next:
             return False
-        size = outbox.in_flight_bytes + outbox.batches[outbox.next].frame_bytes
-        return outbox.in_flight_bytes == 0 or size <= self.limits.window_bytes
+        size = backlog.in_flight_bytes + backlog.batches[backlog.next].frame_bytes
+        return backlog.in_flight_bytes == 0 or size <= self.limits.window_bytes
 
     def _why_too_large(self, batch: Batch) -> str:
         """Why the batch is too large for this node; empty if it fits.
@@ -243,37 +249,40 @@ class Sender:
         return f"the message has {size} bytes; the limit is {allowed}" if size > allowed else ""
 
     def _send_pending(self, now: float) -> None:
-        outbox = self.outbox
+        backlog = self.backlog
         if self.state is not State.PUSHING or self._follow_holder(now):
             return
         # Resending is not progress, so the progress time-out restarts here only if no message was sent before.
-        if outbox.numbered == 0:
+        if backlog.numbered == 0:
             self._expect_progress(now)
-        if outbox.next == 0:
+        if backlog.next == 0:
             self._expect_answer(now)
         while True:
             # If nothing is in flight, the open batch goes at once. Otherwise it waits until it is full, or for an ack.
-            if outbox.next == 0 and not outbox.batches and outbox.open.messages:
-                outbox.seal()
-            if outbox.next == len(outbox.batches) or not self._window_open():
+            if backlog.next == 0 and not backlog.batches and backlog.open.messages:
+                backlog.seal()
+            if backlog.next == len(backlog.batches) or not self._window_open():
                 break
-            batch = outbox.batches[outbox.next]
+            batch = backlog.batches[backlog.next]
             too_large = self._why_too_large(batch)
             if not too_large:
-                batch = outbox.number_next()
+                batch = backlog.number_next()
                 self._actions.append(Send(wire.push(self.client_id, self.instance, batch.first, batch.messages)))
-                outbox.sent_next()
+                backlog.sent_next()
             elif len(batch.messages) > 1:
-                outbox.cut(outbox.next, len(batch.messages) // 2)
+                backlog.cut(backlog.next, len(batch.messages) // 2)
             else:
                 error = Refused("too_large", too_large)
                 if batch.sent_before:
                     self._retry_elsewhere(error, now)
                     return
-                self._actions += outbox.refuse(outbox.next, error)
-        if self._timed <= outbox.acked:
-            self._timed, self._timed_since = outbox.assigned, now
-        if self._leave_requested and outbox.messages == 0:
+                if self._claim:
+                    self._end(Unknown(error.code, error.text), error)
+                    return
+                self._actions += backlog.refuse(backlog.next, error)
+        if self._timed <= backlog.acked:
+            self._timed, self._timed_since = backlog.assigned, now
+        if self._leave_requested and backlog.messages == 0:
             self.state = State.LEAVING
             self._expect_answer(now)
             self._actions.append(Send(wire.bye(self.client_id, self.instance)))

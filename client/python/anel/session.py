@@ -9,7 +9,7 @@ from typing import Any, Sequence
 
 from . import wire
 from .events import Abandon, Action, Connected, Disconnected, Event, Leave, Opening, Relink, Returned, Send, State
-from .events import Terms, Tick
+from .events import SessionState, Terms, Tick, Welcomed
 from .outcome import Closed, Lost, Refused, Unknown, durables
 from .sender import Sender
 
@@ -27,6 +27,8 @@ ADVICE = {  # what people can do about refusals that are not final
 class Session(Sender):
     """One client id and instance, which speaks to one node at a time. Times are seconds of a monotonic clock."""
 
+    snapshot: SessionState | None = None  # only with a claim. Each step replaces it, so other threads may read it
+
     # --- for the shell ----------------------------------------------------------------------------------
     def push(self, messages: Sequence[bytes], tokens: Sequence[Any]) -> None:
         """Adds messages that have passed `check`, packed by `wire.message`. There must be room for them.
@@ -35,7 +37,7 @@ class Session(Sender):
         @raise Refused: why the session ended.
         """
         self.check(0)
-        self.outbox.extend(messages, tokens, self.options.batch_messages, self._batch_bytes)
+        self.backlog.extend(messages, tokens, self.options.batch_messages, self._batch_bytes)
 
     @property
     def trouble(self) -> str:
@@ -51,26 +53,26 @@ class Session(Sender):
             raise self.refusal.again()
 
     def has_room(self) -> bool:
-        return self.outbox.messages < self.options.window_messages and self.outbox.bytes < self.options.window_bytes
+        return self.backlog.messages < self.options.window_messages and self.backlog.bytes < self.options.window_bytes
 
     def wants_step(self) -> bool:
         """Whether something can go out now, so that a step is due."""
-        if self.outbox.next < len(self.outbox.batches):
+        if self.backlog.next < len(self.backlog.batches):
             return self.state is State.PUSHING and self._window_open()
-        return self.is_idle() and bool(self.outbox.open.messages)
+        return self.is_idle() and bool(self.backlog.open.messages)
 
     def is_idle(self) -> bool:
         """Whether no message is in flight, so that a new one would go out at once."""
-        return self.state is State.PUSHING and self.outbox.next == 0
+        return self.state is State.PUSHING and self.backlog.next == 0
 
     def terms(self) -> Terms | None:
         """None: the session has work, or must see the next ack itself."""
-        if not self.is_idle() or self.outbox.messages or self._leave_requested:
+        if not self.is_idle() or self.backlog.messages or self._leave_requested:
             return None
         if self.link_timing != self.timing or self._following.target is not None:
             return None
         packed_bytes_max = min(self._message_bytes + wire.MESSAGE_OVERHEAD, self._batch_bytes - wire.PUSH_OVERHEAD)
-        return Terms(self.client_id, self.instance, self.outbox.acked, packed_bytes_max, self.node, self._following)
+        return Terms(self.client_id, self.instance, self.backlog.acked, packed_bytes_max, self.node, self._following)
 
     def step(self, event: Event, now: float) -> list[Action]:
         """Handles one event. @return what the shell must do, in this order."""
@@ -98,7 +100,7 @@ class Session(Sender):
                 self._leave_requested = True
                 if self._said_hello:
                     self._send_pending(now)
-                elif self.outbox.messages == 0:
+                elif self.backlog.messages == 0:
                     self._end(self.refusal, self.refusal)  # the ring has never heard of this client
             case Abandon(code, why):
                 self._end(Unknown(code, why), Closed(code, why))
@@ -110,6 +112,9 @@ class Session(Sender):
             case _:
                 if self.state not in (State.WAITING, State.CONNECTING):
                     self._on_reply(event, now)
+        if self._claim:
+            self.snapshot = SessionState(self._was_welcomed, self._birth, self.backlog.acked, self._history.known,
+                                         self._history.former_ledgers, self.refusal if self.has_ended else None)
         actions, self._actions = self._actions, []
         return actions
 
@@ -138,36 +143,46 @@ class Session(Sender):
     def _on_welcome(self, welcome: wire.Welcome, now: float) -> None:
         self._following.arrived()
         self._set_limits(welcome.limits)
-        outbox = self.outbox
+        backlog = self.backlog
         if self._birth_to_name() not in (0, welcome.birth):
             text = "what was sent belongs to a session that has ended"
             self._lose_session(wire.Reject(self.client_id, 0, "session_retired", text), now)
             return
         self._birth = welcome.birth
-        if outbox.sent == 0:
-            # The session is new, or was taken over from another instance. Our numbers follow those that it has.
-            outbox.acked = outbox.assigned = welcome.last
-        elif welcome.last > outbox.assigned:
-            text = f"the session has messages up to {welcome.last}, this client sent no more than {outbox.assigned}"
+        if backlog.sent == 0 or self._claim and not self._was_welcomed:
+            # The session is new, or an earlier instance has written to it. Our numbers follow those that it has.
+            backlog.acked = backlog.assigned = welcome.last
+        elif welcome.last > backlog.assigned:
+            text = f"the session has messages up to {welcome.last}, this client sent no more than {backlog.assigned}"
             self._end(Unknown("conflict", text), Refused("conflict", text))
             return
-        elif welcome.last < outbox.acked:  # the node could not check the place, because its index is damaged there
-            gone = outbox.acked - welcome.last
+        elif welcome.last < backlog.acked:  # the node could not check the place, because its index is damaged there
+            gone = backlog.acked - welcome.last
             self._lose_history(f"the last {gone} messages that were acked are no longer in the ledger", None, now)
             return
         self._history.follow_ledger()
         self._history.forget_doubt()
+        if self._claim and not self._was_welcomed:
+            # Every later hello names the birth, even if nothing was pushed. Otherwise the client could take the session
+            # back from a stranger, and its numbers would begin elsewhere.
+            self._was_welcomed, backlog.sent = True, max(welcome.last, 1)
+            self._actions.append(Welcomed())
+        if self._claim and self._claim.is_probe:
+            self._end(self.refusal, self.refusal)
+            return
         # A welcome is not an ack. The last message that is written is sent again, in a batch of its own, and its ack
         # covers all before it. For example, 1 to 9 were sent, and the welcome says 6: 6 goes out again, alone, and 7 to
         # 9 follow.
-        if welcome.last > outbox.acked:
-            outbox.cut_before(welcome.last + 1)
-            outbox.resend_from(welcome.last)
+        if welcome.last > backlog.acked:
+            backlog.cut_before(welcome.last + 1)
+            backlog.resend_from(welcome.last)
         else:
-            outbox.resend_from(welcome.last + 1)
-        outbox.skip_to_next()
-        self._no_trouble()
-        if outbox.messages == 0:
+            backlog.resend_from(welcome.last + 1)
+        backlog.skip_to_next()
+        # A refusal stays while messages wait: a node with a full disk, for example, welcomes and then refuses again.
+        if backlog.messages == 0 or self.reason_code == "closed":
+            self._no_trouble()
+        if backlog.messages == 0:
             self._route.failures_in_row = 0
         self.state = State.PUSHING
         self._expect_answer(now)
@@ -175,10 +190,10 @@ class Session(Sender):
         self._send_pending(now)
 
     def _on_ack(self, ack: wire.Ack, now: float) -> None:
-        if not self.outbox.acked < ack.last <= self.outbox.assigned:
+        if not self.backlog.acked < ack.last <= self.backlog.assigned:
             return
-        outcomes = durables(ack.sequences_after(self.outbox.acked), ack.round)
-        self._actions += self.outbox.settle_acked(ack.last, outcomes)
+        outcomes = durables(ack.sequences_after(self.backlog.acked), ack.round)
+        self._actions += self.backlog.settle_acked(ack.last, outcomes)
         self._history.acked(ack)
         self._route.failures_in_row = 0
         self._hellos_in_row = 0
@@ -186,7 +201,7 @@ class Session(Sender):
         self._stalls = 0
         self._no_trouble()
         self._following.acked(ack.holder, self.node, now)
-        if self.outbox.messages == 0:
+        if self.backlog.messages == 0:
             self._following.pauses(now)
         if self._proves_fast(now):  # only a new socket can have another time for heartbeats
             self._relink("the link is not slow", now)
@@ -197,9 +212,9 @@ class Session(Sender):
 
     def _on_returned(self, returned: Returned, now: float) -> None:
         if returned.ack is not None:
-            self.outbox.skip_numbers(returned.ack.last)
+            self.backlog.skip_numbers(returned.ack.last)
         if returned.sent is not None:
-            self.outbox.add_sent(*returned.sent)
+            self.backlog.add_sent(*returned.sent)
             self._following.works(now)
             self._expect_answer(now)
             self._expect_progress(now)
@@ -210,8 +225,8 @@ class Session(Sender):
         if self.state in (State.GREETING, State.LEAVING):
             self._history.forget_doubt()
             self._fail_over(BUSY, now, "busy")
-        elif self.outbox.find(busy.first) is not None:
-            self.outbox.resend_from(busy.first)
+        elif self.backlog.find(busy.first) is not None:
+            self.backlog.resend_from(busy.first)
             asked = min(max(busy.retry_after_ms, 1) / 1000, self.timing.answer_timeout)
             self._pause_until = now + asked
             self.state = State.PAUSED
@@ -221,7 +236,7 @@ class Session(Sender):
         code, text = reject.code, reject.text
         if code in ("too_large", "malformed"):
             self._on_refused_batch(reject, now)
-        elif code == "session_retired" and self._leave_requested and self.outbox.messages == 0:
+        elif code == "session_retired" and self._leave_requested and self.backlog.messages == 0:
             self._end(self.refusal, self.refusal)  # the ring has decided the bye, or needs none
         elif code in ("conflict", "session_retired"):
             self._lose_session(reject, now)
@@ -251,11 +266,11 @@ class Session(Sender):
 
     def _lose_session(self, reject: wire.Reject, now: float) -> None:
         """After a retired session a new one begins, unless a message of the old one may have been written."""
-        self.outbox.take_back(reject.sequence)  # from there on nothing was written, and never will be
-        if reject.code == "conflict" and self.outbox.sent == 0:
+        self.backlog.take_back(reject.sequence)  # from there on nothing was written, and never will be
+        if reject.code == "conflict" and self.backlog.sent == 0:
             # Another instance said its first hello in the same round, and won. Its process may be dead.
             self._fail_over(reject.text, now, reject.code)
-        elif reject.code == "session_retired" and self.outbox.numbered == 0:
+        elif reject.code == "session_retired" and self.backlog.numbered == 0 and not self._claim:
             self._renew_instance(now)
         else:
             self._end(Unknown(reject.code, reject.text), Refused(reject.code, reject.text))
@@ -269,27 +284,31 @@ class Session(Sender):
         if not self._history.is_lost(now, self.timing.loss_timeout):
             self._fail_over(text, now, code)
             return
+        if self._claim:
+            self._end(Unknown(code, text), Refused(code, text))
+            return
         self._actions.append(Lost(code, text, first, self._history.known.sequence))
         self._history.accept_loss(first)
         self._no_trouble()
-        self._actions += self.outbox.settle_sent(Unknown(code, text))
+        self._actions += self.backlog.settle_sent(Unknown(code, text))
         self._renew_instance(now)
 
     def _on_refused_batch(self, reject: wire.Reject, now: float) -> None:
         """The refusal is final for one message. Halves its batch until it is found, so that the others survive."""
         error = Refused(reject.code, reject.text)
-        if self.state is State.GREETING and reject.sequence == 0:
-            self._end(Unknown(reject.code, reject.text), error)  # the hello itself is refused, as any node would do
+        if self.state is State.GREETING and reject.sequence == 0 or self._claim:
+            # The hello itself is refused, as any node would do. Or this client must skip no message.
+            self._end(Unknown(reject.code, reject.text), error)
             return
-        outbox = self.outbox
-        place = outbox.find(reject.sequence)
-        if place is None or outbox.batches[place].sent_before:
+        backlog = self.backlog
+        place = backlog.find(reject.sequence)
+        if place is None or backlog.batches[place].sent_before:
             self._retry_elsewhere(error, now)
             return
-        first = outbox.batches[place].first
-        if first == reject.sequence and len(outbox.batches[place].messages) > 1:
-            outbox.cut(place, len(outbox.batches[place].messages) // 2)
+        first = backlog.batches[place].first
+        if first == reject.sequence and len(backlog.batches[place].messages) > 1:
+            backlog.cut(place, len(backlog.batches[place].messages) // 2)
         else:
-            self._actions += outbox.refuse_one(reject.sequence, error)
-        outbox.resend_from(first)
+            self._actions += backlog.refuse_one(reject.sequence, error)
+        backlog.resend_from(first)
         self._send_pending(now)

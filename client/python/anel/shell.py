@@ -14,11 +14,12 @@ from typing import Any, Iterable, Union
 import zmq
 
 from . import wire
-from .events import Abandon, Action, CloseLink, Disconnected, Ended, Event, Opening, OpenLink, Send, Tick
+from .backlog import Settled
+from .events import Abandon, Action, Claim, CloseLink, Disconnected, Ended, Event, Opening, OpenLink, Send, Tick
+from .events import Welcomed
 from .key import Key, KeyFile, read_key
 from .link import Link
 from .options import Address, Options, check_client_id, parse_nodes
-from .outbox import Settled
 from .outcome import Durable, Error, Lost
 from .resolver import Resolver
 from .session import Session
@@ -48,14 +49,14 @@ def packed(text: Text, time: int | None) -> bytes:
     return wire.message(time, text)
 
 
-def _new_instance() -> int:
+def new_instance() -> int:
     """A random instance. An old one must not be reused: messages that were sent under it may still be written."""
     return 1 + secrets.randbelow(wire.INTEGER_MAX)
 
 
 def _warn_at_end(process: int, fresh: Fresh, session: Session) -> None:
     """Called when the client is deleted or the program ends. Warns if the client was not closed."""
-    count = len(fresh) + session.outbox.messages
+    count = len(fresh) + session.backlog.messages
     if count and os.getpid() == process:
         text = f"client '{session.client_id}' was not closed: {count} of its messages had no ack and may be lost"
         warnings.warn(text, RuntimeWarning, stacklevel=99)  # the warning names no line, because none is to blame
@@ -68,14 +69,15 @@ class Shell:
     """
 
     def __init__(
-        self, nodes: str | Iterable[str], client_id: str | None, key: KeyFile | Key | None, options: Options
+        self, nodes: str | Iterable[str], client_id: str | None, key: KeyFile | Key | None, options: Options,
+        claim: Claim | None = None,
     ) -> None:
         named = parse_nodes(nodes)
         self._key = key if key is None or isinstance(key, Key) else read_key(key)
         if client_id is None:
             client_id = f"python-{secrets.token_hex(8)}" if self._key is None else self._key.fresh_client_id()
         check_client_id(client_id)
-        self._session = Session(client_id, _new_instance, named, options)
+        self._session = Session(client_id, new_instance, named, options, claim)
         self._fresh: Fresh = deque()
         self._pending = 0  # messages that the session has and whose futures are not done
         self._errors: list[Error] = []  # the first error since the last flush; at most one
@@ -115,9 +117,15 @@ class Shell:
         return self._failed
 
     @property
-    def trouble(self) -> str:
-        """Why there is no progress now, with the node's name; empty if all is well."""
-        return self._with_node(self._session.trouble)
+    def last_error(self) -> Error | None:
+        """Why there is no progress now, or why the client has ended; None if all is well.
+
+        Its `code` is a reject code of a node, `unreachable`, `handshake` or `closed`. Its `text` names the node.
+        """
+        code, reason = self._session.reason_code, self._session.reason
+        if code == "closed" and not reason:
+            return None
+        return Error("unreachable" if code == "closed" and not self._ended else code, self._with_node(reason))
 
     # --- for derived classes -------------------------------------------------------------------------
     def _wake(self) -> None:
@@ -177,7 +185,7 @@ class Shell:
         self._step(Abandon(self._session.reason_code, f"gave up: {reason}"))
 
     def _why_no_ack(self) -> str:
-        return self.trouble or NO_ACK
+        return self._with_node(self._session.trouble) or NO_ACK
 
     def _with_node(self, reason: str) -> str:
         return f"{reason} (now at {self._session.node})" if reason else ""
@@ -218,7 +226,7 @@ class Shell:
                 self._wanted = None
                 self._watch_only([])
                 self._link.close()
-            case Ended():
+            case Welcomed() | Ended():
                 self._changed_now()
 
     def _note(self, outcome: Durable | Error) -> None:

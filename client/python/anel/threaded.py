@@ -13,10 +13,10 @@ from time import monotonic
 from typing import Callable, Iterable, Union
 
 from . import loan, wire
-from .events import Leave
+from .backlog import Settled
+from .events import Claim, Leave
 from .key import Key, KeyFile
 from .options import Options, check_process
-from .outbox import Settled
 from .outcome import Closed, Durable, Error, Outcome, Refused
 from .shell import Shell
 
@@ -29,11 +29,12 @@ class Threaded(Shell):
     # Standard modules are used by their full names, because gevent replaces what is in them.
 
     def __init__(
-        self, nodes: str | Iterable[str], client_id: str | None, key: KeyFile | Key | None, options: Options
+        self, nodes: str | Iterable[str], client_id: str | None, key: KeyFile | Key | None, options: Options,
+        claim: Claim | None = None,
     ) -> None:
         if sys.is_finalizing():
             raise RuntimeError(TOO_LATE)
-        super().__init__(nodes, client_id, key, options)
+        super().__init__(nodes, client_id, key, options, claim)
         self._waiters: set[queue.SimpleQueue[None]] = set()
         self._idle = False  # the thread waits and no message is under way, so a new one would go out at once
         self._loan: loan.Loan | None = None
@@ -87,10 +88,10 @@ class Threaded(Shell):
 
     def _has_room(self, size: int) -> bool:
         """Whether a message of `size` bytes fits. Sums the queue only if that many of this size would not fit."""
-        options, outbox, fresh = self._session.options, self._session.outbox, len(self._fresh)
-        if fresh + outbox.messages >= options.window_messages:
+        options, backlog, fresh = self._session.options, self._session.backlog, len(self._fresh)
+        if fresh + backlog.messages >= options.window_messages:
             return False
-        room = options.window_bytes - outbox.bytes
+        room = options.window_bytes - backlog.bytes
         return fresh * size < room or sum([len(message) for message, _ in self._fresh.copy()]) < room
 
     def _is_own_thread(self) -> bool:

@@ -56,7 +56,8 @@ Finding judge_living(const std::string& what, const Registration& at, const Node
                     "ANEL_ADVERTISE)"};
     }
     if (!answer.status && is_elsewhere) return {Level::ok, what, at.nodes, "can be reached"};
-    if (!answer.status && answer.problem != no_answer) return {Level::fail, what, at.clients, answer.problem};
+    if (!answer.status && answer.cause != NodeAnswer::Cause::silence)
+        return {Level::fail, what, at.clients, answer.problem};
     if (!answer.status) {
         return {Level::fail, what, at.clients,
                 "it is running, but does not answer there: it is paused, or very busy, or lacks the ring's secret key"};
@@ -88,10 +89,10 @@ Finding judge_number(const Settings& settings, std::size_t running, std::size_t 
 
 Finding judge_client_port(const NodeAnswer& answer) {
     if (!answer.status) {
-        return {Level::warn, "clients", answer.address,
-                answer.problem + (answer.problem.find("key") == std::string::npos
-                                      ? ": start the node, or correct --nodes (ANEL_NODES)"
-                                      : "")};
+        return {
+            Level::warn, "clients", answer.address,
+            answer.problem +
+                (answer.cause != NodeAnswer::Cause::key ? ": start the node, or correct --nodes (ANEL_NODES)" : "")};
     }
     const bool serves = is_serving(answer);
     return {

@@ -23,7 +23,7 @@ int run_send(const SendOptions& options) {
 }
 
 void add_resume_options(Command& command, SendOptions& options) {
-    const std::vector<std::string> not_with{"--count", "--outbox", "--sequences"};
+    const std::vector<std::string> not_with{"--count", "--sequences"};
     command
         .add("--resume", &options.resume,
              "Send only those lines of --file or standard input that earlier runs with this --id have not sent. The "
@@ -73,12 +73,6 @@ Command send_command() {
     command.add("--first-node", &options->first_node, "Which node to try first, counted from 0");
     command.add("--stay", &options->stay,
                 "Stay at that node while it works; otherwise lasting load goes to the token's holder");
-    command.add("--outbox", &options->outbox,
-                "Keep each message in this file until it is acked; the next run sends what is left, exactly once "
-                "unless the machine crashed or lost power",
-                "FILE");
-    command.add("--new-ring", &options->new_ring, "Let the outbox forget its ring, and continue in another one").needs =
-        "--outbox";
     command.add("--retry-for", &options->retry_for_s, "Give up after waiting this long for an ack", "SECONDS")
         .show_default = true;
     command.add("--json", &options->json, "Print the summary as one JSON object");
@@ -91,8 +85,8 @@ Command send_command() {
     add_resume_options(command, *options);
     command.footer =
         "Exit code: 0 all durable, 1 some were refused, or the input was not read to its end (as after Ctrl-C),\n"
-        "2 usage, or --resume or --follow cannot know where to go on, 3 some have an unknown outcome or are kept\n"
-        "in the outbox (they are listed), --follow has reported a possible loss, or the ring has lost messages\n"
+        "2 usage, or --resume or --follow cannot know where to go on, 3 some have an unknown outcome\n"
+        "(they are listed), --follow has reported a possible loss, or the ring has lost messages\n"
         "that it had acked, because a backup or a snapshot was restored.\n\n"
         "Without --resume or --follow, a second run sends its input a second time. With them, a line that is longer\n"
         "than a message may be (1 MiB, or the limit of the ring) is sent as several.\n\n"

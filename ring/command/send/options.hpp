@@ -22,9 +22,7 @@ struct SendOptions {
     std::string nodes;
     std::string key_file;
     std::size_t first_node = 0;
-    std::string outbox;
     double retry_for_s = 30;
-    bool new_ring = false;
     bool stay = false;
     bool split_at_nul = false;
     bool sequences = false;

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <mutex>
 
 #include "client/client.hpp"
 #include "common/descriptor.hpp"
@@ -25,6 +24,7 @@ namespace {
 
 using namespace std::chrono_literals;
 using client::Client;
+using client::Code;
 
 using std::chrono::steady_clock;
 
@@ -51,21 +51,19 @@ public:
                 last_push_ = steady_clock::now();
                 continue;
             }
-            if (taken.error().code == "would_block") {
+            if (taken.error().code == Code::would_block) {
                 if (wait_for_room()) continue;
-                for (const auto message : messages) not_taken(message, {"closed", "not sent"});
+                for (const auto message : messages) not_taken(message, {Code::closed, "not sent"});
                 return false;
             }
             not_taken(messages.front(), taken.error());
-            if (taken.error().code != "too_large") return false;
+            if (taken.error().code != Code::too_large) return false;
             messages = messages.subspan(1);
         }
         show_progress();
         return true;
     }
 
-    /// While there is no room, nothing more should be read. The outbox keeps a message that was posted, but a line that
-    /// was only read would be lost if this program were killed.
     /// @return false: it gave up.
     bool wait_for_room() {
         while (!client_.wait_for_room(100ms)) {
@@ -109,9 +107,9 @@ private:
         const auto now = steady_clock::now();
         if (!terminal_ || now - begun_ < 500ms || now - last_shown_ < 100ms) return;
         last_shown_ = now;
-        const auto trouble = client_.trouble();
+        const auto error = client_.last_error();
         fmt::print(stderr, "\r\x1b[K{} durable, {} under way{}{}", tally_.durable(), client_.unsettled(),
-                   trouble.empty() ? "" : ": ", trouble);
+                   error ? ": " : "", error ? to_text(*error) : "");
         std::fflush(stderr);
     }
 
@@ -181,7 +179,7 @@ Result<void> push_all(const SendOptions& options, const Descriptor& file, Sender
 }  // namespace
 
 int send_plainly(const SendOptions& options) {
-    if (options.messages.empty() && options.file.empty() && options.outbox.empty()) {
+    if (options.messages.empty() && options.file.empty()) {
         return fail("send", "nothing to send; give messages as arguments, - for lines of standard input, or --file",
                     exit_usage);
     }
@@ -197,20 +195,14 @@ int send_plainly(const SendOptions& options) {
     auto common = client_options(options);
     if (!common) return fail("send", common.error());
     auto& wanted = *common;
-    if (!options.outbox.empty()) wanted.outbox_file = options.outbox;
-    wanted.new_ring = options.new_ring;
-    std::unique_ptr<Tally> tally;
-    std::unique_ptr<SequenceLines> lines;
-    std::mutex starting;  // outcomes wait until the tally has been made
-    std::unique_lock lock{starting};
+    Tally tally;
+    const auto lines = options.sequences ? std::make_unique<SequenceLines>() : nullptr;
     wanted.on_settled = [&](const Settled& settled) {
-        const std::lock_guard wait{starting};
-        tally->settled(settled);
+        tally.settled(settled);
         if (lines) lines->settled(settled);
     };
     wanted.on_lost = [&](const client::Lost& lost) {
-        const std::lock_guard wait{starting};
-        tally->lost(lost);
+        tally.lost(lost);
         // At once, because the input may never end.
         std::fputs(fmt::format("lost: {}\n", lost.text).c_str(), stderr);
     };
@@ -219,20 +211,17 @@ int send_plainly(const SendOptions& options) {
     auto started = Client::start(std::move(wanted));
     if (!started) return fail("send", started.error().text, exit_usage);
     auto& client = **started;
-    tally = std::make_unique<Tally>(client.restored());
-    if (options.sequences) lines = std::make_unique<SequenceLines>(client.restored());
-    lock.unlock();
 
-    Sender sender{options, client, *tally, lines.get()};
+    Sender sender{options, client, tally, lines.get()};
     const auto pushed = push_all(options, file, sender);
     sender.finish();
     const std::chrono::duration<double> took = steady_clock::now() - begun;
     // Nobody will use a random client id again, so the ledger may forget its session. It does not matter if the bye
     // comes too late.
-    const bool leave = options.id.empty() && options.outbox.empty() && client.unsettled() == 0 && !signalled();
+    const bool leave = options.id.empty() && client.unsettled() == 0 && !signalled();
     (void)client.close(leave ? 2s : 0s, leave ? client::Farewell::bye : client::Farewell::keep);
     sender.print_sequences();
-    const int exit_code = print_send_summary(options, client, tally->result(), took.count());
+    const int exit_code = print_send_summary(options, client, tally.result(), took.count());
     return pushed ? exit_code : fail("send", pushed.error().text, std::max(exit_code, exit_send_refused));
 }
 

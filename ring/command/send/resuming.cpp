@@ -7,16 +7,19 @@
 #include <optional>
 #include <utility>
 
+#include "client/producer.hpp"
 #include "common/escape.hpp"
 #include "common/lines.hpp"
 #include "ring/command/commands.hpp"
 #include "ring/command/print_json.hpp"
 #include "ring/command/send/line_source.hpp"
-#include "ring/command/send/takeover.hpp"
+#include "ring/command/send/resume_errors.hpp"
 #include "ring/daemon/clock.hpp"
 
 namespace anel::command {
 namespace {
+
+using client::Code;
 
 /// Each line of the state file has all portions without an ack, so their number has a limit.
 constexpr std::size_t open_portions_max = 16;
@@ -53,14 +56,13 @@ Result<void> restart_at(const SendOptions& options, StateFile& file) {
         // This notes which file is meant, because the log may be rotated before the next run.
         if (!options.resume) ANEL_TRY(open_follower(options, state));
     } else if (file.saved() && file.saved()->source == state.source &&
-               (file.saved()->instance != Instance{} || file.saved()->restarts)) {
+               (file.saved()->runs > 0 || file.saved()->restarts)) {
         state = *file.saved();
-        state.place = {};
-        state.former_ledgers = {};
     } else {
         return failure(ErrorCode::bad_configuration,
                        fmt::format("--restart-at acked: the state file {} knows no acks of this source", file.name()));
     }
+    state.producer = client::Producer::state_at(state.durable);
     state.restarts = true;
     ANEL_TRY(file.save(state));
     if (!options.quiet) tell_sender("noted, and nothing was sent. Now run the command without --restart-at");
@@ -93,24 +95,32 @@ private:
     using Clock = std::chrono::steady_clock;
 
     Result<void> start() {
-        const auto waiting = [&](const client::Client& greeting) -> Result<void> {
-            ANEL_TRY(keep_up());
-            if (!signalled() && !gives_up(greeting)) return {};
-            return failure(ErrorCode::unreachable, "nothing was sent" + why_stuck(greeting));
+        const auto save = [this](const std::string& producer_state) {
+            state_.producer = producer_state;
+            return file_.save(state_);
         };
-        auto wanted = ANEL_TRY(client_options(options_));
-        client_ = ANEL_TRY(Takeover{std::move(wanted), file_, state_, waiting}.run());
+        producer_.emplace(ANEL_TRY(client_options(options_)),
+                          client::ProducerOptions{state_.producer, save, state_.noted()});
+        first_ = ANEL_TRY(resume());
+        state_.settle(first_);
         ANEL_TRY(source_.catch_up());
-        const auto standing = client_->standing();
-        state_.instance = state_.tried.back();
-        state_.tried.pop_back();
-        state_.birth = standing.birth;
-        state_.count = state_.durable = first_ = standing.durable;
+        state_.count = first_;
         state_.portions.clear();
         state_.restarts = false;
-        piece_bytes_ = standing.message_bytes;
+        ++state_.runs;
+        piece_bytes_ = producer_->max_message_bytes();
         note_acks();
         return file_.save(state_);
+    }
+
+    Result<std::uint64_t> resume() {
+        while (true) {
+            ANEL_TRY(keep_up());
+            const auto count = producer_->resume(wait_before_acks);
+            if (count) return *count;
+            if (count.error().code != Code::timeout) return explain(count.error(), state_, file_);
+            if (signalled() || gives_up()) return failure(ErrorCode::unreachable, "nothing was sent" + why_stuck());
+        }
     }
 
     Result<void> push_all() {
@@ -119,9 +129,10 @@ private:
                 return failure(ErrorCode::io_failed,
                                "stopped before the end of the input; the same command sends the rest");
             }
-            const bool has_room = state_.portions.size() < open_portions_max ? client_->wait_for_room(ring_wait)
-                                                                             : client_->flush(ring_wait);
-            if (gives_up(*client_)) return failure(ErrorCode::unreachable, "stopped before the end of the input");
+            const bool has_room = state_.portions.size() < open_portions_max ? producer_->wait_for_room(ring_wait)
+                                                                             : producer_->flush(ring_wait).has_value();
+            if (note_acks() && !state_.portions.empty() && gives_up())
+                return failure(ErrorCode::unreachable, "stopped before the end of the input");
             if (!has_room) {
                 ANEL_TRY(keep_up());
                 continue;
@@ -129,11 +140,13 @@ private:
             const auto wait = file_.saved()->portions.empty() ? wait_while_idle : wait_before_acks;
             const auto lines = ANEL_TRY(source_.next(piece_bytes_, wait));
             if (!note_acks()) break;
+            const auto first = state_.noted() + 1;
             if (!lines.messages.empty()) state_.portions.push_back(lines.portion);
             ANEL_TRY(file_.save(state_));
-            const auto taken = client_->post(lines.messages, options_.timestamp.value_or(moment_now().wall_us));
-            if (!taken || taken->count() < lines.messages.size()) {
-                if (client_->ended()) break;
+            const auto taken =
+                producer_->post(first, lines.messages, options_.timestamp.value_or(moment_now().wall_us));
+            if (!taken || *taken < lines.messages.size()) {
+                if (producer_->ended()) break;
                 return failure(ErrorCode::too_large, "a node takes only smaller messages than the first one did");
             }
             if (ANEL_TRY(source_.has_ended())) return {};
@@ -150,23 +163,22 @@ private:
     /// Waits for the last acks. An error says why some did not come.
     Result<void> finish() {
         std::optional<Clock::time_point> signal_seen;
-        while (!client_->flush(ring_wait) && note_acks()) {
+        while (!producer_->flush(ring_wait) && note_acks()) {
             if (signalled() && !signal_seen) signal_seen = Clock::now();
             if (signal_seen ? seconds_since(*signal_seen) >= time_after_signal_s
                             : seconds_since(last_progress_) >= options_.retry_for_s)
                 break;
         }
-        const auto ended = client_->standing().ended;
-        const auto why = why_stuck(*client_);
-        (void)client_->close({});
+        const auto ended = producer_->ended();
+        const auto why = why_stuck();
         note_acks();
         ANEL_TRY(file_.save(state_));
-        if (ended) return session_is_over(*ended, state_, file_);
+        if (ended) return explain(*ended, state_, file_);
         if (state_.portions.empty()) return {};
         return failure(ErrorCode::unreachable,
                        fmt::format("{} messages have no ack{}\nwhat to do: run the same command again; it sends what "
                                    "is missing, exactly once",
-                                   state_.noted().value - state_.durable.value, why));
+                                   state_.noted() - state_.durable, why));
     }
 
     Result<void> keep_up() {
@@ -176,31 +188,31 @@ private:
 
     /// @return whether the client can go on.
     bool note_acks() {
-        const auto standing = client_->standing();
-        if (standing.durable > state_.durable || state_.portions.empty()) {
+        auto progress = producer_->progress();
+        if (progress.count > state_.durable || state_.portions.empty()) {
             last_progress_ = Clock::now();
             if (std::exchange(told_trouble_, false)) tell_sender("the ring answers again");
         }
-        state_.settle(standing.durable);
-        state_.place = standing.place;
-        state_.former_ledgers = standing.former_ledgers;
-        return !standing.ended;
+        state_.settle(progress.count);
+        state_.producer = std::move(progress.state);
+        last_sequence_ = progress.last_sequence;
+        return !producer_->ended();
     }
 
-    /// A follower never does. It says once that it waits.
-    bool gives_up(const client::Client& waiting) {
+    /// Called while the ring owes an answer. A follower never gives up. It says once that it waits.
+    bool gives_up() {
         const auto waited = seconds_since(last_progress_);
-        if (options_.resume) return waited >= options_.retry_for_s && (!client_ || client_->unsettled() > 0);
-        if (waited >= std::min(tell_trouble_after_s, options_.retry_for_s) && (!client_ || client_->unsettled() > 0) &&
-            !std::exchange(told_trouble_, true))
-            tell_sender("waiting for the ring" + why_stuck(waiting));
+        if (options_.resume) return waited >= options_.retry_for_s;
+        if (waited >= std::min(tell_trouble_after_s, options_.retry_for_s) && !std::exchange(told_trouble_, true))
+            tell_sender("waiting for the ring" + why_stuck());
         return false;
     }
 
-    static std::string why_stuck(const client::Client& waiting) {
-        const auto trouble = waiting.trouble();
-        if (!trouble.starts_with("other_ledger")) return trouble.empty() ? "" : ": " + trouble;
-        return ": " + trouble +
+    [[nodiscard]] std::string why_stuck() const {
+        const auto error = producer_->last_error();
+        if (!error) return "";
+        if (error->code != Code::other_ledger) return ": " + to_text(*error);
+        return ": " + to_text(*error) +
                ". If the source is meant to go to that ring now, run this command once with --restart-at acked, or "
                "with --restart-at 1 for all its lines";
     }
@@ -210,17 +222,16 @@ private:
     }
 
     void print_summary() const {
-        const auto durable = state_.durable.value - first_.value;
+        const auto durable = state_.durable - first_;
         const auto lines = state_.files.empty() ? 0 : state_.durable_lines(state_.files.back());
         if (options_.json) {
-            print_json_line(
-                {{"client_id", options_.id},
-                 {"state", file_.name()},
-                 {"durable", durable},
-                 {"last_line", lines},
-                 {"last_sequence", durable == 0 ? nlohmann::json() : nlohmann::json(state_.place.sequence.value)},
-                 {"possible_losses", source_.possible_losses()},
-                 {"seconds", seconds_since(begun_)}});
+            print_json_line({{"client_id", options_.id},
+                             {"state", file_.name()},
+                             {"durable", durable},
+                             {"last_line", lines},
+                             {"last_sequence", durable == 0 ? nlohmann::json() : nlohmann::json(last_sequence_.value)},
+                             {"possible_losses", source_.possible_losses()},
+                             {"seconds", seconds_since(begun_)}});
         } else if (!options_.quiet) {
             fmt::print("{} durable, up to line {}, after {:.3f} s\n", durable, lines, seconds_since(begun_));
         }
@@ -230,9 +241,10 @@ private:
     StateFile& file_;
     SendState& state_;
     LineSource& source_;
-    std::unique_ptr<client::Client> client_;
+    std::optional<client::Producer> producer_;
     std::size_t piece_bytes_ = 0;
-    ClientSequence first_;  ///< the count with which this run began
+    Sequence last_sequence_;
+    std::uint64_t first_ = 0;  ///< the count with which this run began
     Clock::time_point begun_ = Clock::now();
     Clock::time_point last_progress_ = begun_;
     std::optional<Clock::time_point> reads_on_since_;  ///< when a signal was noticed
@@ -251,7 +263,9 @@ Result<int> send_with_state(const SendOptions& options) {
                                                                  file.name(), state.client_id, fresh.client_id));
     }
     if (!options.restart_at.empty()) return restart_at(options, file).map([] { return exit_success; });
-    if (state.source != fresh.source && state.noted().value == 0 && !state.restarts) {
+    const auto is_begun = [](const CountedFile& one) { return one.counted.bytes > 0; };
+    const bool is_unused = state.noted() == 0 && !state.restarts && std::ranges::none_of(state.files, is_begun);
+    if (state.source != fresh.source && is_unused) {
         // Nothing was sent, perhaps because the name of the log was mistyped.
         state.source = fresh.source;
         state.files.clear();

@@ -15,9 +15,6 @@ namespace anel::command {
 /// pushes and prints, and the client's own thread reports the outcomes.
 class SequenceLines {
 public:
-    /// @param restored  how many messages an earlier run left in the outbox. They are not in the input, and get no line
-    explicit SequenceLines(std::uint64_t restored) : restored_{restored}, taken_{restored} {}
-
     /// The next messages of the input were accepted by the client.
     void taken(const client::Taken& messages) { taken_ = messages.last; }
     /// The next message of the input was refused at once, so it has no ordinal.
@@ -40,7 +37,7 @@ public:
             if (runs_.empty() || runs_.begin()->first > done_.next()) return lines;
             const auto& run = runs_.begin()->second;
             done_ = done_.next();
-            if (done_ > restored_) lines += line_of(run.outcome_of(done_));
+            lines += line_of(run.outcome_of(done_));
             if (done_ == run.last) runs_.erase(runs_.begin());
         }
     }
@@ -52,7 +49,6 @@ private:
         return durable && durable->sequence ? std::to_string(durable->sequence->value) + "\n" : "unknown\n";
     }
 
-    client::Ordinal restored_;                   ///< the last message from the outbox
     client::Ordinal taken_;                      ///< the last message that was accepted
     client::Ordinal done_;                       ///< the last message whose turn has come
     std::deque<client::Ordinal> refused_after_;  ///< for each message that was refused at once, the one before it

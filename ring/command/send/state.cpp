@@ -10,15 +10,6 @@
 
 namespace anel {
 
-template <class Tag>
-void to_json(nlohmann::json& json, const Strong<Tag>& number) {
-    json = number.value;
-}
-template <class Tag>
-void from_json(const nlohmann::json& json, Strong<Tag>& number) {
-    json.get_to(number.value);
-}
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Cursor, ledger, sequence, hash)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FileIdentity, inode, born_ns)
 
 namespace command {
@@ -26,10 +17,12 @@ namespace command {
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Prefix, bytes, lines, hash)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(NotedPortion, file, end, messages, piece_bytes)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(CountedFile, key, identity, head, counted, finished)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SendState, client_id, source, instance, birth, tried, place, former_ledgers, count,
-                                   durable, portions, files, looked, passed_over, restarts, skip_lines)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SendState, client_id, source, producer, runs, count, durable, portions, files,
+                                   looked, passed_over, restarts, skip_lines)
 
 namespace {
+
+constexpr std::uint64_t state_version = 1;
 
 std::string with_checksum(std::string_view text) {
     return fmt::format("{} {:016x}", text, XXH3_64bits(text.data(), text.size()));
@@ -37,18 +30,18 @@ std::string with_checksum(std::string_view text) {
 
 }  // namespace
 
-ClientSequence SendState::noted() const {
+std::uint64_t SendState::noted() const {
     auto last = count;
-    for (const auto& portion : portions) last.value += portion.messages;
+    for (const auto& portion : portions) last += portion.messages;
     return last;
 }
 
-void SendState::settle(ClientSequence last) {
+void SendState::settle(std::uint64_t last) {
     ANEL_ASSERT(last >= durable);
     ANEL_ASSERT(last <= noted());
     durable = last;
-    for (; !portions.empty() && count.value + portions.front().messages <= last.value; portions.pop_front()) {
-        count.value += portions.front().messages;
+    for (; !portions.empty() && count + portions.front().messages <= last; portions.pop_front()) {
+        count += portions.front().messages;
         const auto file = std::ranges::find(files, portions.front().file, &CountedFile::key);
         if (file == files.end()) continue;  // it was truncated since
         file->counted = portions.front().end;
@@ -57,7 +50,7 @@ void SendState::settle(ClientSequence last) {
 }
 
 std::uint64_t SendState::begun_of(std::uint64_t key) const {
-    return !portions.empty() && portions.front().file == key ? durable.value - count.value : 0;
+    return !portions.empty() && portions.front().file == key ? durable - count : 0;
 }
 
 bool SendState::has_portion_of(std::uint64_t key) const {
@@ -72,14 +65,24 @@ std::uint64_t SendState::durable_lines(const CountedFile& file) const {
     return file.counted.lines + begun - std::min(begun, pieces);
 }
 
-std::string line_of_state(const SendState& state) { return with_checksum(nlohmann::json(state).dump()) + "\n"; }
+std::string line_of_state(const SendState& state) {
+    nlohmann::json json(state);
+    json["version"] = state_version;
+    return with_checksum(json.dump()) + "\n";
+}
 
-std::optional<SendState> parse_state(std::string_view line) {
+Result<std::optional<SendState>> parse_state(std::string_view line) {
     const auto text = line.substr(0, line.rfind(' '));
     if (with_checksum(text) != line) return std::nullopt;
     try {
-        return nlohmann::json::parse(text).get<SendState>();
-    } catch (const nlohmann::json::exception&) {  // another version of the program has written it
+        const auto json = nlohmann::json::parse(text);
+        const auto version = json.at("version").get<std::uint64_t>();
+        if (version <= state_version) return json.get<SendState>();
+        return failure(
+            ErrorCode::unsupported,
+            fmt::format("a newer anel has written it (version {}, and this one reads up to {}); upgrade anel", version,
+                        state_version));
+    } catch (const nlohmann::json::exception&) {
         return std::nullopt;
     }
 }

@@ -1,16 +1,16 @@
-// What `anel send --resume` and `--follow` remember: which bytes of their source are which messages of their session.
+// What `anel send --resume` and `--follow` remember: which bytes of their source are which messages of their producer.
 // Decision 0047 has the argument.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "common/reading/cursor.hpp"
+#include "common/ids.hpp"
+#include "common/result.hpp"
 #include "ring/ledger/disk/files.hpp"
 
 namespace anel::command {
@@ -43,9 +43,8 @@ struct CountedFile {
 };
 
 /// Its invariants:
-/// 1. The messages of the portions have the client sequences after `count`, in their order.
+/// 1. The messages of the portions have the numbers after `count`, in their order.
 /// 2. A portion is in the state file, and on the disk, before any of its messages is pushed.
-/// 3. An instance is there before its first hello.
 ///
 /// For example, `count` is 500, and there are two portions of 100 messages. If the ledger then says 630, the first portion
 /// is in it, and 30 messages of the second. If it says 499 or 701, the state does not belong to this ledger.
@@ -53,27 +52,24 @@ struct SendState {
     std::string client_id{};  ///< escaped as in output.txt, like `source`
     std::string source{};     ///< the options that say how the source is read, such as `--follow app.log`
 
-    Instance instance{};  ///< the one that pushes the portions; 0: there is none yet
-    Round birth{};
-    std::vector<Instance> tried{};  ///< those that may have taken the session over, and have pushed nothing
-    Cursor place{};
-    std::set<LedgerId> former_ledgers{};
+    std::string producer{};  ///< the state of the client::Producer. It counts `durable` messages at least
+    std::uint64_t runs = 0;  ///< how many have got their session, and have found their line in the source
 
-    ClientSequence count{};
-    ClientSequence durable{};  ///< at least this much is in the ledger; it may end inside the first portion
+    std::uint64_t count = 0;
+    std::uint64_t durable = 0;  ///< at least this much is in the ledger; it may end inside the first portion
     std::deque<NotedPortion> portions{};
     std::vector<CountedFile> files{};  ///< the oldest first
 
     bool looked = false;                      ///< `--follow` has seen the folder once
     std::vector<FileIdentity> passed_over{};  ///< files beside the log that are not read
 
-    bool restarts = false;         ///< the user has said where to go on, so the count of the ledger does not matter
+    bool restarts = false;         ///< the user has said where to go on, and no run has done so yet
     std::uint64_t skip_lines = 0;  ///< of the first file, once
 
-    /// The highest client sequence that may have been pushed.
-    [[nodiscard]] ClientSequence noted() const;
+    /// The highest number that may have been pushed.
+    [[nodiscard]] std::uint64_t noted() const;
     /// Takes note that all messages up to `last` are in the ledger. It must lie between `durable` and noted().
-    void settle(ClientSequence last);
+    void settle(std::uint64_t last);
     /// How many messages of the first portion are in the ledger, if that portion is of this file; else 0.
     [[nodiscard]] std::uint64_t begun_of(std::uint64_t key) const;
     [[nodiscard]] bool has_portion_of(std::uint64_t key) const;
@@ -83,9 +79,10 @@ struct SendState {
     friend bool operator==(const SendState&, const SendState&) = default;
 };
 
-/// One line: an object of JSON, a blank, and its checksum.
+/// One line: an object of JSON with a `version`, a blank, and its checksum.
 [[nodiscard]] std::string line_of_state(const SendState& state);
-/// @param line  without its line feed   @return none if it is torn or damaged, or is something else
-[[nodiscard]] std::optional<SendState> parse_state(std::string_view line);
+/// @param line  without its line feed
+/// @return none if it is torn or damaged, or is something else. `unsupported`: a newer version has written it.
+[[nodiscard]] Result<std::optional<SendState>> parse_state(std::string_view line);
 
 }  // namespace anel::command

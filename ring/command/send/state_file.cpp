@@ -66,7 +66,11 @@ Result<void> StateFile::read_last() {
     // count lies beyond the state, and that is refused.
     std::vector<std::string_view> lines;
     for (auto rest = as_text(bytes); !rest.empty();) lines.push_back(take_until('\n', rest));
-    for (; !lines.empty() && !saved_; lines.pop_back()) saved_ = parse_state(lines.back());
+    for (; !lines.empty() && !saved_; lines.pop_back()) {
+        auto parsed = parse_state(lines.back());
+        if (!parsed) return refuse_state(path_, parsed.error().text);
+        saved_ = std::move(*parsed);
+    }
     if (!saved_ && !bytes.empty()) return refuse_state(path_, no_state);
     return {};
 }

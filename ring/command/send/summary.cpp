@@ -12,6 +12,7 @@ namespace anel::command {
 namespace {
 
 using client::Client;
+using client::Code;
 
 constexpr std::size_t listed_max = 20;  ///< without --json
 constexpr std::size_t shown_bytes = 60;
@@ -26,7 +27,10 @@ std::string shown(std::string_view text) {
 nlohmann::json failed_as_json(const std::vector<Failed>& list) {
     auto out = nlohmann::json::array();
     for (const auto& one : list) {
-        out.push_back({{"message", one.message}, {"text", one.text}, {"why", one.why}});
+        out.push_back({{"message", one.message},
+                       {"text", one.text},
+                       {"code", name_of(one.error.code)},
+                       {"why", to_text(one.error)}});
     }
     return out;
 }
@@ -44,7 +48,7 @@ void print_list(const char* what, const std::vector<Failed>& list) {
     for (std::size_t index = 0; index < std::min(list.size(), listed_max); ++index) {
         const auto& one = list[index];
         const auto number = one.message == 0 ? std::string{"not sent"} : fmt::format("message {}", one.message);
-        fmt::print(stderr, "{}: {}: '{}': {}\n", what, number, shown(one.text), one.why);
+        fmt::print(stderr, "{}: {}: '{}': {}\n", what, number, shown(one.text), to_text(one.error));
     }
     if (list.size() > listed_max) {
         fmt::print(stderr, "{}: and {} more up to message {}; --json lists all\n", what, list.size() - listed_max,
@@ -53,49 +57,37 @@ void print_list(const char* what, const std::vector<Failed>& list) {
 }
 
 /// Prints what to do about messages that are not durable. Each hint is printed once.
-void print_advice(const SendOptions& options, const Client& client, const Tally::Result& result) {
-    const auto any_begins_with = [&](std::string_view code) {
-        const auto begins = [&](const Failed& one) { return one.why.starts_with(code); };
-        return std::any_of(result.refused.begin(), result.refused.end(), begins) ||
-               std::any_of(result.kept.begin(), result.kept.end(), begins) ||
-               (options.outbox.empty() && std::any_of(result.unknown.begin(), result.unknown.end(), begins));
+void print_advice(const Client& client, const Tally::Result& result) {
+    const auto any_has = [&](Code code) {
+        const auto has = [&](const Failed& one) { return one.error.code == code; };
+        return std::ranges::any_of(result.refused, has) || std::ranges::any_of(result.unknown, has);
     };
     const auto advise = [](bool applies, std::string_view text) {
         if (applies) fmt::print(stderr, "what to do: {}\n", text);
     };
-    advise(any_begins_with("conflict"), fmt::format("another process is pushing under client id '{}'. Run one at a "
-                                                    "time, or give each its own --id and --outbox",
-                                                    client.client_id()));
-    advise(any_begins_with("session_retired"),
+    advise(any_has(Code::conflict), fmt::format("another process is pushing under client id '{}'. Run one at a "
+                                                "time, or give each its own --id",
+                                                client.client_id()));
+    advise(any_has(Code::session_retired),
            fmt::format("the ring has forgotten client id '{}', which was idle for too long. Send again",
                        client.client_id()));
-    advise(any_begins_with("other_ledger"),
-           options.outbox.empty()
-               ? "check --nodes, and that your ring runs: anel status"
-               : fmt::format("check --nodes, and that your ring runs. If the outbox is meant to continue in the other "
-                             "ring, run once: anel send --outbox {} --new-ring --nodes {}",
-                             options.outbox, options.nodes));
+    advise(any_has(Code::other_ledger), "check --nodes, and that your ring runs: anel status");
     advise(!result.lost.empty(),
            "search output.txt for what the ring still has, and send the others again. anel read does not show text "
            "that anel repair --adopt has accepted");
-    advise(result.lost.empty() && any_begins_with("other_history"),
+    advise(result.lost.empty() && any_has(Code::other_history),
            "one node lacks messages that were acked, and another one did not answer: start that one, or take it out "
            "of --nodes, or wait for it with --retry-for 30");
-    advise(any_begins_with("too_many_sessions"), "wait, or raise ANEL_SESSIONS on all nodes");
-    advise(any_begins_with("no_ring") || any_begins_with("shutting_down"),
+    advise(any_has(Code::too_many_sessions), "wait, or raise ANEL_SESSIONS on all nodes");
+    advise(any_has(Code::no_ring) || any_has(Code::shutting_down),
            "anel status and anel doctor show why the nodes cannot form a ring");
-    advise(any_begins_with("disk_full"), "make room on the disk of the data folder; the ring resumes by itself");
-    advise(any_begins_with("ledger_away"), "check the servers in ANEL_LEDGER; the ring resumes by itself");
-    advise(any_begins_with("wrong_name"), "leave --id out, or use one that the key allows; anel key list shows them");
-    advise(any_begins_with("busy"),
+    advise(any_has(Code::disk_full), "make room on the disk of the data folder; the ring resumes by itself");
+    advise(any_has(Code::ledger_away), "check the servers in ANEL_LEDGER; the ring resumes by itself");
+    advise(any_has(Code::wrong_name), "leave --id out, or use one that the key allows; anel key list shows them");
+    advise(any_has(Code::busy),
            "the ring is overloaded, or your key has a rate limit; try again with a longer --retry-for");
     advise(!result.unknown.empty(),
            "check which messages of unknown outcome are in output.txt, and send the others again");
-    if (!result.unknown.empty() && !options.outbox.empty()) {
-        fmt::print(stderr, "{}.unknown has all of them, one per line\n", options.outbox);
-    }
-    advise(!result.kept.empty(),
-           fmt::format("run anel send --outbox {} again: it sends what is kept, exactly once", options.outbox));
 }
 
 }  // namespace
@@ -106,12 +98,10 @@ int print_send_summary(const SendOptions& options, const Client& client, const T
         const nlohmann::json summary{{"client_id", client.client_id()},
                                      {"instance", client.instance().value},
                                      {"durable", result.durable},
-                                     {"restored", result.restored},
                                      {"last_sequence", sequence ? nlohmann::json(sequence->value) : nlohmann::json()},
                                      {"last_round", round.value},
                                      {"refused", failed_as_json(result.refused)},
                                      {"unknown", failed_as_json(result.unknown)},
-                                     {"kept", failed_as_json(result.kept)},
                                      {"lost", lost_as_json(result.lost)},
                                      {"seconds", seconds}};
         print_json_line(summary);
@@ -123,10 +113,9 @@ int print_send_summary(const SendOptions& options, const Client& client, const T
         }
         print_list("refused", result.refused);
         print_list("outcome unknown", result.unknown);
-        print_list("kept", result.kept);
-        print_advice(options, client, result);
+        print_advice(client, result);
     }
-    if (!result.unknown.empty() || !result.kept.empty() || !result.lost.empty()) return exit_send_unknown;
+    if (!result.unknown.empty() || !result.lost.empty()) return exit_send_unknown;
     return result.refused.empty() ? exit_success : exit_send_refused;
 }
 

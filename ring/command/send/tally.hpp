@@ -1,7 +1,6 @@
 // Keeps the text of every message of `anel send` until its outcome is known, and counts the outcomes.
 #pragma once
 
-#include <fmt/format.h>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -11,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "client/session/session.hpp"
+#include "client/outcome.hpp"
 
 namespace anel::command {
 
@@ -24,7 +23,7 @@ using client::Unknown;
 struct Failed {
     std::uint64_t message = 0;
     std::string text;
-    std::string why;
+    client::ClientError error;
 };
 
 /// Two threads use this: one pushes, and the client's own thread reports the outcomes.
@@ -32,15 +31,11 @@ class Tally {
 public:
     struct Result {
         std::uint64_t durable = 0;
-        std::uint64_t restored = 0;
         Durable last;
         std::vector<Failed> refused;
         std::vector<Failed> unknown;
-        std::vector<Failed> kept;  ///< the outbox keeps them for the next run
         std::vector<client::Lost> lost;
     };
-
-    explicit Tally(std::uint64_t restored) : texts_(restored, "(from the outbox)") { result_.restored = restored; }
 
     /// Called before the messages are posted, because their outcomes may come at once.
     void pushing(std::span<const std::string_view> texts) {
@@ -54,7 +49,7 @@ public:
     }
     void not_taken(std::string_view text, const Refused& refused) {
         const std::lock_guard lock{mutex_};
-        result_.refused.push_back({0, std::string{text}, reason_of(refused)});
+        result_.refused.push_back({0, std::string{text}, refused});
     }
     void lost(const client::Lost& messages) {
         const std::lock_guard lock{mutex_};
@@ -65,9 +60,9 @@ public:
         for (auto ordinal = run.first.value; ordinal <= run.last.value; ++ordinal) {
             auto& text = texts_[ordinal - 1 - dropped_];
             if (const auto* refused = std::get_if<Refused>(&run.outcome)) {
-                result_.refused.push_back({ordinal, std::move(text), reason_of(*refused)});
+                result_.refused.push_back({ordinal, std::move(text), *refused});
             } else if (const auto* unknown = std::get_if<Unknown>(&run.outcome)) {
-                (unknown->kept ? result_.kept : result_.unknown).push_back({ordinal, std::move(text), unknown->why});
+                result_.unknown.push_back({ordinal, std::move(text), *unknown});
             } else {
                 ++result_.durable;
                 result_.last = std::get<Durable>(run.outcome_of({ordinal}));
@@ -98,11 +93,6 @@ public:
     }
 
 private:
-    /// If the client was closed, the text says why, and the code adds nothing.
-    static std::string reason_of(const Refused& refused) {
-        return refused.code == "closed" ? refused.text : fmt::format("{}: {}", refused.code, refused.text);
-    }
-
     std::mutex mutex_;
     std::deque<std::string> texts_;  ///< the messages after the first `dropped_`
     std::uint64_t dropped_ = 0;

@@ -13,12 +13,15 @@
 namespace anel::command {
 namespace {
 
+using Cause = NodeAnswer::Cause;
+
 struct Asked {
     NodeAnswer answer;
     bool wrong_way = false;  ///< as in Dealer::Gone
 };
 
 void read_answer(const zmq::message_t& frame, NodeAnswer& answer) {
+    answer.cause = Cause::other;
     const auto reply = decode_reply({frame.data<std::byte>(), frame.size()});
     const auto* status = reply && *reply ? std::get_if<StatusReply>(&**reply) : nullptr;
     if (status == nullptr) {
@@ -32,7 +35,7 @@ void read_answer(const zmq::message_t& frame, NodeAnswer& answer) {
 
 /// libzmq connects again and again until the time is over, and the question is asked on each connection.
 Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, const std::optional<client::Key>& key) {
-    Asked asked{{address, std::nullopt, no_answer}};
+    Asked asked{{address, std::nullopt, "no answer", Cause::silence}};
     const auto endpoint = client::resolve_now(*client::parse_address(address));
     if (!endpoint) return {{address, std::nullopt, endpoint.error().text}};
     try {
@@ -52,13 +55,14 @@ Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, c
             while (const auto event = dealer.next_event()) {
                 const auto* gone = std::get_if<client::Dealer::Gone>(&*event);
                 if (gone == nullptr) (void)dealer.socket().send(zmq::buffer(request), zmq::send_flags::dontwait);
-                else if (gone->kind == client::Dealer::Gone::handshake) asked.answer.problem = gone->why;
+                else if (gone->kind == client::Dealer::Gone::handshake)
+                    asked.answer = {address, std::nullopt, gone->why, key ? Cause::key : Cause::other};
                 else if (gone->kind == client::Dealer::Gone::wrong_way)
-                    return {{address, std::nullopt, gone->why}, true};
+                    return {{address, std::nullopt, gone->why, Cause::key}, true};
             }
         }
     } catch (const zmq::error_t& error) {
-        asked.answer.problem = error.what();
+        asked.answer = {address, std::nullopt, error.what()};
     }
     return asked;
 }

@@ -10,9 +10,6 @@
 
 namespace anel::command {
 
-/// The problem of a node that is silent, or not there.
-inline constexpr const char* no_answer = "no answer";
-
 /// What opens a ring that has keys.
 struct StatusAccess {
     std::filesystem::path data{};      ///< its data folder, which has a key for this; empty: none

@@ -11,7 +11,12 @@ namespace anel::command {
 struct NodeAnswer {
     std::string address;
     std::optional<nlohmann::json> status;  ///< none: it did not answer
-    std::string problem;                   ///< why there is no status
+    std::string problem;                   ///< why there is no status, for people
+    enum class Cause {
+        silence,  ///< the node does not answer, or is not there
+        key,      ///< it did not accept the key, or needs one, or takes none
+        other,
+    } cause = Cause::other;  ///< the same for programs
 };
 
 enum class Health {

@@ -120,10 +120,10 @@ int run(const DemoOptions& options) {
         const auto outcome = wait_for(pushed);
         if (!outcome) break;
         if (const auto* refused = std::get_if<client::Refused>(&*outcome)) {
-            return fail("demo", fmt::format("message {}: {}: {}", number, refused->code, refused->text), 1);
+            return fail("demo", fmt::format("message {}: {}", number, to_text(*refused)), 1);
         }
         if (const auto* unknown = std::get_if<client::Unknown>(&*outcome)) {
-            return fail("demo", fmt::format("message {}: outcome unknown: {}", number, unknown->why), 3);
+            return fail("demo", fmt::format("message {}: outcome unknown: {}", number, to_text(*unknown)), 3);
         }
         if (step) due = step->acked(std::get<client::Durable>(*outcome).acked_round);
     }

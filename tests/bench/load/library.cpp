@@ -21,7 +21,8 @@ void send_one_by_one(const Load& load, std::size_t number, Meter& meter) {
     while (!meter.over()) {
         const auto begun = Clock::now();
         if (!std::holds_alternative<client::Durable>(sender.send(payload, 1, std::chrono::minutes{1}))) {
-            throw std::runtime_error{"a message did not become durable: " + sender.trouble()};
+            throw std::runtime_error{"a message did not become durable: " +
+                                     to_text(sender.last_error().value_or(anel::client::ClientError{}))};
         }
         meter.acked(number, 1);
         meter.took(number, Clock::now() - begun);

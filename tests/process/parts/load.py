@@ -19,7 +19,7 @@ FINAL = ("too_large", "malformed", "conflict", "session_retired")
 
 
 class Pusher(threading.Thread):
-    """One client with an outbox. `nodes`: where it may go, in this order, beginning with the first. `may_push`: a
+    """One client that resends what has no ack. `nodes`: where it may go, in this order, beginning with the first. `may_push`: a
     condition that it waits for before each new batch. `limit`: no new batch begins after so many messages."""
 
     NEXT_NODE_AFTER = 0.4  # s without an answer; twice as long after each silence, or a slow ring could never serve it

@@ -4,9 +4,14 @@ import json
 import os
 import pathlib
 import subprocess
+import sys
 import unittest
 
-from common import BINARIES, PATIENCE, Dealer, Ring, wait_until
+from common import BINARIES, PATIENCE, REPOSITORY, Dealer, Ring, wait_until
+
+sys.path.insert(0, os.path.join(REPOSITORY, "client", "python"))
+
+from anel.producer_state import parse_state  # noqa: E402
 
 
 def numbered(first, last, word="line"):
@@ -78,12 +83,12 @@ class Sending(unittest.TestCase):
     def state(self):
         """The last whole line of the state file."""
         lines = self.state_file.read_bytes().split(b"\n")[:-1] if self.state_file.exists() else []
-        return json.loads(lines[-1].rpartition(b" ")[0]) if lines else {"instance": 0, "portions": []}
+        return json.loads(lines[-1].rpartition(b" ")[0]) if lines else {"runs": 0, "portions": []}
 
     def start_welcomed(self, *arguments, **options):
-        before = self.state()["instance"]
+        before = self.state()["runs"]
         sender = self.start(*arguments, **options)
-        wait_until(lambda: self.state()["instance"] != before or sender.poll() is not None, "the sender has its session")
+        wait_until(lambda: self.state()["runs"] != before or sender.poll() is not None, "the sender has its session")
         self.assertIsNone(sender.poll(), self.said())
         return sender
 
@@ -99,7 +104,7 @@ class Sending(unittest.TestCase):
         self.ring.nodes[0].start()
         self.ring.wait_healthy()
         state = self.state()
-        with Dealer(self.ring, 0, "tea", state["instance"]) as dealer:
+        with Dealer(self.ring, 0, "tea", parse_state(state["producer"]).instance) as dealer:
             self.assertEqual(dealer.hello(sent=1)[0], "welcome")
             if written:
                 dealer.push(state["count"] + 1, [[0, message] for message in messages[:written]])

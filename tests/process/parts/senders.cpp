@@ -29,7 +29,7 @@ void send_all(const std::stop_token& end, Client& client, int thread, std::chron
         }
         const auto outcome = client.send(text, 1, deadline);
         if (std::holds_alternative<Unknown>(outcome)) fmt::print("{} unknown\n", text);
-        if (const auto* refused = std::get_if<Refused>(&outcome)) fmt::print("{} {}\n", text, refused->code);
+        if (const auto* refused = std::get_if<Refused>(&outcome)) fmt::print("{} {}\n", text, name_of(refused->code));
         else ++count;
     }
     fmt::print("{} sent {}\n", thread, count);

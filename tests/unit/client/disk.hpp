@@ -4,25 +4,20 @@
 #include <atomic>
 #include <boost/test/unit_test.hpp>
 #include <filesystem>
-#include <functional>
 #include <vector>
 
 #include "tests/unit/temporary_folder.hpp"
 
 namespace test_disk {
 
-/// Called once, before a lock is asked for: what happens to a process that is stopped just there.
-inline std::function<void()> before_flock;
 /// Everything that fsync was called for.
 inline std::vector<std::filesystem::path> synced;
-inline int fsync_error = 0;  ///< what the next one fails with
-inline std::atomic<int> data_syncs{0};
 inline std::atomic<int> data_sync_error{0};          ///< what the next fdatasync fails with
 inline std::atomic<std::uintmax_t> synced_bytes{0};  ///< the size of the file when the last fdatasync began
 
 struct Folder {
-    [[nodiscard]] std::filesystem::path file() const { return path / "outbox"; }
-    anel::testing::TemporaryFolder temporary{"outbox"};
+    [[nodiscard]] std::filesystem::path file() const { return path / "state"; }
+    anel::testing::TemporaryFolder temporary{"state"};
     std::filesystem::path path = temporary.path();
 };
 

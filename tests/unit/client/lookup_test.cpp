@@ -92,8 +92,11 @@ BOOST_AUTO_TEST_CASE(a_name_that_nobody_knows_is_named_with_the_reason) {
 
 BOOST_AUTO_TEST_CASE(a_client_says_which_name_cannot_be_resolved) {
     Client client{{.nodes = {"missing.example:1"}}};
-    testing::wait_until(
-        [&] { return client.trouble().starts_with("the name 'missing.example' cannot be resolved: Name"); });
+    testing::wait_until([&] {
+        return client.last_error()
+            .value_or(ClientError{})
+            .text.starts_with("the name 'missing.example' cannot be resolved: Name");
+    });
 }
 
 BOOST_AUTO_TEST_CASE(while_one_name_is_looked_up_the_other_nodes_are_tried) {

@@ -9,7 +9,7 @@ using namespace anel::client;
 BOOST_AUTO_TEST_SUITE(sequence_lines)
 
 BOOST_AUTO_TEST_CASE(lines_come_in_the_order_of_the_input_whatever_the_order_of_the_outcomes) {
-    command::SequenceLines lines{0};
+    command::SequenceLines lines;
     lines.taken({{1}, {1}});
     lines.not_taken();
     lines.taken({{2}, {5}});
@@ -22,14 +22,6 @@ BOOST_AUTO_TEST_CASE(lines_come_in_the_order_of_the_input_whatever_the_order_of_
     lines.settled({{5}, {5}, Unknown{}});
     BOOST_TEST(lines.take() == "unknown\nunknown\n");
     BOOST_TEST(!lines.waits());
-}
-
-BOOST_AUTO_TEST_CASE(messages_from_the_outbox_get_no_line) {
-    command::SequenceLines lines{2};
-    lines.not_taken();
-    lines.taken({{3}, {3}});
-    lines.settled({{1}, {3}, Durable{Sequence{10}, {}}, {{10}, {11}, {12}}});
-    BOOST_TEST(lines.take() == "refused\n12\n");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -24,7 +24,7 @@ void run_ring(World& world, FakeRing& ring, std::mt19937_64& random) {
     if (world.session.state() == LinkState::connecting) {
         ring.taken = world.pushes.size();
         ring.deaf = false;
-        if (dice(4)) return world.step(Disconnected{"refused"});
+        if (dice(4)) return void(world.step(Disconnected{"refused"}));
         world.step(Connected{});
     }
     if (world.session.state() == LinkState::greeting) {
@@ -47,7 +47,7 @@ void run_ring(World& world, FakeRing& ring, std::mt19937_64& random) {
             if (first + index == ring.written.size() + 1) ring.written.push_back(push.payloads[index]);
             BOOST_TEST(ring.written.at(first + index - 1) == push.payloads[index]);
         }
-        if (dice(7)) return world.step(Disconnected{"gone"});
+        if (dice(7)) return void(world.step(Disconnected{"gone"}));
         if (dice(2)) world.ack(first + push.payloads.size() - 1);
     }
     world.tick(dice(3) ? Duration{3s} : Duration{20ms});
@@ -73,7 +73,7 @@ BOOST_AUTO_TEST_CASE(whatever_happens_each_message_is_written_once_and_in_order)
             run_ring(world, ring, random);
         }
         BOOST_REQUIRE_EQUAL(world.outcomes.size(), 200U);
-        BOOST_TEST(is_durable(world, 200));
+        BOOST_TEST(std::holds_alternative<Durable>(world.outcomes.at(200)));
         BOOST_TEST((ring.written == pushed));
     }
 }

@@ -1,17 +1,16 @@
-// A whole client, with its thread and its outbox file. The test plays the node.
+// A whole client, with its thread. The test plays the node.
+#include <boost/test/unit_test.hpp>
 #include <thread>
 
 #include <zmq.hpp>
 
 #include "client/client.hpp"
 #include "common/client_protocol.hpp"
-#include "tests/unit/client/disk.hpp"
 #include "tests/unit/wait_until.hpp"
 
 using namespace anel;
 using namespace anel::client;
 using namespace std::chrono_literals;
-using namespace test_disk;
 
 namespace {
 
@@ -53,23 +52,9 @@ private:
 };
 
 struct ShellWorld {
-    Folder folder;
     PlayedNode node;
-    Options wanted{.nodes = {node.address()},
-                   .client_id = "tea",
-                   .outbox_file = folder.file(),
-                   .window_bytes = 100'000'000,
-                   .timing = {.answer_timeout = 10min}};
+    Options wanted{.nodes = {node.address()}, .client_id = "tea", .timing = {.answer_timeout = 10min}};
 };
-
-/// Pushes 40 MB: enough for a rewrite of the outbox file, and more than a node takes without an ack.
-std::vector<std::future<Outcome>> push_much(Client& client) {
-    std::vector<std::future<Outcome>> outcomes(40);
-    for (auto& outcome : outcomes) outcome = client.push(std::string(1'000'000, 'x'), 1);
-    return outcomes;
-}
-
-bool is_kept(const Outcome& outcome) { return std::get<Unknown>(outcome).kept; }
 
 }  // namespace
 
@@ -85,33 +70,6 @@ BOOST_AUTO_TEST_CASE(each_future_of_a_run_gets_the_sequence_of_its_own_message) 
     BOOST_TEST((testing::awaited(second) == Outcome{Durable{Sequence{51}, {9}}}));
 }
 
-BOOST_AUTO_TEST_CASE(a_large_outbox_has_what_was_told_as_kept_when_the_session_ended) {
-    std::uint64_t kept = 0;
-    {
-        Client client{wanted};
-        auto outcomes = push_much(client);
-        node.welcome();
-        node.say(Reject{"tea", {0}, RejectCode::conflict, "why"});
-        for (auto& outcome : outcomes) kept += is_kept(testing::awaited(outcome)) ? 1 : 0;
-    }
-    BOOST_TEST(kept > 0U);
-    BOOST_TEST(Client{wanted}.restored() == kept);
-}
-
-BOOST_AUTO_TEST_CASE(a_large_outbox_is_rewritten_once_when_most_of_it_is_settled) {
-    const int before = data_syncs;
-    Client client{wanted};
-    auto outcomes = push_much(client);
-    node.welcome();
-    for (std::uint64_t last = 1; last <= outcomes.size(); ++last) {
-        node.ack(last);
-        testing::awaited(outcomes[last - 1]);
-    }
-    BOOST_TEST(client.close(testing::patience));
-    BOOST_TEST(data_syncs == before + 1);
-    BOOST_TEST(std::filesystem::file_size(folder.file()) < 21'000'000U);
-}
-
 BOOST_AUTO_TEST_CASE(flush_waits_for_the_callbacks_of_a_client_that_gives_up) {
     bool flushed = true;
     Client client{wanted};
@@ -119,28 +77,6 @@ BOOST_AUTO_TEST_CASE(flush_waits_for_the_callbacks_of_a_client_that_gives_up) {
         client.push("a", 1, [&](const Outcome&) { std::thread{[&] { flushed = client.flush(0s); }}.join(); }));
     client.close(0s);
     BOOST_TEST(!flushed);
-}
-
-BOOST_AUTO_TEST_CASE(a_message_whose_sync_failed_is_not_told_as_kept) {
-    wanted.sync_outbox = true;
-    Client client{wanted};
-    auto first = client.push("a", 1);
-    data_sync_error = EIO;
-    BOOST_TEST(!is_kept(client.send("b", 1, 0s)));
-    BOOST_TEST(client.ended());
-    BOOST_TEST(is_kept(testing::awaited(first)));
-}
-
-BOOST_AUTO_TEST_CASE(a_push_of_a_callback_is_synced_when_it_returns) {
-    wanted.sync_outbox = true;
-    std::promise<bool> on_disk;
-    Client client{wanted};
-    BOOST_REQUIRE(client.push("a", 1, [&](const Outcome&) {
-        on_disk.set_value(client.post("b", 1) && synced_bytes == std::filesystem::file_size(folder.file()));
-    }));
-    node.welcome();
-    node.ack(1);
-    BOOST_TEST(testing::awaited(on_disk.get_future()));
 }
 
 BOOST_AUTO_TEST_CASE(a_slow_callback_does_not_count_against_the_node) {
@@ -156,19 +92,20 @@ BOOST_AUTO_TEST_CASE(a_slow_callback_does_not_count_against_the_node) {
     BOOST_TEST(client.flush(testing::patience));
 }
 
-BOOST_AUTO_TEST_CASE(pushes_that_race_with_close_are_synced) {
-    wanted.sync_outbox = true;
+BOOST_AUTO_TEST_CASE(each_push_that_races_with_close_is_refused_or_gets_an_outcome) {
     wanted.window_messages = 100'000'000;  // nothing is acked, and no push may wait for room
     for (int turn = 0; turn < 20; ++turn) {
+        std::atomic<int> open{0};
         Client client{wanted};
-        const auto post_all = [&] {
-            while (client.post("a", 1)) std::this_thread::yield();
+        const auto push_all = [&] {
+            for (; client.push("a", 1, [&](const Outcome&) { --open; }); ++open) std::this_thread::yield();
         };
-        const std::jthread one{post_all};
-        const std::jthread another{post_all};
-        BOOST_TEST(client.post("b", 1).has_value());
-        client.close(0s);
-        BOOST_REQUIRE_EQUAL(synced_bytes, std::filesystem::file_size(folder.file()));
+        {
+            const std::jthread one{push_all};
+            const std::jthread another{push_all};
+            client.close(0s);
+        }
+        BOOST_REQUIRE_EQUAL(open.load(), 0);
     }
 }
 
@@ -210,23 +147,6 @@ BOOST_AUTO_TEST_CASE(close_tells_whether_the_bye_is_durable) {
         node.say(answer);
         BOOST_TEST(testing::awaited(closed) == std::holds_alternative<Byed>(answer));
     }
-}
-
-BOOST_AUTO_TEST_CASE(a_closed_client_leaves_its_outbox_to_the_next) {
-    Client client{wanted};
-    client.close(0s);
-    BOOST_TEST(Client::start(wanted).has_value());
-}
-
-BOOST_AUTO_TEST_CASE(a_message_has_left_the_outbox_when_it_is_told_as_refused) {
-    std::promise<std::uintmax_t> file_bytes;
-    Client client{wanted};
-    BOOST_REQUIRE(client.push(std::string(1000, 'x'), 1, [&](const Outcome&) {
-        file_bytes.set_value(std::filesystem::file_size(folder.file()));
-    }));
-    node.welcome();
-    node.say(Reject{"tea", {1}, RejectCode::too_large, "why"});
-    BOOST_TEST(testing::awaited(file_bytes.get_future()) < 1000U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

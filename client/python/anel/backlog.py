@@ -52,7 +52,7 @@ class Settled:
         self.outcomes = outcomes
 
 
-class Outbox:
+class Backlog:
     """The messages of one client id and instance. Its invariants:
 
     1. `batches` are in the order of their pushes. Those with client sequences come first, and their sequences have no
@@ -113,12 +113,12 @@ class Outbox:
         self.next += 1
 
     def skip_numbers(self, last: int) -> None:
-        """The client sequences up to `last` were used for messages that are not here. The outbox must be empty."""
+        """The client sequences up to `last` were used for messages that are not here. The backlog must be empty."""
         self.assigned = last
         self.sent = max(self.sent, last)
 
     def add_sent(self, message: bytes, token: Any) -> None:
-        """Adds a message that is in flight already, under the next client sequence. The outbox must be empty."""
+        """Adds a message that is in flight already, under the next client sequence. The backlog must be empty."""
         self.extend([message], [token], batch_messages=1, batch_bytes=0)
         self.number_next()
         self.sent_next()
@@ -171,7 +171,7 @@ class Outbox:
             self.resend_from(sequence)
             self.assigned = sequence - 1
             for batch in self.batches[self.next :]:
-                batch.first = 0
+                batch.first, batch.sent_before = 0, False
             self.numbered = self.next
 
     def renew(self) -> None:

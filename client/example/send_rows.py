@@ -1,0 +1,29 @@
+"""Sends the rows of a SQLite table to a ring, each exactly once, however often this program is killed.
+
+Usage: PYTHONPATH=../python python3 send_rows.py 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID DATABASE
+The table is `events(id INTEGER PRIMARY KEY, body TEXT)`. Rows are only appended, so their ids are 1, 2, 3, ...
+"""
+
+import sqlite3
+import sys
+
+import anel
+
+nodes, client_id, path = sys.argv[1:]
+database = sqlite3.connect(path, isolation_level=None)  # each statement commits
+database.execute("PRAGMA synchronous = EXTRA")  # so that a commit survives a power cut
+database.execute("CREATE TABLE IF NOT EXISTS anel(name TEXT PRIMARY KEY, state TEXT)")
+
+
+def save(state):
+    database.execute("REPLACE INTO anel VALUES (?, ?)", (client_id, state))
+
+
+state, rows = database.execute("SELECT (SELECT state FROM anel WHERE name = ?), (SELECT count(*) FROM events)",
+                               (client_id,)).fetchone()
+with anel.Producer(nodes, client_id, state=state, save_state=save, max_count=rows) as producer:
+    count = producer.resume()  # raises if the ring cannot tell
+    for number, body in database.execute("SELECT id, body FROM events WHERE id > ? ORDER BY id", (count,)):
+        producer.post(number, body)
+    producer.flush()
+    save(producer.progress().state)

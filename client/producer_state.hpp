@@ -1,0 +1,33 @@
+// What is inside the state that a program stores for its Producer. The Python library writes the same text.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "client/error.hpp"
+#include "common/reading/cursor.hpp"
+#include "common/result.hpp"
+
+namespace anel::client {
+
+struct ProducerState {
+    std::uint64_t count = 0;  ///< so many messages of the program are durable at least
+    ClientSequence last{};    ///< the client sequence of the last of them
+    Instance instance{};      ///< the last one that was welcomed; 0: none, so nothing was pushed
+    Round birth{};
+    bool is_reset = false;  ///< `count` is what a person has decided, whatever the ring has
+    Cursor cursor{};
+    std::vector<Instance> tried{};  ///< those that may have taken the session over, and have pushed nothing
+    std::set<LedgerId> former_ledgers{};
+};
+
+/// The text, a blank, and its CRC-32. It is zlib's, because Python has that one without a further package.
+[[nodiscard]] std::string with_crc(std::string_view text);
+/// Decimal numbers with blanks between them: the version, the fields in their order (`tried` after its length), and the
+/// CRC-32 of all text before it. Every later version must begin and end in the same way.
+[[nodiscard]] std::string to_text(const ProducerState& state);
+/// @return `state_damaged` or `state_newer`. The empty text is the state of a first run.
+[[nodiscard]] tl::expected<ProducerState, ClientError> parse_producer_state(std::string_view text);
+
+}  // namespace anel::client

@@ -1,0 +1,240 @@
+// Runs the traces of tests/sessions, whose README explains their words, on the session of the C++ library.
+#include <fmt/ranges.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "common/lines.hpp"
+#include "tests/unit/client/world.hpp"
+
+using namespace anel;
+using namespace anel::client;
+
+namespace session_traces {
+
+using Texts = std::vector<std::string>;
+using std::chrono::milliseconds;
+
+Texts split(std::string_view text, char separator) {
+    Texts parts;
+    while (!text.empty()) parts.emplace_back(trimmed(take_until(separator, text)));
+    return parts;
+}
+
+/// One input: its words, and its settings of the form name=value.
+struct Step {
+    explicit Step(std::string_view text) {
+        for (const auto& word : split(text, ' ')) {
+            const auto parts = split(word, '=');
+            if (parts.size() == 2) named[parts[0]] = parts[1];
+            else words.push_back(word);
+        }
+    }
+    [[nodiscard]] std::uint64_t number(std::size_t at) const { return std::stoull(words.at(at)); }
+    template <class Number>
+    void set(const char* name, Number& value) const {
+        if (named.contains(name)) value = static_cast<Number>(std::stoull(named.at(name)));
+    }
+    Texts words;
+    std::map<std::string, std::string> named;
+};
+
+class Player {
+public:
+    explicit Player(const Step& head) : world_{options_of(head), claim_of(head)} { world_.tick(); }
+
+    std::string play(std::string_view inputs) {
+        const auto times = inputs.find(':') == inputs.npos ? 1 : std::stoi(std::string{take_until(':', inputs)});
+        log_.clear();
+        for (int turn = 0; turn < times; ++turn) {
+            std::erase_if(log_, [](const auto& one) { return is_routine(one); });
+            for (const auto& input : split(inputs, ',')) perform(Step{input});
+        }
+        return fmt::format("{}", fmt::join(log_, "; "));
+    }
+
+private:
+    static bool is_routine(std::string_view action) {
+        const auto kind = take_until(' ', action);
+        return kind == "open" || kind == "hello" || kind == "push" || kind == "durable";
+    }
+    static Options options_of(const Step& head) {
+        std::size_t nodes = 3;
+        head.set("nodes", nodes);
+        auto options = World::options(nodes);
+        head.set("batch", options.batch_messages);
+        head.set("window", options.window_messages);
+        head.set("message_bytes", options.message_bytes);
+        head.set("stay", options.stay);
+        return options;
+    }
+    static std::optional<Claim> claim_of(const Step& head) {
+        if (!head.named.contains("claim")) return std::nullopt;
+        if (head.named.at("claim") == "probe") return Claim{Claim::Purpose::probe, {42}, {3}, {{5}, {90}, 190}};
+        return Claim{Claim::Purpose::take_over, {42}, {}, {{5}, {90}, 190}};
+    }
+    static std::string shown(const std::string& payload) {
+        return payload.size() > 9 ? fmt::format("{}*{}", payload[0], payload.size()) : payload;
+    }
+    static std::string shown(const Cursor& at) {
+        return at.sequence.value == 0 ? ""
+                                      : fmt::format(" after={}:{}:{}", at.ledger.value, at.sequence.value, at.hash);
+    }
+
+    void perform(const Step& step) {
+        const auto& verb = step.words.at(0);
+        step.set("ledger", ledger_.value);
+        step.set("birth", birth_.value);
+        if (step.named.contains("living")) living_ = split(step.named.at("living"), '/');
+        if (verb == "connect" || verb == "meet") note(world_.step(Connected{}));
+        if (verb == "nodes" || verb == "welcome" || verb == "meet") announce();
+        if (verb == "welcome" || verb == "meet") welcome(step);
+        else if (verb == "push") add(step);
+        else if (verb == "wait") note(world_.tick(milliseconds{step.number(1)}));
+        else if (verb == "drop") note(world_.step(Disconnected{"gone"}));
+        else if (verb == "ack") ack(step);
+        else if (verb == "busy") note(world_.reply(Busy{"tea", {step.number(1)}, step.number(2)}));
+        else if (verb == "reject") reject(step);
+        else if (verb == "leave") note(world_.step(LeaveRequested{}));
+        else if (verb == "byed") note(world_.reply(Byed{"tea"}));
+        else if (verb == "give_up") give_up();
+        else if (verb != "connect" && verb != "nodes") log_.push_back(answer(step));
+    }
+    [[nodiscard]] std::string answer(const Step& step) const {
+        const auto& session = world_.session;
+        const auto& error = session.last_error();
+        const auto& verb = step.words.at(0);
+        if (verb == "room?") return session.has_room() ? "yes" : "no";
+        if (verb == "error?") return error ? std::string{name_of(error->code)} : "none";
+        if (verb == "says?") return error && to_text(*error).find(step.words.at(1)) != std::string::npos ? "yes" : "no";
+        if (verb == "count?")
+            return std::to_string(session.snapshot().durable.value) + shown(session.snapshot().cursor);
+        BOOST_REQUIRE_EQUAL(verb, "wakeup?");
+        const auto due = session.next_wakeup();
+        return due ? fmt::format("in {}", (*due - world_.now) / milliseconds{1}) : "never";
+    }
+    void announce() {
+        Texts addresses;
+        for (const auto& node : living_) addresses.push_back(node + ":1");
+        note(world_.reply(NodesReply{ledger_, addresses}));
+    }
+    void welcome(const Step& step) {
+        limits::ClientLimits limits;
+        step.set("message_bytes", limits.message_bytes);
+        step.set("batch_bytes", limits.batch_bytes);
+        step.set("window_bytes", limits.window_bytes);
+        note(world_.reply(Welcome{"tea", {step.words.at(1) == "all" ? acked_ : step.number(1)}, {0}, limits, birth_}));
+    }
+    void add(const Step& step) {
+        for (const auto& word : std::span{step.words}.subspan(1)) {
+            const auto payload =
+                word.size() > 2 && word[1] == '*' ? std::string(std::stoul(word.substr(2)), word[0]) : word;
+            const auto taken = push(world_.session, 1, payload);
+            if (taken) names_.push_back(shown(payload));
+            else log_.push_back(fmt::format("not taken {}", name_of(taken.error().code)));
+        }
+        if (world_.session.wants_step()) note(world_.tick());
+    }
+    void ack(const Step& step) {
+        std::uint64_t after_ms = 0;
+        step.set("after", after_ms);
+        world_.now += milliseconds{after_ms};
+        acked_ = step.words.at(1) == "next" ? acked_ + 1 : step.number(1);
+        Ack reply{"tea", {acked_}, {100 + acked_}, {9}, {{{101}, acked_}}, 200 + acked_};
+        if (step.named.contains("runs")) {
+            const auto numbers = split(step.named.at("runs"), '/');
+            reply.runs.clear();
+            for (std::size_t at = 0; at + 1 < numbers.size(); at += 2)
+                reply.runs.push_back({{std::stoull(numbers[at])}, std::stoull(numbers[at + 1])});
+        }
+        if (step.named.contains("holder")) reply.holder = step.named.at("holder") + ":1";
+        if (step.named.contains("client")) reply.client_id = step.named.at("client");
+        note(world_.reply(reply));
+    }
+    /// It goes over the wire, which can carry a code that this version does not know.
+    void reject(const Step& step) {
+        const auto frame =
+            fmt::format("\x96\x01\xa6reject\xa3tea{:c}\xd9{:c}{}\xa3why", static_cast<char>(step.number(1)),
+                        static_cast<char>(step.words.at(2).size()), step.words.at(2));
+        note(world_.step(decode_input(as_bytes(frame)).value()));
+    }
+    void give_up() {
+        Actions actions;
+        world_.session.give_up(actions);
+        note(actions);
+    }
+
+    void note(const Actions& actions) {
+        for (const auto& action : actions) std::visit([this](const auto& one) { note_one(one); }, action);
+    }
+    void note_one(const CloseLink&) {}
+    void note_one(const Welcomed&) { log_.emplace_back("welcomed"); }
+    void note_one(const Ended&) { log_.emplace_back("end"); }
+    void note_one(const Lost& lost) {
+        log_.push_back(fmt::format("lost {}..{}", lost.first.value_or(Sequence{}).value, lost.last.value));
+    }
+    void note_one(const OpenLink& open) {
+        log_.push_back("open " + split(open.node, ':')[0]);
+        const auto ms = open.heartbeat_timeout / milliseconds{1};
+        if (ms != 250) log_.back() += fmt::format(" heartbeat={}", ms);
+    }
+    void note_one(const SendFrame& send) {
+        const auto request = World::request_of(send);
+        if (std::holds_alternative<ByeRequest>(request)) log_.emplace_back("bye");
+        if (const auto* hello = std::get_if<HelloRequest>(&request)) {
+            log_.push_back(fmt::format("hello {} sent={} birth={}{}", hello->instance.value, hello->sent.value,
+                                       hello->birth.value, shown(hello->place)));
+        }
+        if (const auto* batch = std::get_if<PushRequest>(&request)) {
+            log_.push_back(fmt::format("push {}", batch->first.value));
+            for (MessageReader messages{*batch}; messages.more();)
+                log_.back() += " " + shown(std::string{messages.next().payload});
+        }
+    }
+    void note_one(const Settled& run) {
+        for (auto ordinal = run.first; ordinal <= run.last; ordinal = ordinal.next()) {
+            auto name = names_.at(ordinal.value - 1);
+            const auto kind =
+                std::visit(Overloaded{[&](const Durable& one) {
+                                          name += one.sequence ? fmt::format("={}", one.sequence->value) : "=?";
+                                          return std::string{"durable "};
+                                      },
+                                      [](const Refused& one) { return fmt::format("refused {} ", name_of(one.code)); },
+                                      [](const Unknown& one) { return fmt::format("unknown {} ", name_of(one.code)); }},
+                           run.outcome_of(ordinal));
+            if (!log_.empty() && log_.back().starts_with(kind)) log_.back() += " " + name;
+            else log_.push_back(kind + name);
+        }
+    }
+
+    World world_;
+    LedgerId ledger_{5};
+    Round birth_{3};
+    Texts living_;
+    std::uint64_t acked_ = 0;
+    Texts names_;  ///< of the messages, by ordinal
+    Texts log_;
+};
+
+BOOST_AUTO_TEST_CASE(the_session_does_what_the_traces_say) {
+    std::size_t cases = 0;
+    for (const auto& file : std::filesystem::directory_iterator{SESSION_TRACES}) {
+        if (file.path().extension() != ".trace") continue;
+        std::ifstream lines{file.path()};
+        std::optional<Player> player;
+        int number = 0;
+        for (std::string line; ++number, std::getline(lines, line);) {
+            if (line.starts_with("case ")) {
+                player.emplace(Step{line});
+                ++cases;
+            } else if (const auto arrow = line.find("->"); !line.starts_with("#") && !line.empty()) {
+                const auto wanted = arrow == line.npos ? "" : trimmed(std::string_view{line}.substr(arrow + 2));
+                BOOST_TEST_INFO_SCOPE(file.path().filename().string() << ":" << number << ": " << line);
+                BOOST_TEST(player.value().play(trimmed(std::string_view{line}.substr(0, arrow))) == wanted);
+            }
+        }
+    }
+    BOOST_TEST(cases > 50U);
+}
+
+}  // namespace session_traces
