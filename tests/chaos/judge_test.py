@@ -12,7 +12,6 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from follower import Follower  # noqa: E402
 from judge import Judge  # noqa: E402
 from payloads import payload, timestamp  # noqa: E402
-from senders import Run  # noqa: E402
 
 SEPARATOR = b"#" * 56 + b"\n"
 ESCAPES = {0x0a: b"\\n", 0x0d: b"\\r", 0x09: b"\\t", 0x5c: b"\\\\"}
@@ -31,8 +30,7 @@ class Finds(unittest.TestCase):
     def setUp(self):
         # 40 rounds of one message of a wire client, one of a sender, one text.
         self.wire = types.SimpleNamespace(client_id="wire-1", made=40, acked=40, acks=[])
-        runs = [Run(1, 20, 1000, False), Run(21, 30, 1000, True), Run(31, 50, 1000, True)]
-        self.sender = types.SimpleNamespace(client_id="send-1", acks=[(40, 119, 140)], runs=runs)
+        self.sender = types.SimpleNamespace(client_id="send-1", made=40, acked=40, acks=[(40, 119, None)], timestamp=1000)
         self.text = types.SimpleNamespace(client_id="text-1", asked=45, certain={40: 120})
         self.rounds = []
         for number in range(1, 41):
@@ -69,7 +67,7 @@ class Finds(unittest.TestCase):
 
     def test_the_judge_finds_a_line_of_a_sender_that_is_written_twice(self):
         self.rounds[30].append(entry(payload("send-1", 3, one_line=True)))
-        self.assert_found("send-1: ", "stand where they should not")
+        self.assert_found("send-1: its message 3 stands where 32 is due")
 
     def test_the_judge_finds_a_text_that_is_written_twice(self):
         self.rounds[30].append(entry(b"text-1 3 "))
@@ -93,11 +91,7 @@ class Finds(unittest.TestCase):
 
     def test_the_judge_finds_a_missing_line_in_a_run_that_ended(self):
         del self.rounds[9][1]
-        self.assert_found("send-1: message 10 of")
-
-    def test_the_judge_finds_a_hole_in_a_killed_run(self):
-        del self.rounds[24][1]
-        self.assert_found("send-1: [26, 27, 28, 29, 30] stand where they should not")
+        self.assert_found("send-1: its message 11 stands where 10 is due")
 
     def test_the_judge_finds_that_an_answered_text_is_missing(self):
         del self.rounds[39][2]
@@ -132,7 +126,7 @@ class Finds(unittest.TestCase):
         self.assertIn("the file is not rounds and nothing but rounds", judge.findings())
 
     def test_the_judge_finds_an_order_that_contradicts_the_timestamps(self):
-        self.sender.runs = [run._replace(timestamp=0) for run in self.sender.runs]
+        self.sender.timestamp = 0
         self.assertGreater(timestamp("wire-1", 1), 0)
         self.assert_found("block 0: (0, 1, 'send-1', 1) stands behind", "order: 35 more")
 
