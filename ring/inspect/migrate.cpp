@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/folder_notes.hpp"
 #include "ring/reading/opened_ledger.hpp"
@@ -13,10 +14,13 @@ namespace {
 /// Removes what an interrupted migration has copied here. No node has used it, so it has nothing of its own.
 Result<void> remove_unfinished_copy(FileSystem& files, const std::filesystem::path& target) {
     const auto folders = open_folder_to_read(target);
-    if (!folders || !ANEL_TRY(has_note(*folders, FolderNote::unfinished))) return {};
+    if (!folders) return {};
+    remove_abandoned(files, folders->data.get(), "note");  // the last attempt may have ended before its note had a name
+    if (!ANEL_TRY(has_note(*folders, FolderNote::unfinished))) return {};
     const auto names = ANEL_TRY(list_names(folders->data.get(), "the copy"));
     for (const auto& name : names) {
-        if (!name.starts_with(ledger_folder) && name != output_name && !finished_number(name)) continue;
+        const bool is_hidden = name.starts_with(ledger_folder) || is_hidden_name(name);
+        if (!is_hidden && name != output_name && !finished_number(name)) continue;
         std::error_code problem;
         std::filesystem::remove_all(target / name, problem);
         if (problem) return io_failure(fmt::format("remove {}", (target / name).string()), problem.value());

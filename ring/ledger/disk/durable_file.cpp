@@ -36,11 +36,13 @@ NewFile::Options options_for(const std::filesystem::path& path, mode_t mode) {
 
 }  // namespace
 
+bool is_hidden_name(std::string_view name) { return name.starts_with('.') && name.ends_with(hidden_ending); }
+
 void remove_abandoned(FileSystem& files, int folder, std::string_view kind) {
     const auto beginning = hidden_beginning(kind);
     for (const auto& name : list_names(folder, "a folder").value_or(std::vector<std::string>{})) {
         if (name.size() != beginning.size() + random_digits + hidden_ending.size()) continue;
-        if (!name.starts_with(beginning) || !name.ends_with(hidden_ending)) continue;
+        if (!name.starts_with(beginning) || !is_hidden_name(name)) continue;
         const Descriptor fd{files.open(folder, name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0)};
         if (fd.valid() && lock_new_file(fd.get(), F_RDLCK)) files.unlink(folder, name.c_str());
     }

@@ -71,6 +71,8 @@ private:
                                       int folder, const std::string& name);
 [[nodiscard]] Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name);
 
+/// Whether a new file of any kind may have this name.
+[[nodiscard]] bool is_hidden_name(std::string_view name);
 /// Removes the new files of this kind whose processes have died. What cannot be removed stays.
 void remove_abandoned(FileSystem& files, int folder, std::string_view kind);
 
