@@ -194,7 +194,10 @@ Result<SegmentState> FileLedger::segment_state(SegmentNumber number) {
     const auto entry = segments_.find(number);
     if (entry == segments_.end()) {
         if (newest() == nullptr || number > newest()->number()) {
-            return modified_externally("segment {} is not there", number.value);
+            return modified_externally(
+                "{} was put back to an earlier state while this node ran, and lacks segment {}: run anel verify, and "
+                "start this node again",
+                folders_.path.string(), number.value);
         }
         // It was trimmed, so it was sealed and durable. Where it ended is not known any more, but everything before our
         // oldest segment was decided.
