@@ -14,8 +14,8 @@ using Hop = Strong<struct HopTag>;      ///< one step of the token from a node t
 using Round = Strong<struct RoundTag>;  ///< the number of a decided round in the whole ledger, from 1, without gaps
 using Sequence = Strong<struct SequenceTag>;  ///< a message's number in the whole ledger, from 1, without gaps
 using SegmentNumber = Strong<struct SegmentNumberTag>;    ///< the number of a piece of the journal, from 1
-using ClientSequence = Strong<struct ClientSequenceTag>;  ///< a message's number in its client's outbox, from 1
-using Instance = Strong<struct InstanceTag>;  ///< one outbox of a client id, used by one process; random, not 0
+using ClientSequence = Strong<struct ClientSequenceTag>;  ///< a message's number among those of its client, from 1
+using Instance = Strong<struct InstanceTag>;  ///< one user of a client id, which is one process; random, not 0
 using LedgerId = Strong<struct LedgerIdTag>;  ///< random, made once with the ledger
 using CallId = Strong<struct CallIdTag>;      ///< random, names one call of a candidate
 
