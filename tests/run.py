@@ -104,6 +104,16 @@ def prepare(options):
     return chosen
 
 
+def sanitizer_reports(folder, preset):
+    """What the sanitizer of `preset` has found, one text for each process.
+
+    A test may kill a process during the search for leaks at its exit. The log is then empty, or says only that the
+    search has lost its threads (seen with GCC 12). That is no finding.
+    """
+    logs = (path.read_text(errors="replace") for path in pathlib.Path(folder).glob(f"{preset}.*"))
+    return [log for log in logs if not re.fullmatch(r"(==\d+==Unable to get registers from thread \d+\.\n)*", log)]
+
+
 def environment_for(tier, folder):
     """That of the caller, without what would send a test to somebody's ring or to a proxy."""
     environment = {name: value for name, value in os.environ.items()
@@ -239,7 +249,7 @@ def main():
                    for result in run_ctest(preset, tests, options.tier, environment)]
         # Exit codes do not show all that a sanitizer finds: a test may kill a node, or expect a command to fail.
         for preset in "asan", "tsan":
-            if reports := [path.read_text(errors="replace") for path in pathlib.Path(folder).glob(f"{preset}.*")]:
+            if reports := sanitizer_reports(folder, preset):
                 print(*reports, sep="\n")
                 results.append(Result(prefix_of(preset), "failed", 0, ""))
         has_failed = any(result.verdict == "failed" for result in results)
