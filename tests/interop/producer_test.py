@@ -7,7 +7,6 @@ import contextlib
 import itertools
 import os
 import pathlib
-import shutil
 import sqlite3
 import subprocess
 import sys
@@ -134,11 +133,7 @@ class Rows(unittest.TestCase):
         backup = os.path.join(self.ring.folder, "backup")
         self.assertEqual(self.ring.anel("backup", self.ring.data, backup).returncode, 0)
         self.send(2)
-        self.ring.stop()
-        shutil.rmtree(self.ring.data)
-        os.rename(backup, self.ring.data)
-        self.assertEqual(self.ring.anel("repair", "--adopt", self.ring.data).returncode, 0)
-        self.ring.start()
+        self.ring.restore(backup)
         for _ in range(2):
             self.fails_with("other_history")
         self.store(anel.Producer.state_at(2))

@@ -300,6 +300,15 @@ class Ring:
         return subprocess.run([os.path.join(self.binaries, "anel"), *arguments], env=environment, timeout=PATIENCE,
                               capture_output=True, text=True, check=False, **options)
 
+    def restore(self, backup):
+        """Stops the nodes, puts a copy of this backup in place of the data folder, adopts it, and starts them again."""
+        self.stop()
+        shutil.rmtree(self.data)
+        shutil.copytree(backup, self.data)
+        adopted = self.anel("repair", "--adopt", self.data)
+        assert adopted.returncode == 0, adopted.stdout + adopted.stderr
+        self.start()
+
 
 class HttpRing(Ring):
     """A ring whose nodes have HTTP ports, and know how many they are, so that they miss whoever ends."""

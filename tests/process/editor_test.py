@@ -175,11 +175,7 @@ class Editor(SigningTest):
                             (true[:2] + [b"inserted"] + true[2:], "changed, removed or inserted"),
                             (true[::-1], "changed, removed or inserted"),
                             (true[:-1], "cut off: the ledger ends with 13, but 14 was signed")):
-            ring.stop()
-            shutil.rmtree(ring.data)
-            shutil.copytree(self.desk / "backup", ring.data)
-            self.must("repair", "--adopt", ring.data)
-            ring.start()
+            ring.restore(self.desk / "backup")
             ring.write(forged)
             ranges = self.assert_only_heads_find(ring, why)
             self.assertEqual((ranges["vouched"], ranges["differing"]), ([(1, 6)], [(7, 14)]))

@@ -47,11 +47,7 @@ class Places(unittest.TestCase):
         self.must("backup", self.ring.data, os.path.join(self.ring.folder, name))
 
     def restore(self, name):
-        self.ring.stop()
-        shutil.rmtree(self.ring.data)
-        shutil.copytree(os.path.join(self.ring.folder, name), self.ring.data)
-        self.must("repair", "--adopt", self.ring.data)
-        self.ring.start()
+        self.ring.restore(os.path.join(self.ring.folder, name))
 
     def snapshot(self):
         """@return a function that brings back the same files with their old bytes, as a snapshot of the disk does."""

@@ -178,11 +178,7 @@ class Resume(Sending):
         self.assertEqual(self.ring.anel("backup", self.ring.data, backup).returncode, 0)
         self.write(2)
         self.send()
-        self.ring.stop()
-        shutil.rmtree(self.ring.data)
-        os.rename(backup, self.ring.data)
-        self.assertEqual(self.ring.anel("repair", "--adopt", self.ring.data).returncode, 0)
-        self.ring.start()
+        self.ring.restore(backup)
         for _ in range(2):
             self.assertRegex(self.send(code=3), "^anel send: lost: .*\nwhat to do: .*--restart-at N ")
         self.send("--restart-at", "3")

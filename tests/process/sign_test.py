@@ -107,11 +107,7 @@ class Heads(SigningTest):
         self.must("backup", ring.data, self.desk / "whole")
 
         def restore(name):
-            ring.stop()
-            shutil.rmtree(ring.data)
-            shutil.copytree(self.desk / name, ring.data)
-            self.must("repair", "--adopt", ring.data)
-            ring.start()
+            ring.restore(self.desk / name)
         restore("whole")
         ring.write(numbered(11, 12))
         wait_until(lambda: self.signed() == 12 or signer.poll(), "the signer goes on")
