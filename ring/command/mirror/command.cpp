@@ -28,7 +28,9 @@ int run_mirror(const MirrorFlags& flags) {
         const auto done = (*mirror)->update();
         if (is_last && done.value_or(false)) return exit_success;
         if (is_last) return fail("mirror", done ? "stopped before the end" : done.error().text, exit_incomplete);
-        if (const auto usable = (*mirror)->check_target(); !usable) return fail("mirror", usable.error());
+        if (!done) {
+            if (const auto usable = (*mirror)->check_target(); !usable) return fail("mirror", usable.error());
+        }
         const bool is_early = !done && done.error().fault == ReadFault::no_ledger && updates <= quiet_updates_max;
         const auto error = done || is_early ? "" : done.error().text;
         if (error != std::exchange(last_error, error) && !error.empty()) warn(error + "; still trying");
