@@ -61,6 +61,7 @@ class Namespaces(unittest.TestCase):
             ring.wait_healthy()
             self.assertEqual(ring.nodes[0].stop(), 0)
             ring.anel_key("new", "alice")
+            ring.wait_needs_keys(1)  # or the port may close only after the next step has found it open
             public = shutil.move(os.path.join(ring.data, ".anel", "clients", "alice.key"), ring.folder)
             os.rmdir(os.path.join(ring.data, ".anel", "clients"))
             ring.wait_serves_everybody(1)
