@@ -14,7 +14,7 @@ Result<std::unique_ptr<Client>> Client::start(Options options) {
 
 Client::Client(Options options) {
     auto shell = Shell::start(std::move(options));
-    if (!shell) throw std::invalid_argument{shell.error().text};
+    if (!shell) throw std::invalid_argument{shell.error().message()};
     shell_ = std::move(*shell);
 }
 

@@ -46,7 +46,7 @@ bool fits(const FeedAnswer& answer, const FeedRequest& request) {
 
 Result<std::unique_ptr<FeedSource>> FeedSource::open(const std::vector<std::string>& feeds,
                                                      const std::optional<std::filesystem::path>& key_file) {
-    if (feeds.empty()) return failure(ErrorCode::bad_configuration, "no feed is named; give at least one host:port");
+    if (feeds.empty()) return failure(ErrorCode::bad_configuration, "no feed is named", "give at least one host:port");
     std::vector<Endpoint> addresses;
     for (const auto& feed : feeds) addresses.push_back(ANEL_TRY(parse_address(feed)));
     std::optional<Key> key;

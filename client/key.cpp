@@ -12,21 +12,23 @@
 namespace anel::client {
 namespace {
 
-tl::unexpected<Error> unusable(std::string text) { return failure(ErrorCode::bad_configuration, std::move(text)); }
+tl::unexpected<Error> unusable(std::string cause, Hint hint = {}) {
+    return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
+}
 
 }  // namespace
 
 Result<Key> read_key(const std::filesystem::path& file) {
     if (zmq_has("curve") == 0) return unusable("keys need a libzmq with CURVE, that is, one built with libsodium");
     auto certificate = read_certificate(file);
-    if (!certificate) return unusable(certificate.error().text);
+    if (!certificate) return unusable(certificate.error().message());
     const auto server = certificate->metadata["server"];
     if (certificate->secret_key.empty() || !is_key(server)) {
-        return unusable(
-            fmt::format("{} is incomplete: use the file that anel key new made for this client", file.string()));
+        return unusable(fmt::format("{} is incomplete", file.string()),
+                        "use the file that anel key new made for this client");
     }
     const auto rights = rights_of(*certificate, file.stem().string());
-    if (!rights) return unusable(fmt::format("{}: {}", file.string(), rights.error().text));
+    if (!rights) return unusable(fmt::format("{}: {}", file.string(), rights.error().message()));
     const auto many = std::find_if(rights->ids.begin(), rights->ids.end(), [](auto& id) { return id.ends_with('*'); });
     return Key{certificate->public_key, certificate->secret_key, server,
                many == rights->ids.end() ? rights->ids.front() : *many};

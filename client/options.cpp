@@ -15,7 +15,9 @@ std::optional<std::uint16_t> parse_port(std::string_view text) {
     return port == 0 ? std::nullopt : port;
 }
 
-tl::unexpected<Error> bad(std::string text) { return failure(ErrorCode::bad_configuration, std::move(text)); }
+tl::unexpected<Error> bad(std::string cause, Hint hint = {}) {
+    return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
+}
 
 }  // namespace
 
@@ -46,12 +48,12 @@ Result<std::vector<std::string>> parse_nodes(const std::string& text) {
         const auto host = address.host.find(':') == std::string::npos ? address.host : "[" + address.host + "]";
         for (unsigned port = address.port; port <= *last; ++port) nodes.push_back(fmt::format("{}:{}", host, port));
     }
-    if (nodes.empty()) return bad(fmt::format("'{}' names no node; give host:port, separated by commas", text));
+    if (nodes.empty()) return bad(fmt::format("'{}' names no node", text), "give host:port, separated by commas");
     return nodes;
 }
 
 Result<void> check(const Options& options) {
-    if (options.nodes.empty()) return bad("no node is named; give at least one host:port");
+    if (options.nodes.empty()) return bad("no node is named", "give at least one host:port");
     for (const auto& node : options.nodes) {
         ANEL_TRY(parse_address(node));
     }

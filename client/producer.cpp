@@ -98,7 +98,7 @@ private:
             if (claim.instance == state_.instance) claim.birth = state_.birth;
         }
         auto started = Shell::start(options_, claim);
-        if (!started) return producer_error(Code::cannot_start, started.error().text);
+        if (!started) return producer_error(Code::cannot_start, started.error().message());
         shell = std::move(*started);
         return {};
     }
@@ -157,7 +157,7 @@ private:
         failure = {Code::state_not_saved, "save_state has thrown an exception"};
         const auto saved = given_.save_state(given_.state);
         failure.reset();
-        return saved ? Done{} : producer_error(Code::state_not_saved, saved.error().text);
+        return saved ? Done{} : producer_error(Code::state_not_saved, saved.error().message());
     }
 
     Options options_;

@@ -322,7 +322,7 @@ void Shell::connect() {
     }
     target_node_.reset();
     if (!*endpoint) {
-        pending_input_ = Disconnected{endpoint->error().text};
+        pending_input_ = Disconnected{endpoint->error().message()};
     } else if (const auto why = link_.open(**endpoint, heartbeat_timeout_)) {
         pending_input_ = Disconnected{"the address cannot be used: " + *why};
     } else {
@@ -339,7 +339,7 @@ void Shell::perform(const Action& action) {
                            heartbeat_timeout_ = open.heartbeat_timeout;
                            connect();
                        } else {
-                           pending_input_ = Disconnected{address.error().text};
+                           pending_input_ = Disconnected{address.error().message()};
                        }
                    },
                    [&](const CloseLink&) {

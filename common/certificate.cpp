@@ -106,7 +106,7 @@ Result<Certificate> read_certificate(const std::filesystem::path& file) {
     }
     text.resize(static_cast<std::size_t>(stream.gcount()));
     return parse_certificate(text).map_error([&](Error error) {
-        error.text = fmt::format("{} is not a key file: {}", file.string(), error.text);
+        error.cause = fmt::format("{} is not a key file: {}", file.string(), error.cause);
         return error;
     });
 }

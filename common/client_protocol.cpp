@@ -273,7 +273,7 @@ tl::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const li
         return reader.refusal(ErrorCode::too_large,
                               fmt::format("the frame has {} bytes; the limit is {}", frame.size(), limits.batch_bytes));
     }
-    if (!read) return reader.refusal(read.error().code, std::move(read.error().text));
+    if (!read) return reader.refusal(read.error().code, std::move(read.error().cause));
     return std::move(*read);
 }
 

@@ -24,7 +24,8 @@ struct Ending {
         case ErrorCode::address_in_use: return 13;
         case ErrorCode::id_taken: return 14;
         case ErrorCode::unreachable: return 15;
-        case ErrorCode::bad_configuration: return 2;
+        case ErrorCode::bad_configuration:
+        case ErrorCode::log_missing: return 2;
         case ErrorCode::malformed:
         case ErrorCode::too_large:
         case ErrorCode::unsupported: return 11;
@@ -35,6 +36,6 @@ struct Ending {
     return 12;
 }
 
-[[nodiscard]] inline Ending ending_of(const Error& error) { return {exit_code_of(error.code), error.text}; }
+[[nodiscard]] inline Ending ending_of(const Error& error) { return {exit_code_of(error.code), error.message()}; }
 
 }  // namespace anel

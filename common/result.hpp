@@ -1,4 +1,4 @@
-// Expected errors are values: a Result, or an Error with its kind and a line for people. A bug is different: it ends
+// Expected errors are values: a Result, or an Error with its code, its cause and a hint. A bug is different: it ends
 // the program (common/assert.hpp). An error that nothing can be done about is passed up to the program, which reports
 // it once as it exits.
 #pragma once
@@ -28,22 +28,41 @@ enum class ErrorCode {
     address_in_use,     ///< another program has the port
     id_taken,           ///< a live node has this id
     unreachable,        ///< nobody answers there
+    log_missing,        ///< the servers do not have the replicated log that this folder belongs to
 };
 
-/// Why something could not be done.
+/// What a person can do about an error.
+struct Hint {
+    std::string text;         ///< empty: nothing is known to help
+    std::string for_replica;  ///< what to do instead if the folder follows a replicated log; empty: the same
+
+    // NOLINTBEGIN(google-explicit-constructor): most hints are plain text
+    Hint(const char* plain = "") : text{plain} {}
+    Hint(std::string plain) : text{std::move(plain)} {}
+    // NOLINTEND(google-explicit-constructor)
+    Hint(std::string usual, std::string replica) : text{std::move(usual)}, for_replica{std::move(replica)} {}
+    friend bool operator==(const Hint&, const Hint&) = default;
+};
+
+/// Why something could not be done. Programs decide by the codes. The texts are for people, and may change.
 struct Error {
     ErrorCode code = ErrorCode::malformed;
-    std::string text;  ///< one line: what, where, and what is allowed
+    std::string cause;  ///< what went wrong, where, and what is allowed
+    Hint hint{};
+    int error_number = 0;  ///< the errno of the system call that failed; 0: none did
+
+    /// Cause and hint in one line.
+    [[nodiscard]] std::string message() const { return hint.text.empty() ? cause : cause + ": " + hint.text; }
     friend bool operator==(const Error&, const Error&) = default;
 };
 
-/// A value, or why there is none. It has the interface of std::expected: `if (!result) ... result.error().text`.
+/// A value, or why there is none. It has the interface of std::expected: `if (!result) ... result.error().message()`.
 template <class T>
 using Result = tl::expected<T, Error>;
 
 /// An Error, in the form that converts to any Result.
-[[nodiscard]] inline tl::unexpected<Error> failure(ErrorCode code, std::string text) {
-    return tl::unexpected<Error>{Error{code, std::move(text)}};
+[[nodiscard]] inline tl::unexpected<Error> failure(ErrorCode code, std::string cause, Hint hint = {}) {
+    return tl::unexpected<Error>{Error{code, std::move(cause), std::move(hint)}};
 }
 
 /// Combines several lambdas into one visitor: std::visit(Overloaded{[](const Durable&) {...}, [](const auto&) {...}},

@@ -166,7 +166,7 @@ Result<Ending> run(Settings settings) {
         return Ending{2,
                       fmt::format("advertise (ANEL_ADVERTISE): {}; allowed: a name or address at which the others can "
                                   "reach this node",
-                                  own_host.error().text)};
+                                  own_host.error().message())};
     }
     ANEL_TRY(check_advertise(settings, *own_host));
     FeedFigures feed_figures;
@@ -287,7 +287,7 @@ Ending run_lives(const Settings& settings) {
 int main(int argc, char** argv) {
     const auto asked = anel::read_command_line({argv + 1, argv + argc});
     if (!asked) {
-        fmt::print(stderr, "aneld: {}\n", asked.error().text);
+        fmt::print(stderr, "aneld: {}\n", asked.error().message());
         return anel::exit_code_of(asked.error().code);
     }
     if (!asked->print.empty()) {

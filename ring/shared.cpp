@@ -25,8 +25,7 @@ Result<Shared> share_folder(const Settings& settings, const LedgerOptions& optio
 
 Result<Shared> share_log(const Settings& settings, const LedgerOptions& options, SlowStart& slow) {
     const auto address = *parse_engine_address(settings.ledger);
-    const auto advised = [&](Error error) { return advised_for_copy(std::move(error), options.folder); };
-    const auto own = ANEL_TRY(LocalCopy::id_of(options.folder).map_error(advised));
+    const auto own = ANEL_TRY(LocalCopy::id_of(options.folder).map_error(with_hint_for_replica));
     LocalCopy::Options copy_options{.folder = options.folder,
                                     .id = own.value_or(LedgerId{}),
                                     .format = options.format,
@@ -35,7 +34,7 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options,
                                     .sync_took = options.sync_took,
                                     .boot = {}};
     std::unique_ptr<LocalCopy> copy;
-    if (own) copy = ANEL_TRY(LocalCopy::open(copy_options).map_error(advised));
+    if (own) copy = ANEL_TRY(LocalCopy::open(copy_options).map_error(with_hint_for_replica));
     slow.waits_for("the servers of ANEL_LEDGER");
     auto engine = ANEL_TRY(open_own_log(address, copy.get(), options.format));
     copy_options.id = engine.start.id;
@@ -75,7 +74,8 @@ ClientKeys Shared::read_ring_keys() const {
     for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
         const auto trouble = keys.troubles.find(node.value);
         const bool tells = trouble != keys.troubles.end() && node != self && nodes->known().contains(node);
-        troubles->set(fmt::format("keys of {}", node.value), tells ? trouble->second : "");
+        troubles->set(fmt::format("keys of {}", node.value),
+                      tells ? std::optional{Error{ErrorCode::bad_configuration, trouble->second}} : std::nullopt);
     }
     return keys;
 }

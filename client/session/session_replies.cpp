@@ -43,7 +43,7 @@ std::optional<Input> decode_input(BytesView frame) {
     auto reply = decode_reply(frame);
     if (reply) return *reply ? std::optional<Input>{Replied{std::move(**reply)}} : std::nullopt;
     const bool is_newer = reply.error().code == ErrorCode::unsupported;
-    return Disconnected{reply.error().text, is_newer ? Code::unsupported : Code::unreachable};
+    return Disconnected{reply.error().message(), is_newer ? Code::unsupported : Code::unreachable};
 }
 
 void Session::on(const Replied& input, Instant now, Actions& actions) {

@@ -92,9 +92,9 @@ struct ReadError {
 
     ReadError(ReadFault kind, std::string why, Sequence next = {}) : fault{kind}, text{std::move(why)}, resume{next} {}
     /// Not explicit, so that errors of the ledger can be passed on.
-    ReadError(Error error)  // NOLINT(google-explicit-constructor)
+    ReadError(const Error& error)  // NOLINT(google-explicit-constructor)
         : ReadError{error.code == ErrorCode::folder_unusable ? ReadFault::no_ledger : ReadFault::unreadable,
-                    std::move(error.text)} {}
+                    error.message()} {}
     friend bool operator==(const ReadError&, const ReadError&) = default;
 };
 

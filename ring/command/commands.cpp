@@ -54,7 +54,7 @@ int fail(const char* command, const std::string& text, int exit_code) {
 
 int fail(const char* command, const Error& error) {
     const bool usage = error.code == ErrorCode::bad_configuration || error.code == ErrorCode::folder_unusable;
-    return fail(command, error.text, usage ? exit_usage : exit_incomplete);
+    return fail(command, error.message(), usage ? exit_usage : exit_incomplete);
 }
 
 bool signalled() { return signal_seen != 0; }

@@ -33,13 +33,15 @@ struct KeyOptions {
     bool json = false;
 };
 
-auto refusal(std::string text) { return failure(ErrorCode::bad_configuration, std::move(text)); }
+auto refusal(std::string cause, Hint hint = {}) {
+    return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
+}
 
 /// The certificate of a new client, with both halves.
 Result<Certificate> make_certificate(const KeyOptions& options) {
     if (!is_client_name(options.name)) {
-        return refusal(fmt::format("'{}' is not a valid client name: use 1 to 40 letters, digits, '.', '_' and '-'",
-                                   options.name));
+        return refusal(fmt::format("'{}' is not a valid client name", options.name),
+                       "use 1 to 40 letters, digits, '.', '_' and '-'");
     }
     if ((options.ids + options.rights).find_first_of("\"\r\n") != std::string::npos)
         return refusal("--ids and --rights must not contain quotes or line ends");
@@ -49,7 +51,7 @@ Result<Certificate> make_certificate(const KeyOptions& options) {
     if (!options.rights.empty()) made.metadata["rights"] = options.rights;
     if (!options.rate.empty()) made.metadata["rate"] = options.rate;
     const auto rights = rights_of(made, options.name);
-    if (!rights) return refusal("--" + rights.error().text);
+    if (!rights) return refusal("--" + rights.error().message());
     return made;
 }
 
@@ -57,7 +59,7 @@ Result<Certificate> make_certificate(const KeyOptions& options) {
 Result<void> write_for_client(FileSystem& files, const std::string& path, const Certificate& certificate) {
     const auto made = create_file(files, path, text_of(certificate), 0600);
     if (made.value_or(false)) return {};
-    const auto why = made ? io_failure("make " + path, EEXIST).value().text : made.error().text;
+    const auto why = made ? io_failure("make " + path, EEXIST).value().message() : made.error().message();
     return refusal(why + "; name another file with --out, or print the key with --out -");
 }
 
@@ -66,8 +68,8 @@ Result<std::optional<KeySet>> ring_keys_of(const Folders& folders) {
     if (auto shared = ANEL_TRY(read_shared_keys(folders))) return std::move(shared->set);
     if (!ANEL_TRY(follows_log(folders))) return std::nullopt;
     return refusal(
-        fmt::format("{} belongs to a ring on several machines, whose keys it has not got yet: start its node",
-                    folders.path.string()));
+        fmt::format("{} belongs to a ring on several machines, whose keys it has not got yet", folders.path.string()),
+        "start its node");
 }
 
 /// @param to  where the command tells what it has done
@@ -82,8 +84,8 @@ void tell_holders(std::FILE* to, const SharedKeys& keys) {
 }
 
 auto name_is_taken(const std::string& name) {
-    return refusal(
-        fmt::format("{0} has a key already: choose another name, or revoke that key with anel key remove {0}", name));
+    return refusal(fmt::format("{} has a key already", name),
+                   fmt::format("choose another name, or revoke that key with anel key remove {}", name));
 }
 
 /// @param ring  the keys so far   @return the ring's keys with the new one
@@ -108,7 +110,7 @@ Result<std::string> server_key_of(FileSystem& files, const Folders& folders, con
     const auto fresh = ANEL_TRY(new_key_pair());
     auto server = server_certificate(files, folders, {fresh.shown, fresh.secret, {}});
     if (server) return server->public_key;
-    if (ring) server.error().text += "; run the command on a machine that has the ring's secret key";
+    if (ring) server.error().hint = "run the command on a machine that has the ring's secret key";
     return forward_error(server);
 }
 
@@ -158,7 +160,7 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
         const auto& name = file.name;
         if (!file.rights) {
             exit_code =
-                fail("key", fmt::format("{} is not let in: {}", name, file.rights.error().text), exit_incomplete);
+                fail("key", fmt::format("{} is not let in: {}", name, file.rights.error().message()), exit_incomplete);
             continue;
         }
         const auto& [ids, push, read, rate] = *file.rights;
@@ -180,9 +182,8 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
 }
 
 auto is_the_last(const std::string& name) {
-    return refusal(fmt::format(
-        "{} has the last key, and without any the ring serves everybody: make another one first, or pass --open",
-        name));
+    return refusal(fmt::format("{} has the last key, and without any the ring serves everybody", name),
+                   "make another one first, or pass --open");
 }
 
 auto has_no_key(const std::string& name) {
@@ -237,7 +238,7 @@ Result<int> do_action(KeyOptions options) {
         options.data = default_data_folder();
         // A key that was made in the wrong folder would seem to close a ring that stays open.
         if (std::error_code ignored; options.data == "." && !std::filesystem::exists(ledger_folder, ignored))
-            return refusal("this folder has no ledger: name the ring's data folder with --data or ANEL_DATA");
+            return refusal("this folder has no ledger", "name the ring's data folder with --data or ANEL_DATA");
     }
     if ((options.action == "list") != options.name.empty()) {
         return refusal("new and remove take the NAME of a client, and list takes none");

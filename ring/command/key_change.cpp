@@ -71,9 +71,9 @@ Result<SharedKeys> wait_for_all_nodes(const Folders& folders) {
     };
     if (ANEL_TRY(wait_for_keys(keys_hold_for + servers_patience, look)).empty()) return keys;
     return failure(ErrorCode::unreachable,
-                   fmt::format("the servers have the change, but this machine has not heard that node {} has it, too: "
-                               "see anel status",
-                               fmt::join(behind, ", ")));
+                   fmt::format("the servers have the change, but this machine has not heard that node {} has it, too",
+                               fmt::join(behind, ", ")),
+                   "see anel status");
 }
 
 }  // namespace
@@ -88,13 +88,13 @@ Result<SharedKeys> change_ring_keys(FileSystem& files, const Folders& folders, c
     const auto name = add_key_change(files, folders, change);
     if (!name) {
         return failure(name.error().code,
-                       fmt::format("{} cannot take the change ({}): run the command on another machine",
-                                   folders.path.string(), name.error().text));
+                       fmt::format("{} cannot take the change ({})", folders.path.string(), name.error().message()),
+                       "run the command on another machine");
     }
     return wait_until_passed_on(folders, *name)
         .and_then([&] { return wait_for_all_nodes(folders); })
         .map_error([](const Error& error) {
-            return Error{ErrorCode::unreachable, "not done yet: " + error.text};
+            return Error{ErrorCode::unreachable, "not done yet: " + error.message()};
         });
 }
 

@@ -35,7 +35,7 @@ Result<KeepLimits> keep_limits_of(PruneFlags flags) {
     if (!flags.days.empty()) given["keep_days"] = flags.days;
     const auto settings = ANEL_TRY(resolve_settings({{"flag or environment", given}}));
     if (settings.keep.any()) return settings.keep;
-    return failure(ErrorCode::bad_configuration, "no limit is set: give --keep-bytes or --keep-days");
+    return failure(ErrorCode::bad_configuration, "no limit is set", "give --keep-bytes or --keep-days");
 }
 
 Result<PruneReport> prune_by_hand(const PruneFlags& flags) {

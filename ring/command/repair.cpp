@@ -39,7 +39,7 @@ int run(const RepairFlags& flags) {
     options.dry_run = flags.dry_run;
     if (const auto environment = values_of_environment(); environment.contains("format")) {
         const auto settings = resolve_settings({{"ANEL_FORMAT", {{"format", environment.at("format")}}}});
-        if (!settings) return fail("repair", settings.error().text, exit_usage);
+        if (!settings) return fail("repair", settings.error().message(), exit_usage);
         options.format = settings->node.format;
     }
     ProgressLine progress{"repair"};
@@ -47,7 +47,7 @@ int run(const RepairFlags& flags) {
     const auto report = repair(options);
     progress.clear();
     if (!report) {
-        return fail("repair", report.error().text,
+        return fail("repair", report.error().message(),
                     report.error().code == ErrorCode::folder_unusable ? exit_usage : exit_cannot);
     }
     if (flags.json) {

@@ -61,15 +61,15 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
     if (std::error_code ignored; key && !report && report.error().code == ErrorCode::folder_unusable &&
                                  std::filesystem::is_directory(folder, ignored)) {
         AuditReport lost;
-        lost.add({.text = report.error().text});
-        lost.difference = report.error().text;
+        lost.add({.text = report.error().message()});
+        lost.difference = report.error().message();
         report = std::move(lost);
     }
-    if (!report) return fail("verify", report.error().text, exit_usage);
+    if (!report) return fail("verify", report.error().message(), exit_usage);
     std::optional<signing::HeadsReport> of_heads;
     if (key) {
         auto audited = signing::audit_heads(folder, flags.heads, *key, ProgressLine{"verify"}.callback());
-        if (!audited) return fail("verify", "--heads " + audited.error().text, exit_usage);
+        if (!audited) return fail("verify", "--heads " + audited.error().message(), exit_usage);
         of_heads = std::move(*audited);
         if (const auto difference = of_heads->difference()) report->difference = difference;
     }

@@ -88,7 +88,7 @@ void Daemon::reload_keys() {
     const auto for_clients = parts_.transport.clients_are(keys);
     parts_.tell_feed(keys);
     serves_keys_ = for_clients && (!keys.needed || !keys.clients.empty());
-    const auto trouble = for_clients ? "" : for_clients.error().text;
+    const auto trouble = for_clients ? "" : for_clients.error().message();
     if (!trouble.empty() && trouble != keys_trouble_) spdlog::error("clients cannot be served here: {}", trouble);
     keys_trouble_ = trouble;
     const bool is_open = parts_.transport.is_open();

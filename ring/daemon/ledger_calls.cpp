@@ -74,7 +74,7 @@ LedgerCalls::Outcome LedgerCalls::refuse_round(std::string_view what, const Erro
 }
 
 void LedgerCalls::log_no_room(std::string_view what, const Error& error) {
-    if (no_room_log_.may_log(steady_now())) spdlog::warn("{}: {}", what, error.text);
+    if (no_room_log_.may_log(steady_now())) spdlog::warn("{}: {}", what, error.message());
 }
 
 LedgerThread::LedgerThread(Ledger& ledger, Mailbox<Result<Input>>& answers)

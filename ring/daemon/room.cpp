@@ -30,7 +30,7 @@ bool Room::is_free() const {
 
 std::string Room::trouble(const Error& cause) const {
     return fmt::format("paused, because {} has no room ({}): free {} MiB there, and this node catches up by itself",
-                       folder_, cause.text, (bytes_ + (1U << 20U) - 1) >> 20U);
+                       folder_, cause.message(), (bytes_ + (1U << 20U) - 1) >> 20U);
 }
 
 }  // namespace anel

@@ -126,9 +126,9 @@ private:
     void take_news() {
         for (auto& keys : news_.take()) options_.keys = std::move(keys);
         const auto open = port_.clients_are(options_.keys);
-        if (!open && open.error().text != trouble_)
-            spdlog::error("readers cannot be served here: {}", open.error().text);
-        trouble_ = open ? "" : open.error().text;
+        if (!open && open.error().message() != trouble_)
+            spdlog::error("readers cannot be served here: {}", open.error().message());
+        trouble_ = open ? "" : open.error().message();
     }
 
     void receive() {

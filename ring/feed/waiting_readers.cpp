@@ -9,7 +9,7 @@ namespace anel {
 std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const Sender& sender, BytesView frame,
                                                    Instant now) {
     auto request = decode_feed_request(frame);
-    if (!request) return Refusal{from, {ReadFault::malformed, request.error().text}};
+    if (!request) return Refusal{from, {ReadFault::malformed, request.error().message()}};
     if (auto* read = std::get_if<FeedRead>(&*request))
         read->bytes = std::min(read->bytes, limits::feed_answer_bytes_max);
     std::erase_if(waiting_, [&](const Waiting& one) { return one.from == from; });

@@ -55,7 +55,7 @@ private:
         if (!report_.is_restored()) return;
         // The words with which a node would refuse the folder also say what to do.
         if (const auto same = check_files(view_.folders, view_.file, output_); !same) {
-            report_.findings.front().text = same.error().text;
+            report_.findings.front().text = same.error().message();
         }
     }
 
@@ -64,7 +64,7 @@ private:
         if (checkpoint_) report_.checkpoint = checkpoint_->mark.round;
         if (checkpoint_ ? checkpoint_->mark == kept_.mark : !kept_.mark) return {};
         if (ANEL_TRY(view_.newest_mark()) != kept_.mark) return fenced("another checkpoint was made meanwhile");
-        note_sessions(checkpoint_is_damaged(view_.folders).value().text);
+        note_sessions(checkpoint_is_damaged(view_.folders).value().message());
         return {};
     }
 
@@ -86,18 +86,18 @@ private:
         report_.counted_rounds = sessions.counted_rounds();
         report_.awaits_recovery = newest != nullptr && newest->from_earlier_boot();
         if (kept_.mark && at_.round < kept_.mark->round) {
-            return ledger_damaged(
-                "the journal ends with round {}, and a checkpoint has round {}: the files in {}/.anel are from "
-                "different times: {}",
-                at_.round.value, kept_.mark->round.value, view_.folders.path.string(), remedy::good_copy);
+            return ledger_damaged(fmt::format("the journal ends with round {}, and a checkpoint has round {}: the "
+                                              "files in {}/.anel are from different times",
+                                              at_.round.value, kept_.mark->round.value, view_.folders.path.string()),
+                                  hints::good_copy);
         }
         // A single round may have been edited. But if several differ and none matches, a repair must overwrite nothing.
         if (!has_own_text_ && foreign_rounds_ > 1) {
             return modified_externally(
-                "{}/output.txt has other text where the journal's rounds belong: something was inserted or removed "
-                "before byte {}, or the file and .anel are from different times: put the right file back, or begin a "
-                "new ledger (OPERATIONS.md, section 7)",
-                view_.folders.path.string(), journal_begin_.offset);
+                fmt::format("{}/output.txt has other text where the journal's rounds belong: something was inserted or "
+                            "removed before byte {}, or the file and .anel are from different times",
+                            view_.folders.path.string(), journal_begin_.offset),
+                "put the right file back, or begin a new ledger (OPERATIONS.md, section 7)");
         }
         return check_end(newest);
     }
@@ -132,7 +132,7 @@ private:
         report_.add({.kind = FindingKind::appended,
                      .bytes = after,
                      .text = text + ", and the ring did not write them",
-                     .hint = remedy::cut_off(folder, after.begin - output_.newest().base)});
+                     .hint = hints::cut_off(folder, after.begin - output_.newest().base)});
         return {};
     }
 
@@ -146,7 +146,8 @@ private:
         ++report_.segments;
         const auto& header = segment.header();
         if (!continues(header)) {
-            return modified_externally(".anel/journal/{} does not continue the segment before it", header.number);
+            return modified_externally(
+                fmt::format(".anel/journal/{} does not continue the segment before it", header.number));
         }
         auto slots = ANEL_TRY(segment.slots());
         // The text of these rounds may be in a new file that got its name only after the audit began.
@@ -242,7 +243,7 @@ private:
         if (!checkpoint_ || checkpoint_->mark.round != at_.round || std::exchange(compared_, true)) return {};
         const auto& mark = checkpoint_->mark;
         if (mark.hash != at_.hash || mark.sequence != at_.sequence) {
-            return modified_externally("checkpoint {} does not agree with the journal", mark.round.value);
+            return modified_externally(fmt::format("checkpoint {} does not agree with the journal", mark.round.value));
         }
         if (auto fault = sessions.compare(checkpoint_->snapshot)) note_sessions(std::move(*fault));
         return {};
@@ -300,7 +301,7 @@ private:
 AuditReport concluded(AuditReport report, const Result<void>& pass) {
     if (!pass) {
         report.failure = pass.error();
-        report.add({.kind = FindingKind::damaged, .text = pass.error().text});
+        report.add({.kind = FindingKind::damaged, .text = pass.error().message()});
     }
     const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);
     if (fault != report.findings.end()) report.difference = fault->line();
@@ -326,7 +327,7 @@ Result<AuditReport> audit(const LedgerView& view, OutputReader& output, AuditSco
         const auto explained = explain_findings(view, output, report);
         return concluded(std::move(report), pass ? explained : pass);
     }
-    return failure(ErrorCode::io_failed, "the journal changes faster than it can be read; try again");
+    return failure(ErrorCode::io_failed, "the journal changes faster than it can be read", "try again");
 }
 
 }  // namespace anel

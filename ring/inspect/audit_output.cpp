@@ -54,7 +54,7 @@ private:
 
 void explain_finding(AuditFinding& finding, const OutputReader& output, const std::filesystem::path& folder) {
     using enum FindingKind;
-    finding.hint = remedy::repair(folder);
+    finding.hint = hints::repair(folder);
     const auto [begin, end] = finding.bytes;
     const auto sequences = finding.first.value == 0 ? "" : sequences_text(finding.first, finding.last);
     if (finding.kind == index_differs || finding.kind == index_lost) {

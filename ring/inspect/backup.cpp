@@ -53,7 +53,7 @@ Result<Moment> hold_moment(const LedgerView& view, OutputReader& output) {
         if (!segment && segment.error().code != ErrorCode::fenced) return forward_error(segment);
         if (segment && ANEL_TRY(hold_newest_file(view, output, moment))) return moment;
     }
-    return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be opened; try again");
+    return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be opened", "try again");
 }
 
 /// A page with these words, for the copy.
@@ -177,8 +177,8 @@ Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std:
 }
 
 tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder) {
-    return modified_externally("the output differs from the ledger, so the copy does too: anel verify {} says where",
-                               folder.string());
+    return modified_externally("the output differs from the ledger, so the copy does too",
+                               fmt::format("anel verify {} says where", folder.string()));
 }
 
 }  // namespace anel

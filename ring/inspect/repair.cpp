@@ -189,7 +189,7 @@ Result<RepairReport> repair(const RepairOptions& options) {
         return unusable(
             fmt::format("{} belongs to a ring on several machines, and would ack other messages with the same numbers: "
                         "{}. For a ring of its own, make a copy of it with anel backup, and adopt that",
-                        options.folder.string(), start_on_backup));
+                        options.folder.string(), hints::start_on_backup));
     }
     const auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, !options.dry_run)) : std::nullopt;
     if (!file) {

@@ -51,7 +51,7 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
             return fmt::format(
                 "CANNOT be restored here, and the folder belongs to a ring on several machines. If its node refuses "
                 "it, {}",
-                start_on_backup);
+                hints::start_on_backup);
         }
         const std::string accept = fmt::format("anel repair --adopt {}", options.folder.string());
         if (const auto* appended = report.find(FindingKind::appended)) {

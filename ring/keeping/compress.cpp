@@ -84,7 +84,8 @@ private:
         // A `zstd` that is interrupted removes whatever has the name of its archive, so that must not be ours.
         auto reader = ANEL_TRY(ArchiveReader::open(other.get(), archive_name_, bytes_));
         if (ANEL_TRY(reader.is_complete(other.get()))) return {};
-        return modified_externally("{} is in the way, and is not complete: remove it", path_of(archive_name_));
+        return modified_externally(fmt::format("{} is in the way, and is not complete", path_of(archive_name_)),
+                                   "remove it");
     }
 
     Result<void> write_archive() {
@@ -106,7 +107,8 @@ private:
     Result<void> append(BytesView bytes) {
         // The ring needs the disk more than we do.
         if (written_ + 2 * bytes.size() > bytes_available_at(data_)) {
-            return failure(ErrorCode::disk_full, "its archive would take more than half of the free space: make room");
+            return failure(ErrorCode::disk_full, "its archive would take more than half of the free space",
+                           "make room");
         }
         ANEL_TRY(archive_->append({bytes}));
         written_ += bytes.size();
@@ -185,7 +187,7 @@ private:
 
     [[nodiscard]] std::string path_of(const std::string& name) const { return (folders_.path / name).string(); }
     [[nodiscard]] tl::unexpected<Error> is_damaged(std::string_view how) const {
-        return modified_externally("{}; anel verify {} says more", how, folders_.path.string());
+        return modified_externally(fmt::format("{}; anel verify {} says more", how, folders_.path.string()));
     }
 
     FileSystem& files_;
@@ -244,8 +246,8 @@ Result<CompressReport> compress_finished(FileSystem& files, const std::filesyste
         if (!status_at(folders.data.get(), finished_name(number).c_str())) continue;  // and its checksums with it
         const auto now = env().now();
         put_off[number] = now + std::max<Env::Time::duration>(put_off_min, (now - begun) * put_off_factor);
-        report.failed[number] = {done.error().code,
-                                 fmt::format("{} is not compressed: {}", finished_name(number), done.error().text)};
+        report.failed[number] = {
+            done.error().code, fmt::format("{} is not compressed: {}", finished_name(number), done.error().message())};
     }
     return report;
 }

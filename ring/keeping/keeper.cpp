@@ -54,7 +54,7 @@ void Keeper::tend(const std::stop_token& stop) {
     output_ = output;
     Seen seen;
     const auto report = look(seen, stop);
-    if (!report && limits_.any()) seen.trouble = "retention does not work: " + report.error().text;
+    if (!report && limits_.any()) seen.trouble = "retention does not work: " + report.error().message();
     // What is in the way is usually gone a moment later.
     look_after_ = has_grown ? keeper_rest_min : std::min<Clock::duration>(2 * look_after_, keeper_rest_max);
     if (report && report->obstacle == PruneReport::Obstacle::none) look_after_ = keeper_rest_max;
@@ -93,8 +93,8 @@ void Keeper::make_archives(const std::stop_token& stop) {
     const auto warn_once = [&](std::uint64_t file, const std::string& text) {
         if (std::exchange(not_compressed_[file], text) != text) spdlog::warn("{}", text);
     };
-    if (!report) return warn_once(0, "no file is compressed: " + report.error().text);
-    for (const auto& [file, error] : report->failed) warn_once(file, error.text);
+    if (!report) return warn_once(0, "no file is compressed: " + report.error().message());
+    for (const auto& [file, error] : report->failed) warn_once(file, error.message());
     for (const auto file : report->archived) {
         spdlog::info("{} has become {}", finished_name(file), archive_name(file));
         not_compressed_.erase(file);

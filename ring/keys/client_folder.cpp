@@ -72,14 +72,14 @@ ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
     if (!key_files) {
         keys.certain = keys.complete = false;
         problems.push_back(fmt::format("no client is served, because the keys of clients cannot be listed: {}",
-                                       key_files.error().text));
+                                       key_files.error().message()));
         return keys;
     }
     if (!keys.needed) return keys;
     if (key_files->empty()) problems.emplace_back(nobody_has_a_key);
     const auto missed = [&](std::string what, const Error& error) {
         if (error.code == ErrorCode::io_failed) keys.certain = keys.complete = false;
-        problems.push_back(fmt::format("{}: {}", what, error.text));
+        problems.push_back(fmt::format("{}: {}", what, error.message()));
     };
     if (auto own = own_pair(files, *folders)) keys.own = std::move(*own);
     else missed("clients with keys cannot be served", own.error());

@@ -79,8 +79,9 @@ Result<std::vector<ClientFile>> with_secret_clients(const std::filesystem::path&
             return check_metadata(certificate).and_then([&] { return rights_of(certificate, name); });
         });
         if (!file.rights || first_with.emplace(file.key, file.path.string()).second) return;
-        file.rights = failure(ErrorCode::malformed, fmt::format("{} has the same key as {}: remove one of them",
-                                                                file.path.string(), first_with[file.key]));
+        file.rights = failure(ErrorCode::malformed,
+                              fmt::format("{} has the same key as {}", file.path.string(), first_with[file.key]),
+                              "remove one of them");
     };
     for (const auto& name : own) add(name, own_folder, false);
     // `/run/secrets` may be another program's, and closed to this user. That must not close the ring.
@@ -185,8 +186,9 @@ Result<std::string> page_token(FileSystem& files, const std::filesystem::path& d
     auto text = ANEL_TRY(read_key_file(files, folders.anel.get(), page_secret));
     text.resize(std::min(text.find('\n'), text.size()));
     if (text.size() >= token_letters) return text;
-    return failure(ErrorCode::malformed, fmt::format("{} is too short: remove it, and start the nodes again",
-                                                     (folders.path / ledger_folder / page_secret).string()));
+    return failure(ErrorCode::malformed,
+                   fmt::format("{} is too short", (folders.path / ledger_folder / page_secret).string()),
+                   "remove it, and start the nodes again");
 }
 
 Result<bool> keys_are_needed(const Folders& folders) {

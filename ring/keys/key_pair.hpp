@@ -22,9 +22,8 @@ struct KeyPair {
     std::array<char, text_bytes> shown{};
     std::array<char, text_bytes> secret{};
     if (zmq_curve_keypair(shown.data(), secret.data()) == 0) return KeyPair{shown.data(), secret.data()};
-    return failure(
-        ErrorCode::bad_configuration,
-        "this libzmq has no CURVE, by which nodes know each other: install one that was built with libsodium");
+    return failure(ErrorCode::bad_configuration, "this libzmq has no CURVE, by which nodes know each other",
+                   "install one that was built with libsodium");
 }
 
 }  // namespace anel

@@ -28,8 +28,9 @@ Result<std::optional<SharedKeys>> read_shared_keys(const Folders& folders) {
     if (!ANEL_TRY(is_named(folders.anel.get(), shared_keys_file))) return std::nullopt;
     auto keys = parse_shared_keys(ANEL_TRY(read_key_file(files, folders.anel.get(), shared_keys_file)));
     if (keys) return std::move(*keys);
-    return unusable(fmt::format("{}: {}; move the file away, and the node gets the keys from the servers",
-                                (folders.path / ledger_folder / shared_keys_file).string(), keys.error().text));
+    return unusable(
+        fmt::format("{}: {}", (folders.path / ledger_folder / shared_keys_file).string(), keys.error().message()),
+        "move the file away, and the node gets the keys from the servers");
 }
 
 Result<void> write_shared_keys(FileSystem& files, const Folders& folders, const SharedKeys& keys) {
@@ -96,16 +97,15 @@ Result<KeyPair> read_ring_pair(const Folders& folders, const std::string& server
     constexpr auto cure = "copy it there from a machine that serves, for the node's user alone; no restart is needed";
     const auto pair = read_certificate(path);
     if (!pair) {
-        return failure(pair.error().code,
-                       fmt::format("it lacks the ring's secret key ({}): {}", pair.error().text, cure));
+        return failure(pair.error().code, fmt::format("it lacks the ring's secret key ({})", pair.error().message()),
+                       cure);
     }
     std::array<char, 41> shown{};
     if (!pair->secret_key.empty() && zmq_curve_public(shown.data(), pair->secret_key.c_str()) == 0 &&
         shown.data() == server) {
         return KeyPair{server, pair->secret_key};
     }
-    return failure(ErrorCode::bad_configuration,
-                   fmt::format("{} is not the ring's secret key: {}", path.string(), cure));
+    return failure(ErrorCode::bad_configuration, fmt::format("{} is not the ring's secret key", path.string()), cure);
 }
 
 std::vector<std::string> key_troubles_in(const std::filesystem::path& data) {

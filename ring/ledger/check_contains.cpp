@@ -56,16 +56,18 @@ Result<void> FileLedger::check_path() const {
     if (!named && errno != ENOENT && errno != ENOTDIR) return {};           // nobody can tell now
     if (named && named->inode == own.inode && named->device == own.device) return file_.check_name(folders_);
     return modified_externally(
-        "{} was moved, removed or replaced while this node ran: keep the old folder, which has what this node has "
-        "acked, and start this node again to continue with what is there now",
-        folders_.path.string());
+        fmt::format("{} was moved, removed or replaced while this node ran", folders_.path.string()),
+        "keep the old folder, which has what this node has acked, and start this node again to continue with what is "
+        "there now");
 }
 
 tl::unexpected<Error> FileLedger::was_put_back(std::string_view known) const {
     return modified_externally(
-        "{0} was put back to an earlier state while this node ran, which knew it up to {1}: acked messages may be "
-        "lost. Run anel verify {0}, and start this node again to continue with what is there",
-        folders_.path.string(), known);
+        fmt::format("{} was put back to an earlier state while this node ran, which knew it up to {}: acked messages "
+                    "may be lost",
+                    folders_.path.string(), known),
+        fmt::format("run anel verify {}, and start this node again to continue with what is there",
+                    folders_.path.string()));
 }
 
 }  // namespace anel

@@ -18,13 +18,15 @@ Result<void> check_output(const Folders& folders, const LedgerIdentity& identity
     const std::uint64_t certain = mark ? mark->output_end : identity.adopted_bytes;
     auto size = ANEL_TRY(output.size());
     if (size < certain) {
-        return modified_externally("{} has {} bytes, {} are certain to have been written: it was shortened: {}", where,
-                                   size, certain, remedy::repair(folders.path));
+        return modified_externally(
+            fmt::format("{} has {} bytes, {} are certain to have been written: it was shortened", where, size, certain),
+            hints::repair(folders.path));
     }
     if (!mark || mark->tail_hash == 0) return {};
     if (const auto tail = ANEL_TRY(output.tail_hash(certain)); tail != 0 && tail != mark->tail_hash) {
-        return modified_externally("{} was changed somewhere in the {} bytes before byte {}: {}", where,
-                                   std::min(certain, OutputReader::tail_bytes), certain, remedy::repair(folders.path));
+        return modified_externally(fmt::format("{} was changed somewhere in the {} bytes before byte {}", where,
+                                               std::min(certain, OutputReader::tail_bytes), certain),
+                                   hints::repair(folders.path));
     }
     return {};
 }
@@ -39,21 +41,20 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
     const std::string where = folders.path.string();
     if (!same_file(file.present(), file.identity().file)) {
         if (ANEL_TRY(is_bound_to_log(folders))) {
-            return modified_externally(
-                "{}/.anel was copied or restored: a node with ANEL_LEDGER takes it over if it is whole; otherwise {}",
-                where, start_on_backup);
+            return modified_externally(fmt::format("{}/.anel was copied or restored", where),
+                                       fmt::format("a node with ANEL_LEDGER takes it over if it is whole; otherwise {}",
+                                                   hints::start_on_backup));
         }
         return modified_externally(
-            "{}/.anel was copied or restored (.anel/ledger is not the file that was made here): to continue with it, "
-            "{}",
-            where, remedy::adopt(folders.path));
+            fmt::format("{}/.anel was copied or restored (.anel/ledger is not the file that was made here)", where),
+            hints::adopt(folders.path, "to continue with it, "));
     }
     const bool finished = ANEL_TRY(is_named(folders.data.get(), finished_name(output.newest().number))) ||
                           ANEL_TRY(is_named(folders.data.get(), archive_name(output.newest().number)));
     if (!same_file(output.identity(), output_of(file.identity(), output.newest()))) {
         if (finished) return series_is_cut(folders.path);
-        return modified_externally("{}/output.txt was replaced by another file: put the old file back, or {}", where,
-                                   remedy_for(folders, "accept this one: " + remedy::adopt(folders.path)));
+        return modified_externally(fmt::format("{}/output.txt was replaced by another file", where),
+                                   hint_for(folders, hints::adopt(folders.path, "put the old file back, or ")));
     }
     return {};
 }
@@ -61,20 +62,25 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
 Result<void> check_no_remains(FileSystem& files, const Folders& folders) {
     auto replaced = ANEL_TRY(is_named(folders.data.get(), fmt::format("{}/ledger", unfinished_ledger)));
     if (replaced && !folders.anel.valid()) {
-        return ledger_damaged("a repair of {} was interrupted: {}", folders.path.string(),
-                              remedy::repair(folders.path));
+        return ledger_damaged(fmt::format("a repair of {} was interrupted", folders.path.string()),
+                              hints::repair(folders.path));
     }
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid() || ANEL_TRY(list_numbers(folder->get(), name)).empty()) continue;
         // Another node may have made the ledger since we looked for it.
         if (!ANEL_TRY(LedgerFile::open(files, folders, true))) {
             if (ANEL_TRY(is_bound_to_log(folders))) {
-                return ledger_damaged("{}/.anel/ledger is missing: {}", folders.path.string(), start_on_backup);
+                return ledger_damaged(fmt::format("{}/.anel/ledger is missing", folders.path.string()),
+                                      hints::start_on_backup);
             }
+            auto hint = hints::put_back(folders.path);
+            hint.text += fmt::format(
+                "; a copy of that file will do if it is not older than the last repair with --adopt (then anel repair "
+                "--adopt {})",
+                folders.path.string());
             return ledger_damaged(
-                "{}/.anel/ledger is missing, but .anel/{} is there: {}; a copy of that file will do if it is not older "
-                "than the last repair with --adopt (then anel repair --adopt {})",
-                folders.path.string(), name, remedy::put_back(folders.path), folders.path.string());
+                fmt::format("{}/.anel/ledger is missing, but .anel/{} is there", folders.path.string(), name),
+                std::move(hint));
         }
     }
     return {};
@@ -85,8 +91,8 @@ Result<void> check_inner_folders(Folders& folders) {
     ANEL_TRY(open_inner_folders(folders));
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid()) {
-            return ledger_damaged("{}/.anel/{} is missing: {}", folders.path.string(), name,
-                                  remedy_for(folders, remedy::put_back(folders.path)));
+            return ledger_damaged(fmt::format("{}/.anel/{} is missing", folders.path.string(), name),
+                                  hint_for(folders, hints::put_back(folders.path)));
         }
     }
     return {};
@@ -104,18 +110,17 @@ Result<void> check_no_finished_files(const Folders& folders) {
     for (const auto& name : names) {
         const auto number = finished_number(name);
         if (!number || (name != finished_name(*number) && name != archive_name(*number))) continue;
-        return unusable(fmt::format("{} is a finished file of an earlier ledger: move all of those to another folder",
-                                    (folders.path / name).string()));
+        return unusable(fmt::format("{} is a finished file of an earlier ledger", (folders.path / name).string()),
+                        "move all of those to another folder");
     }
     return {};
 }
 
 Result<void> check_format(const std::filesystem::path& folder, const LedgerIdentity& identity, OutputFormat format) {
     if (identity.format != format) {
-        return unusable(
-            fmt::format("the ledger in {} has output format {}, this node is configured with {}: use the ledger's "
-                        "format, or another data folder",
-                        folder.string(), name_of(identity.format), name_of(format)));
+        return unusable(fmt::format("the ledger in {} has output format {}, this node is configured with {}",
+                                    folder.string(), name_of(identity.format), name_of(format)),
+                        "use the ledger's format, or another data folder");
     }
     return {};
 }
@@ -126,14 +131,14 @@ Result<void> check_follows_no_log(const Folders& folders) {
     if (!ANEL_TRY(follows_log(folders))) return {};
     ANEL_TRY(check_not_closed(folders));
     return unusable(
-        fmt::format("{} belongs to a ring on several machines: set ANEL_LEDGER. For a ring of its own, make a copy "
-                    "with anel backup, and run anel repair --adopt on that",
-                    folders.path.string()));
+        fmt::format("{} belongs to a ring on several machines", folders.path.string()),
+        "set ANEL_LEDGER. For a ring of its own, make a copy with anel backup, and run anel repair --adopt on that");
 }
 
 tl::unexpected<Error> output_is_missing(const Folders& folders) {
-    return modified_externally("{} is missing, but its ledger is there: put it back, or {}",
-                               (folders.path / output_name).string(), remedy_for(folders, remedy::adopt(folders.path)));
+    return modified_externally(
+        fmt::format("{} is missing, but its ledger is there", (folders.path / output_name).string()),
+        hint_for(folders, hints::adopt(folders.path, "put it back, or ")));
 }
 
 }  // namespace anel

@@ -118,8 +118,9 @@ Result<void> CheckpointThread::write(Job& job) {
         if (walk) return finish(*walk, previous, std::move(job.snapshot));
         if (walk.error().code != ErrorCode::fenced) return forward_error(walk);
         if (ANEL_TRY(view_.newest_mark()) == previous) {
-            return ledger_damaged("the journal in {} after the newest checkpoint is missing: {}",
-                                  view_.folders.path.string(), remedy::put_back(view_.folders.path));
+            return ledger_damaged(
+                fmt::format("the journal in {} after the newest checkpoint is missing", view_.folders.path.string()),
+                hints::put_back(view_.folders.path));
         }
     }
 }
@@ -158,8 +159,8 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
 Result<void> CheckpointThread::check_folder() const {
     auto open = ANEL_TRY(status_of(view_.folders.checkpoint.get(), ".anel/checkpoint"));
     if (!status_if_same(view_.folders.anel.get(), "checkpoint", open.inode)) {
-        return modified_externally(".anel/checkpoint was removed or replaced while the ring ran: {}",
-                                   remedy::put_back(view_.folders.path));
+        return modified_externally(".anel/checkpoint was removed or replaced while the ring ran",
+                                   hints::put_back(view_.folders.path));
     }
     return {};
 }
@@ -173,8 +174,9 @@ Result<void> CheckpointThread::check_tail(const Walk& walk, const std::optional<
     constexpr std::uint64_t checked_bytes = 2 * 1024 * 1024;
     const auto changed = [this](std::uint64_t bytes, std::uint64_t end) {
         return modified_externally(
-            "output.txt was changed while the ring ran, somewhere in the {} bytes before byte {}: {}", bytes, end,
-            remedy::repair(view_.folders.path));
+            fmt::format("output.txt was changed while the ring ran, somewhere in the {} bytes before byte {}", bytes,
+                        end),
+            hints::repair(view_.folders.path));
     };
     ahead_.forget();
     for (const auto& sum : walk.text) {
@@ -196,7 +198,7 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
     walk.position = ANEL_TRY(walk.segment->position_at(previous ? previous->round.value - base : 0));
     if (previous) {
         if (walk.position.hash != previous->hash) {
-            return ledger_damaged("the journal does not continue checkpoint {}", previous->round.value);
+            return ledger_damaged(fmt::format("the journal does not continue checkpoint {}", previous->round.value));
         }
         walk.gaps = previous->gaps;
         const auto& series = output_.series();
@@ -248,7 +250,8 @@ Result<CheckpointThread::Walk> CheckpointThread::walk_to(Round round, const std:
         walk.segment = ANEL_TRY(walk.journal.next());
         auto begin = ANEL_TRY(walk.segment->position_at(0));
         if (begin.hash != hash || begin.round != walk.position.round) {
-            return ledger_damaged(".anel/journal/{} does not continue the one before it", walk.segment->number().value);
+            return ledger_damaged(
+                fmt::format(".anel/journal/{} does not continue the one before it", walk.segment->number().value));
         }
         walk.position = begin;
         ANEL_TRY(take_gap(walk));

@@ -41,11 +41,13 @@ Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes
             return fenced("the segment is sealed and trimmed");  // this node was paused
         }
         if (find_kept_journal(view())) return was_put_back(name);  // the journal is whole without it
-        return modified_externally("{} was removed while the ring ran: {}", name, remedy::put_back(folders_.path));
+        return modified_externally(fmt::format("{} was removed while the ring ran", name),
+                                   hints::put_back(folders_.path));
     }
     if (status->bytes < bytes) {
-        return modified_externally("{} was shortened to {} bytes, {} were written: {}", name, status->bytes, bytes,
-                                   remedy::put_back(folders_.path));
+        return modified_externally(
+            fmt::format("{} was shortened to {} bytes, {} were written", name, status->bytes, bytes),
+            hints::put_back(folders_.path));
     }
     return file_.check_name(folders_);
 }
@@ -195,9 +197,9 @@ Result<SegmentState> FileLedger::segment_state(SegmentNumber number) {
     if (entry == segments_.end()) {
         if (newest() == nullptr || number > newest()->number()) {
             return modified_externally(
-                "{} was put back to an earlier state while this node ran, and lacks segment {}: run anel verify, and "
-                "start this node again",
-                folders_.path.string(), number.value);
+                fmt::format("{} was put back to an earlier state while this node ran, and lacks segment {}",
+                            folders_.path.string(), number.value),
+                "run anel verify, and start this node again");
         }
         // It was trimmed, so it was sealed and durable. Where it ended is not known any more, but everything before our
         // oldest segment was decided.

@@ -70,21 +70,21 @@ Result<bool> is_bound_to_log(const Folders& folders) {
     return has_note(folders, FolderNote::follower);
 }
 
-std::string remedy_for(const Folders& folders, std::string usual) {
-    if (is_bound_to_log(folders).value_or(false)) return start_on_backup;
-    return usual;
+Hint hint_for(const Folders& folders, Hint hint) {
+    return is_bound_to_log(folders).value_or(false) ? Hint{std::move(hint.for_replica)} : hint;
 }
 
 Result<void> check_not_closed(const Folders& folders) {
     if (ANEL_TRY(has_note(folders, FolderNote::unfinished))) {
-        return unusable(
-            fmt::format("{} is a copy that anel migrate has not finished: run it again", folders.path.string()));
+        return unusable(fmt::format("{} is a copy that anel migrate has not finished", folders.path.string()),
+                        "run it again");
     }
     if (ANEL_TRY(has_note(folders, FolderNote::moved))) {
-        return unusable(fmt::format(
-            "the ledger in {0} was moved by anel migrate, and continues in its copies: start the nodes there. To take "
-            "the move back, without what was acked since, stop those and run anel repair --adopt {0}",
-            folders.path.string()));
+        return unusable(fmt::format("the ledger in {} was moved by anel migrate, and continues in its copies",
+                                    folders.path.string()),
+                        fmt::format("start the nodes there. To take the move back, without what was acked since, stop "
+                                    "those and run anel repair --adopt {}",
+                                    folders.path.string()));
     }
     return {};
 }

@@ -34,11 +34,8 @@ enum class FolderNote {
 
 /// Whether a log still decides what is in this folder. An adoption would then make a second ledger beside that log.
 [[nodiscard]] Result<bool> is_bound_to_log(const Folders& folders);
-/// What to do with such a folder if it cannot be restored.
-inline constexpr const char* start_on_backup =
-    "move the folder aside and keep it, and start its node on a backup of another machine's folder (anel backup)";
-/// `usual`, which is advice to adopt the folder, unless it is bound to a log.
-[[nodiscard]] std::string remedy_for(const Folders& folders, std::string usual);
+/// The part of a hint that applies to this folder, which may be bound to a log.
+[[nodiscard]] Hint hint_for(const Folders& folders, Hint hint);
 
 /// Checks that the folder is neither moved nor unfinished. `folder_unusable`.
 [[nodiscard]] Result<void> check_not_closed(const Folders& folders);

@@ -18,10 +18,11 @@ Result<void> look_at_output(FileSystem& files, const Folders& folders, bool adop
     auto size = ANEL_TRY(output->size());
     if (size == 0) return {};
     if (!adopt) {
-        return unusable(
-            fmt::format("{} is not empty ({} bytes), and there is no ledger beside it: if its .anel was removed, put "
-                        "that back; otherwise move the file away, or continue after it with anel repair --adopt {}",
-                        (folders.path / output_name).string(), size, folders.path.string()));
+        return unusable(fmt::format("{} is not empty ({} bytes), and there is no ledger beside it",
+                                    (folders.path / output_name).string(), size),
+                        fmt::format("if its .anel was removed, put that back; otherwise move the file away, or "
+                                    "continue after it with anel repair --adopt {}",
+                                    folders.path.string()));
     }
     auto whole = ANEL_TRY(output->ends_with_line_feed());
     identity.adopted_bytes = identity.unnumbered_bytes = size;
@@ -44,9 +45,8 @@ Result<LedgerFile> open_or_make_ledger(FileSystem& files, Folders& folders, cons
 
 /// Explains the error if the folder is full, read-only or belongs to another user.
 Error as_of_folder(const Folders& folders, Error error) {
-    for (const int known : {EACCES, EDQUOT}) {
-        if (error.text.ends_with(std::strerror(known))) return explain(folders, std::move(error), known);
-    }
+    const int number = error.error_number;
+    if (number == EACCES || number == EDQUOT) return explain(folders, std::move(error), number);
     return error.code == ErrorCode::disk_full ? explain(folders, std::move(error), ENOSPC) : error;
 }
 

@@ -12,8 +12,9 @@ namespace anel {
 tl::unexpected<Error> FileLedger::lost_after(Round round) const {
     // If the folder still shows which part is missing, that is the better error.
     ANEL_TRY(find_kept_journal(view()));
-    return ledger_damaged("the journal in {} after round {} is missing, and no checkpoint covers it: {}",
-                          folders_.path.string(), round.value, remedy::put_back(folders_.path));
+    return ledger_damaged(fmt::format("the journal in {} after round {} is missing, and no checkpoint covers it",
+                                      folders_.path.string(), round.value),
+                          hints::put_back(folders_.path));
 }
 
 Result<History> FileLedger::read(Round applied) {
@@ -81,9 +82,9 @@ Result<bool> FileLedger::read_rounds(Round applied, SegmentNumber from, History&
         ANEL_TRY(read_segment(**segment, applied, history));
     }
     if (history.tip.round < applied) {
-        return modified_externally(
+        return modified_externally(fmt::format(
             "the ledger ends with round {}, but round {} was seen: it was replaced or restored while the ring ran",
-            history.tip.round.value, applied.value);
+            history.tip.round.value, applied.value));
     }
     return true;
 }

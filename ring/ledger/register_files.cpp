@@ -97,9 +97,9 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
             env().sleep(lock_retry_interval);
         } else {
             return failure(ErrorCode::id_taken,
-                           fmt::format("id = {}: a living node has it, perhaps a paused one ({}/{} says where); "
-                                       "use an id that no living node has, or set none to get the lowest free one",
-                                       name, path_, name));
+                           fmt::format("id = {}: a living node has it, perhaps a paused one ({}/{} says where)", name,
+                                       path_, name),
+                           "use an id that no living node has, or set none to get the lowest free one");
         }
     }
     return failure(ErrorCode::id_taken,
@@ -131,8 +131,8 @@ Result<void> RegisterFiles::sign_on(const Registration& own) {
     if (!is_in_place()) {
         const auto ledger = std::filesystem::path{path_}.parent_path();
         if (::access(ledger.c_str(), F_OK) != 0) {
-            return modified_externally("{} was removed while the ring ran: {}", ledger.string(),
-                                       remedy::put_back(ledger.parent_path()));
+            return modified_externally(fmt::format("{} was removed while the ring ran", ledger.string()),
+                                       hints::put_back(ledger.parent_path()));
         }
         auto again = ANEL_TRY(open(ledger.parent_path()));
         ANEL_TRY(again.take_id(self_));

@@ -91,8 +91,9 @@ Result<void> DurableRounds::follow_journal() {
 Result<void> DurableRounds::take_slots(Segment& segment, std::uint64_t slots) {
     const std::uint64_t base = segment.base_round().value;
     if (last_.round.value < base) {
-        return ledger_damaged(".anel/journal/{} does not continue round {}: {}", segment.number().value,
-                              last_.round.value, remedy::good_copy);
+        return ledger_damaged(
+            fmt::format(".anel/journal/{} does not continue round {}", segment.number().value, last_.round.value),
+            hints::good_copy);
     }
     ANEL_TRY(segment.position_at(slots));
     for (std::uint64_t slot = last_.round.value - base + 1; slot <= slots; ++slot) {

@@ -238,7 +238,7 @@ ReadResult<Portion> FolderReader::explain(Sequence sequence, const std::optional
                                             : "what retention has removed can be read from a backup"));
     }
     if (const auto size = output.size_of(file); !size && file.number < output.newest().number) {
-        return refuse(ReadFault::damaged, series().after(file.number).base_sequence.next(), size.error().text);
+        return refuse(ReadFault::damaged, series().after(file.number).base_sequence.next(), size.error().message());
     }
     const Sequence resume = ANEL_TRY(next_readable(sequence));
     if (entry) {

@@ -30,18 +30,20 @@ ReadResult<void> check_room_for_name(const std::string& name, const std::vector<
 
 /// A node may be able to write again later. A program that cannot write the folder has to be told what to do.
 tl::unexpected<ReadError> cannot_keep(const std::string& name, const Error& error, const NameUser& user) {
-    if (error.code == ErrorCode::modified_externally) return read_failure(ReadFault::name_refused, error.text);
-    if (user.is_at_feed || error.code == ErrorCode::disk_full) return read_failure(ReadFault::unreadable, error.text);
+    if (error.code == ErrorCode::modified_externally) return read_failure(ReadFault::name_refused, error.message());
+    if (user.is_at_feed || error.code == ErrorCode::disk_full)
+        return read_failure(ReadFault::unreadable, error.message());
     return refuse_name(name, fmt::format("cannot keep its place in this folder ({}): if it may not write there, let it "
                                          "read from a feed (ANEL_FEED_PORT)",
-                                         error.text));
+                                         error.message()));
 }
 
 }  // namespace
 
 ReadResult<Kept> FolderReader::keep(const Keep& request, const NameUser& user) {
     const auto& name = request.name;
-    if (const auto good = check_reader_name(name); !good) return read_failure(ReadFault::malformed, good.error().text);
+    if (const auto good = check_reader_name(name); !good)
+        return read_failure(ReadFault::malformed, good.error().message());
     ANEL_TRY(look());
     auto found = ANEL_TRY(find_reader(files_, rounds_->ledger().folders, name));
     if (found && found->place > end()) ANEL_TRY(look());  // another process may have moved it just now

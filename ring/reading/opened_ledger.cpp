@@ -13,17 +13,16 @@ Result<OpenedLedger> open_to_look(FileSystem& files, const std::filesystem::path
     if (!file) {
         // A container may have been given only this file, which is enough for tail.
         if (is_mount(folders.data.get(), output_name)) {
-            return unusable(fmt::format(
-                "{} is a mount of its own, and a reader needs the ledger too: mount the whole folder {} instead",
-                (folder / output_name).string(), folder.string()));
+            return unusable(fmt::format("{} is a mount of its own, and a reader needs the ledger too",
+                                        (folder / output_name).string()),
+                            fmt::format("mount the whole folder {} instead", folder.string()));
         }
         ANEL_TRY(check_no_remains(files, folders));
         if (ANEL_TRY(is_named(folders.data.get(), mirror_state_name))) {
             return unusable(
-                fmt::format("there is no ledger in {}, only the text that anel mirror has copied: name the data folder "
-                            "instead (with "
-                            "Compose: docker compose exec cluster_sync_1 anel ..., and no folder)",
-                            folder.string()));
+                fmt::format("there is no ledger in {}, only the text that anel mirror has copied", folder.string()),
+                "name the data folder instead (with Compose: docker compose exec cluster_sync_1 anel ..., and no "
+                "folder)");
         }
         return unusable(fmt::format("there is no ledger in {}", folder.string()));
     }

@@ -131,9 +131,8 @@ Result<std::optional<Sequence>> raise_reader(FileSystem& files, const Folders& f
     if (!fd.valid()) return std::nullopt;
     auto page = ANEL_TRY(map_reader(fd.get(), name, true));
     if (!page) {
-        return failure(
-            ErrorCode::modified_externally,
-            fmt::format("{} is damaged: run anel reader remove {}, and begin anew", reader_path(name), name));
+        return failure(ErrorCode::modified_externally, fmt::format("{} is damaged", reader_path(name)),
+                       fmt::format("run anel reader remove {}, and begin anew", name));
     }
     ANEL_TRY(page->raise(place_word, place.value));
     return Sequence{page->load(place_word)};

@@ -26,9 +26,6 @@ inline constexpr auto keep_this_folder =
     "keep this node's folder, which may have the last copy of acked messages (SCALE.md, \"If the servers lose the "
     "log\")";
 
-/// Whether open_engine() has failed because the servers do not have the log. Only that error ends with this advice.
-[[nodiscard]] inline bool is_missing_log(const Error& error) { return error.text.ends_with(keep_this_folder); }
-
 /// A connection to an engine, with the log of one ledger.
 struct Engine {
     LogStart start;
@@ -53,7 +50,8 @@ struct ServersFound {
 /// `unreachable`, `bad_configuration`: why a node would not start
 [[nodiscard]] Result<ServersFound> check_servers(const EngineAddress& address);
 
-/// Waits up to a minute for the engine, and makes the log if there is none. `unreachable`, `bad_configuration`.
+/// Waits up to a minute for the engine, and makes the log if there is none.
+/// `unreachable`, `bad_configuration`, `log_missing`.
 /// @param new_log  what the log begins with if it has to be made; none: it must be there already
 [[nodiscard]] Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& new_log,
                                          OutputFormat format);

@@ -108,8 +108,10 @@ Result<void> KeyFollower::read_folder() {
             brought_.entries.emplace(file.key, *entry);
             continue;
         }
-        return unusable(fmt::format("{} cannot become a key of the ring: correct or remove it ({})", file.path.string(),
-                                    entry ? "its name or ids are none that anel key new takes" : entry.error().text));
+        return unusable(
+            fmt::format("{} cannot become a key of the ring", file.path.string()),
+            fmt::format("correct or remove it ({})",
+                        entry ? "its name or ids are none that anel key new takes" : entry.error().message()));
     }
     return {};
 }
@@ -119,7 +121,7 @@ std::chrono::milliseconds KeyFollower::turn() {
     const auto done = cycle();
     engine_answers_ = done.has_value();
     if (!done) {
-        if (Clock::now() > warn_at_ && is_new_trouble(engine_trouble_, done.error().text))
+        if (Clock::now() > warn_at_ && is_new_trouble(engine_trouble_, done.error().message()))
             spdlog::warn("no client is served until this node knows the ring's present keys: {}", engine_trouble_);
         return every / 4;
     }
@@ -203,7 +205,7 @@ KeyHolder KeyFollower::own_line(const SharedKeys& keys) {
         // As on one folder, a node whose file cannot be read any more goes on with the pair that it has.
         if (pair) pair_ = std::move(*pair);
         else if (pair.error().code == ErrorCode::bad_configuration) pair_.reset();
-        if (!pair_) own.trouble = pair.error().text;
+        if (!pair_) own.trouble = pair.error().message();
     }
     if (is_new_trouble(pair_trouble_, own.trouble)) {
         if (own.trouble.empty()) spdlog::info("this node serves clients again");
@@ -265,12 +267,14 @@ void KeyFollower::store(const SharedKeys& keys, const std::map<std::string, KeyS
         for (const auto& [name, change] : changes) ANEL_TRY(remove_key_change(files_, folders_, name));
         return {};
     }();
-    options_.troubles->set(
-        "keys in the folder",
-        stored ? ""
-               : fmt::format("{} takes no changes of the keys: {}. This node serves by the newest ones all the same. "
-                             "Make room there, or mend what is named; until then run anel key on another machine",
-                             folders_.path.string(), stored.error().text));
+    std::optional<Error> warning;
+    if (!stored) {
+        warning = Error{stored.error().code,
+                        fmt::format("{} takes no changes of the keys ({}), but this node serves by the newest ones",
+                                    folders_.path.string(), stored.error().message()),
+                        "free some space there, or fix what is named; until then run anel key on another machine"};
+    }
+    options_.troubles->set("keys in the folder", warning);
 }
 
 /// If this fails, the next change of the keys waits for as long as they hold.

@@ -22,11 +22,8 @@ RepairOptions taking_over(const std::filesystem::path& folder, std::optional<Boo
 
 }  // namespace
 
-Error advised_for_copy(Error error, const std::filesystem::path& folder) {
-    for (const auto& adoption : {remedy::adopt(folder), remedy::put_back(folder)}) {
-        const auto at = error.text.find(adoption);
-        if (at != std::string::npos) error.text.replace(at, adoption.size(), start_on_backup);
-    }
+Error with_hint_for_replica(Error error) {
+    if (!error.hint.for_replica.empty()) error.hint = Hint{error.hint.for_replica};
     return error;
 }
 

@@ -79,8 +79,7 @@ private:
     std::uint64_t checkpoint_rounds_ = 0;
 };
 
-/// The files of a ledger do not know that a log decides in their folder, so their errors advise an adoption. That would
-/// begin a second ledger beside the log. Gives the error with the advice that is right for a copy.
-[[nodiscard]] Error advised_for_copy(Error error, const std::filesystem::path& folder);
+/// The error with its hint for a replica. The code of the ledger's files cannot tell that it works on one.
+[[nodiscard]] Error with_hint_for_replica(Error error);
 
 }  // namespace anel

@@ -116,9 +116,10 @@ Result<void> LogLedger::take_delivered(Lock& lock, const ReplicatedLog::Entry& e
 
 Result<void> LogLedger::take(const ReplicatedLog::Entry& entry) {
     if (entry.position != position_ + 1) {
-        return failure(ErrorCode::ledger_damaged,
-                       fmt::format("position {} of the replicated log is missing, {} came: {}", position_ + 1,
-                                   entry.position, start_again));
+        return failure(
+            ErrorCode::ledger_damaged,
+            fmt::format("position {} of the replicated log is missing, {} came", position_ + 1, entry.position),
+            start_again);
     }
     const auto decoded = decode_log_entry(entry.bytes.bytes());
     if (!decoded) {
@@ -144,16 +145,17 @@ Result<void> LogLedger::take_grant(const LogEntry& grant) {
     granted_ = position_;
     writer_ = grant.writer;
     if (grant.round == copy_.end().round && grant.hash == copy_.end().hash) return {};
-    return unusable(
-        fmt::format("this node's folder has {} rounds, and the replicated log continues after {} others: {}",
-                    copy_.end().round.value, grant.round.value, start_again));
+    return unusable(fmt::format("this node's folder has {} rounds, and the replicated log continues after {} others",
+                                copy_.end().round.value, grant.round.value),
+                    start_again);
 }
 
 Result<void> LogLedger::take_part(const LogEntry& part) {
     const Round next = copy_.end().round.next();
     if (part.epoch != epoch_ || part.round != next || part.part != next_part_) {
-        return failure(ErrorCode::ledger_damaged, fmt::format("round {} of the replicated log is missing, {} came: {}",
-                                                              next.value, part.round.value, start_again));
+        return failure(ErrorCode::ledger_damaged,
+                       fmt::format("round {} of the replicated log is missing, {} came", next.value, part.round.value),
+                       start_again);
     }
     if (part.part == 0) pieces_.clear();
     if (!own_) ANEL_TRY(add_piece(part, pieces_));
@@ -170,11 +172,12 @@ void LogLedger::fail(Error error) {
     // No other node writes this copy, so it is fenced only if somebody has changed its files. The node hears of the
     // error here, before any call returns it, so its core never takes it for a round that was not decided.
     if (error.code == ErrorCode::fenced) {
-        error = {ErrorCode::modified_externally,
-                 fmt::format("{} was put back to an earlier state while this node ran ({}): {}", folder_.string(),
-                             error.text, start_again)};
+        error = {
+            ErrorCode::modified_externally,
+            fmt::format("{} was put back to an earlier state while this node ran ({})", folder_.string(), error.cause),
+            start_again};
     }
-    error = advised_for_copy(std::move(error), folder_);
+    error = with_hint_for_replica(std::move(error));
     error_ = error;
     options_.durable(tl::unexpected{std::move(error)});
     moved_.notify_all();

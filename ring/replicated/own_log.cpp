@@ -44,7 +44,7 @@ Result<Engine> open_own_log(const EngineAddress& address, const LocalCopy* copy,
     const auto start = ANEL_TRY(copy->start_of_new_log());
     while (true) {
         auto engine = open_engine(address, start, format);
-        if (!engine && !is_missing_log(engine.error())) return engine;
+        if (!engine && engine.error().code != ErrorCode::log_missing) return engine;
         const auto kept = engine ? std::optional{engine->start.id} : std::nullopt;
         const auto misfit = ANEL_TRY(misfit_of(copy->folders(), copy->id(), address.name, kept));
         if (!misfit) return engine;

@@ -5,12 +5,15 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "common/result.hpp"
+
 namespace anel {
 
-/// Each trouble is one line for people. Any thread may call.
+/// Any thread may call.
 class Troubles {
 public:
     using Clock = std::chrono::steady_clock;
@@ -19,13 +22,13 @@ public:
 
     using Say = std::function<void(const std::string&)>;
     Troubles() = default;
-    /// @param begins  gets the line of a new trouble   @param ends  gets only its first words, without the cure
+    /// @param begins  gets the message of a new trouble   @param ends  gets only its cause
     Troubles(Say begins, Say ends);
 
     /// For what has just happened, such as a refusal. The trouble lasts until it has not been noted for `noted_for`.
-    void note(const std::string& text, Clock::time_point now = Clock::now());
-    /// For a state. The trouble lasts until the next call with this topic. @param text  empty: all is well
-    void set(const std::string& topic, const std::string& text);
+    void note(const Error& error, Clock::time_point now = Clock::now());
+    /// For a state. The trouble lasts until the next call with this topic. @param error  none: all is well
+    void set(const std::string& topic, const std::optional<Error>& error);
     /// Ends all that were noted, because what was refused has worked since.
     void end_noted();
     [[nodiscard]] std::vector<std::string> all(Clock::time_point now = Clock::now());
@@ -33,9 +36,9 @@ public:
 private:
     Say begins_ = [](const std::string&) {};
     Say ends_ = begins_;
-    std::mutex mutex_;  ///< guards all that follows
-    std::map<std::string, Clock::time_point> noted_;
-    std::map<std::string, std::string> states_;  ///< by topic
+    std::mutex mutex_;                                                  ///< guards all that follows
+    std::map<std::string, std::pair<Error, Clock::time_point>> noted_;  ///< by cause
+    std::map<std::string, std::optional<Error>> states_;                ///< by topic
 };
 
 }  // namespace anel

@@ -29,7 +29,7 @@ Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, con
     for (const auto& path : paths) {
         auto head = newest && path == heads / newest_head_name ? newest : read_head(path, &key);
         if (!head) {
-            report.refused.push_back(head.error().text);
+            report.refused.push_back(head.error().message());
         } else if (!found.empty() && head->origin != found.front().head.origin) {
             report.refused.push_back(fmt::format("{} and {} are heads of two trees: the signer has begun anew",
                                                  found.front().path.string(), path.string()));

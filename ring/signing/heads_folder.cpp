@@ -70,7 +70,7 @@ std::optional<Sequence> last_by_name(const std::filesystem::path& path) {
 Result<Head> read_head(const std::filesystem::path& path, const PublicKey* key) {
     const auto note = ANEL_TRY(read_plain(path));
     auto head = key != nullptr ? open_head(note, *key) : parse_unchecked_head(note);
-    if (!head) head.error().text = fmt::format("{}: {}", path.string(), head.error().text);
+    if (!head) head.error().cause = fmt::format("{}: {}", path.string(), head.error().cause);
     return head;
 }
 

@@ -68,7 +68,7 @@ Result<void> Signer::load() {
     if (ANEL_TRY(is_named(locked_.get(), signer_state_name))) {
         const auto text = ANEL_TRY(read_whole(folder_ / signer_state_name));
         auto state = parse_state(text, key_.public_key());
-        if (!state) return refuse(fmt::format("{}: {}", signer_state_name, state.error().text));
+        if (!state) return refuse(fmt::format("{}: {}", signer_state_name, state.error().message()));
         state_ = std::move(*state);
         signed_cursor_ = state_.cursor;
         newest_ = sign_head(state_.origin, state_.tree, key_);

@@ -42,13 +42,14 @@ Result<void> check_named_file(int data, const std::string& name, const OutputRea
     const bool is_plain = name == finished_name(number);
     if (number == 0 || number > output.newest().number || output.series().is_trimmed(number) ||
         (!is_plain && name != archive_name(number))) {
-        return modified_externally("{} is named like a file of the output, but is none", name);
+        return modified_externally(fmt::format("{} is named like a file of the output, but is none", name));
     }
     const auto& file = output.series().file(number);
     // Readers may jump over parts of an archive, so that is read whole even if it is the only form.
     if (is_plain && name == output.name_of(file)) return {};
     if (ANEL_TRY(has_text_of(data, name, output, file))) return {};
-    return modified_externally("{} has other text than readers get; if zstd is at work on it, ask again", name);
+    return modified_externally(fmt::format("{} has other text than readers get", name),
+                               "if zstd is at work on it, ask again");
 }
 
 }  // namespace
@@ -67,7 +68,7 @@ ReadResult<std::vector<std::string>> find_stray_text(const std::filesystem::path
         if (::fnmatch("output.[0-9]*.txt?(.zst)", name.c_str(), FNM_EXTMATCH) != 0) continue;
         const auto checked = check_named_file(data, name, reader.output());
         // It may have been removed or compressed meanwhile.
-        if (!checked && status_at(data, name.c_str())) lines.push_back(checked.error().text);
+        if (!checked && status_at(data, name.c_str())) lines.push_back(checked.error().message());
     }
     return lines;
 }

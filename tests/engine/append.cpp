@@ -25,7 +25,7 @@ using anel::ReplicatedLog;
 std::unique_ptr<ReplicatedLog> open_log(const anel::EngineAddress& address) {
     auto engine = anel::open_engine(address, anel::LogStart{{1}, {}, 0}, anel::OutputFormat::classic);
     if (engine) return std::move(engine->log);
-    fmt::print(stderr, "{}\n", engine.error().text);
+    fmt::print(stderr, "{}\n", engine.error().message());
     std::exit(1);
 }
 

@@ -52,7 +52,7 @@ int main(int argc, char** argv) {
     if (argc > 4 && *argv[4] != 0) options.key_file = argv[4];
     if (argc > 5) options.name = argv[5];
     auto reader = Reader::open(options);
-    std::cout << (reader ? "" : reader.error().text) << std::endl;
+    std::cout << (reader ? "" : reader.error().message()) << std::endl;
     if (!reader) return 2;
     for (std::int64_t timeout = 0; std::cin >> timeout;) {
         const std::chrono::milliseconds time{timeout};

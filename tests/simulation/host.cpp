@@ -90,7 +90,7 @@ void Host::end(const Error& error) {
     // A ring on a shared disk waits for room. A node that starts, or has a disk of its own, steps aside.
     const bool lacks_room = program_->met_full_disk && (!alive() || site_.has_log());
     if (!program_->met_error && !lacks_room) site_.complain(*station_, error);
-    kernel_.exit(error.text);
+    kernel_.exit(error.message());
 }
 
 void Host::jump_wall() {

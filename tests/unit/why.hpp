@@ -9,7 +9,9 @@ namespace anel {
 /// holds, and a Result that has a value must not be asked for its error.
 template <class Result>
 std::string why(const Result& result) {
-    return result ? std::string{} : result.error().text;
+    if (result) return {};
+    if constexpr (requires { result.error().text; }) return result.error().text;
+    else return result.error().message();
 }
 
 }  // namespace anel

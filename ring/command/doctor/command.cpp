@@ -55,12 +55,12 @@ int report(const doctor::Findings& findings, const DoctorOptions& options) {
 int run(const DoctorOptions& options) {
     if (options.timeout_ms <= 0) return fail("doctor", "--timeout-ms: the smallest allowed value is 1", exit_usage);
     const auto settings = settings_of(options);
-    if (!settings) return fail("doctor", settings.error().text, exit_usage);
+    if (!settings) return fail("doctor", settings.error().message(), exit_usage);
     if (options.file_system) return report({doctor::check_file_system(settings->data)}, options);
     const auto clients = options.nodes.empty() ? std::vector<std::string>{} : client::parse_nodes(options.nodes);
-    if (!clients) return fail("doctor", "--nodes: " + clients.error().text, exit_usage);
+    if (!clients) return fail("doctor", "--nodes: " + clients.error().message(), exit_usage);
     const auto access = status_access(settings->data, options.key_file);
-    if (!access) return fail("doctor", access.error().text, exit_usage);
+    if (!access) return fail("doctor", access.error().message(), exit_usage);
     const auto before = moment_now();
     auto findings = doctor::check_volume(*settings);
     for (auto& one : doctor::check_secret_key(settings->data)) findings.push_back(std::move(one));

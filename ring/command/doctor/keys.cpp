@@ -26,7 +26,7 @@ void check_shared_keys(const Folders& folders, const SharedKeys& keys, Findings&
     // What other nodes lack is told by the node that runs here, which knows who lives.
     if (!pair) {
         findings.push_back(
-            {Level::fail, "secret key", data, "a node that starts here would serve nobody: " + pair.error().text});
+            {Level::fail, "secret key", data, "a node that starts here would serve nobody: " + pair.error().message()});
     }
     if (const auto changes = key_changes(folders); changes && !changes->empty()) {
         findings.push_back({Level::warn, "client keys", data,
@@ -48,7 +48,7 @@ Findings check_secret_key(const std::string& data) {
     const auto shared = read_shared_keys(*folders);
     std::error_code ignored;
     if (!shared) {
-        findings.push_back({Level::fail, "client keys", data, shared.error().text});
+        findings.push_back({Level::fail, "client keys", data, shared.error().message()});
     } else if (*shared) {
         check_shared_keys(*folders, **shared, findings);
     } else if (keys_are_needed(*folders).value_or(false) && exists(own.parent_path() / server_public, ignored) &&

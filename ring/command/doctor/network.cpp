@@ -131,7 +131,7 @@ std::optional<Finding> judge_keys(const std::string& data, const std::string& li
     auto folders = open_folder_to_read(data);
     if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
     const auto clients = client_files(*folders);
-    if (!clients) return Finding{Level::warn, "client keys", data, "no client is served: " + clients.error().text};
+    if (!clients) return Finding{Level::warn, "client keys", data, "no client is served: " + clients.error().message()};
     const auto usable = std::ranges::count_if(*clients, [](const auto& file) { return file.rights.has_value(); });
     if (usable < std::ssize(*clients)) {
         return Finding{Level::warn, "client keys", data,
@@ -154,11 +154,11 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
     const auto host = own_host_of(settings);
     if (!host) {
         return {{Level::fail, "own name", settings.advertise,
-                 host.error().text + ": correct ANEL_ADVERTISE, or make the name resolvable"}};
+                 host.error().message() + ": correct ANEL_ADVERTISE, or make the name resolvable"}};
     }
     Findings findings;
     if (const auto fits = check_advertise(settings, *host); !fits) {
-        findings.push_back({Level::fail, "own name", settings.advertise, fits.error().text});
+        findings.push_back({Level::fail, "own name", settings.advertise, fits.error().message()});
     }
     const auto check = [&](const std::string& what, const std::string& at, std::uint16_t port) {
         if (port == 0) return;  // the node takes a free one
@@ -234,7 +234,7 @@ Finding check_ledger(const std::string& address, const std::string& data) {
     const auto engine = *parse_engine_address(address);
     const auto where = hide_passwords(address);
     const auto found = check_servers(engine);
-    if (!found) return {Level::fail, "ledger", where, found.error().text};
+    if (!found) return {Level::fail, "ledger", where, found.error().message()};
     if (const auto misfit = misfit_in(data, engine.name, found->ledger)) {
         return {misfit->passes ? Level::warn : Level::fail, "ledger", where,
                 misfit->text + (found->warnings.empty() ? "" : ". ") + found->warnings};

@@ -59,7 +59,7 @@ Finding room_of(const std::string& folder, FileSystem& files, const Folders& fol
     }
     // A quota may be used up although there is free space.
     if (try_room(files, folders.data.get(), free_bytes_min) == EDQUOT) {
-        return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).text};
+        return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).message()};
     }
     const std::uint64_t bytes = mount.f_bavail * mount.f_frsize;
     const auto free = fmt::format("{} MiB free", bytes / mib);
@@ -84,7 +84,7 @@ Finding trial_in(const std::string& folder, FileSystem& files, const Folders& fo
     Folders beside{.path = folders.path, .data = {}, .anel = {}, .journal = {}, .checkpoint = {}};
     beside.anel = Descriptor{::openat(folders.data.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (const auto fit = try_file_system(files, beside); !fit) {
-        return {Level::fail, "file system", folder, fit.error().text};
+        return {Level::fail, "file system", folder, fit.error().message()};
     }
     return {Level::ok, "file system", folder, "supports links, reserving space, shared maps and syncs"};
 }
@@ -92,7 +92,7 @@ Finding trial_in(const std::string& folder, FileSystem& files, const Folders& fo
 Finding without_ledger(const std::string& folder, FileSystem& files, const Folders& folders) {
     const auto output = OutputReader::open(files, folders);
     const auto size = output && *output ? (*output)->size() : Result<std::uint64_t>{0};
-    if (!output || !size) return {Level::fail, "ledger", folder, (output ? size.error() : output.error()).text};
+    if (!output || !size) return {Level::fail, "ledger", folder, (output ? size.error() : output.error()).message()};
     if (*size > 0) {
         return {Level::fail, "ledger", folder,
                 fmt::format("none, and {} has {} bytes: if .anel was removed, put it back; otherwise move the file "
@@ -105,7 +105,7 @@ Finding without_ledger(const std::string& folder, FileSystem& files, const Folde
 Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& settings) {
     const auto failed = [&](const Error& error) -> Finding {
         return {Level::fail, "ledger", folder,
-                (settings.ledger.empty() ? error : advised_for_copy(error, folder)).text};
+                (settings.ledger.empty() ? error : with_hint_for_replica(error)).message()};
     };
     auto opened = open_to_look(files, folder);
     if (!opened) return failed(opened.error());
@@ -134,20 +134,21 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
 Finding check_file_system(const std::string& folder) {
     FileSystem files;
     const auto folders = open_data_folder(folder, std::nullopt);
-    return folders ? trial_in(folder, files, *folders) : Finding{Level::fail, "volume", folder, folders.error().text};
+    return folders ? trial_in(folder, files, *folders)
+                   : Finding{Level::fail, "volume", folder, folders.error().message()};
 }
 
 Findings check_volume(const Settings& settings) {
     FileSystem files;
     const auto& folder = settings.data;
     auto folders = open_data_folder(folder, std::nullopt);
-    if (!folders) return {{Level::fail, "volume", folder, folders.error().text}};
+    if (!folders) return {{Level::fail, "volume", folder, folders.error().message()}};
     Findings findings{kind_of(folder, *folders), room_of(folder, files, *folders, settings),
                       trial_in(folder, files, *folders)};
     if (const auto risk = power_cut_risk(folder); !risk.empty())
         findings.push_back({Level::warn, "power cut", folder, risk});
     const auto inner = open_inner_folders(*folders);
-    if (!inner) findings.push_back({Level::fail, "ledger", folder, inner.error().text});
+    if (!inner) findings.push_back({Level::fail, "ledger", folder, inner.error().message()});
     else if (!*inner) findings.push_back(without_ledger(folder, files, *folders));
     else findings.push_back(ledger_in(folder, files, settings));
     return findings;

@@ -189,7 +189,7 @@ private:
 int run(const ExportFlags& flags) {
     catch_signals();
     if (const auto good = check_reader_name(flags.reader); !good && !flags.reader.empty()) {
-        return fail("export", "--reader: " + good.error().text, exit_usage);
+        return fail("export", "--reader: " + good.error().message(), exit_usage);
     }
     if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
     warn_if_moved("export", flags.folder);

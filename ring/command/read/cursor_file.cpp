@@ -31,7 +31,7 @@ Result<CursorFile> CursorFile::open(std::filesystem::path path) {
     file.path_ = client::target_of_links(path);
     FileSystem files;
     auto fd = open_existing(files, AT_FDCWD, path, O_RDONLY | O_NONBLOCK);
-    if (!fd) return refuse(fd.error().text);
+    if (!fd) return refuse(fd.error().message());
     if (!fd->valid()) return file;
     file.locked_ = std::move(*fd);
     const auto own = ANEL_TRY(status_of(file.locked_.get(), path.string()));
@@ -41,7 +41,7 @@ Result<CursorFile> CursorFile::open(std::filesystem::path path) {
     if (status_at(AT_FDCWD, path.c_str()).value_or(FileStatus{}).inode != own.inode) return refuse(in_use);
     std::array<std::byte, 128> bytes{};
     const auto got = read_at(file.locked_.get(), bytes, 0, "it");
-    if (!got) return refuse(got.error().text);
+    if (!got) return refuse(got.error().message());
     if (*got == 0) return file;
     auto text = as_text(bytes).substr(0, *got);
     file.found_ = parse_cursor(take_until('\n', text));

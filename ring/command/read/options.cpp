@@ -77,7 +77,7 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
     if (flags.client == "") return misuse("--client '': allowed: a client id, or a pattern such as 'orders/*'");
     options.client = flags.client.value_or("");
     if (const auto good = check_reader_name(flags.reader.value_or("none")); !good)
-        return misuse("--reader '{}': {}", *flags.reader, good.error().text);
+        return misuse("--reader '{}': {}", *flags.reader, good.error().message());
     options.reader = flags.reader.value_or("");
     if (cursor || options.cursor_file) selection.resume(cursor);
     if (flags.until_end) selection.follow = false;

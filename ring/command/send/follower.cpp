@@ -137,7 +137,7 @@ private:
             trouble_.clear();
             return take_in(*listing);
         }
-        if (std::exchange(trouble_, listing.error().text) != listing.error().text)
+        if (std::exchange(trouble_, listing.error().message()) != listing.error().message())
             tell_sender(trouble_ + "; trying again");
         looks_again_ = true;
         return {};
@@ -173,7 +173,7 @@ private:
             listing = list();
             if (listing) listing->begun.reset();
         }
-        if (!listing) return failure(ErrorCode::bad_configuration, listing.error().text);
+        if (!listing) return failure(ErrorCode::bad_configuration, listing.error().message());
         return listing;
     }
 

@@ -209,7 +209,7 @@ int send_plainly(const SendOptions& options) {
     catch_signals();
     const auto begun = steady_clock::now();
     auto started = Client::start(std::move(wanted));
-    if (!started) return fail("send", started.error().text, exit_usage);
+    if (!started) return fail("send", started.error().message(), exit_usage);
     auto& client = **started;
 
     Sender sender{options, client, tally, lines.get()};
@@ -222,7 +222,7 @@ int send_plainly(const SendOptions& options) {
     (void)client.close(leave ? 2s : 0s, leave ? client::Farewell::bye : client::Farewell::keep);
     sender.print_sequences();
     const int exit_code = print_send_summary(options, client, tally.result(), took.count());
-    return pushed ? exit_code : fail("send", pushed.error().text, std::max(exit_code, exit_send_refused));
+    return pushed ? exit_code : fail("send", pushed.error().message(), std::max(exit_code, exit_send_refused));
 }
 
 }  // namespace anel::command

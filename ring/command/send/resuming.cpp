@@ -79,15 +79,15 @@ public:
         if (const auto started = start(); !started) {
             const auto code = started.error().code;
             if (code == ErrorCode::bad_configuration) return fail("send", started.error());
-            return fail("send", started.error().text,
+            return fail("send", started.error().message(),
                         code == ErrorCode::modified_externally ? exit_send_unknown : exit_send_refused);
         }
         const auto pushed = push_all();
         const auto finished = finish();
         print_summary();
         int code = source_.possible_losses() > 0 ? exit_send_unknown : exit_success;
-        if (!pushed) code = fail("send", pushed.error().text, std::max(code, exit_send_refused));
-        if (!finished) code = fail("send", finished.error().text, exit_send_unknown);
+        if (!pushed) code = fail("send", pushed.error().message(), std::max(code, exit_send_refused));
+        if (!finished) code = fail("send", finished.error().message(), exit_send_unknown);
         return code;
     }
 

@@ -68,7 +68,7 @@ Result<void> StateFile::read_last() {
     for (auto rest = as_text(bytes); !rest.empty();) lines.push_back(take_until('\n', rest));
     for (; !lines.empty() && !saved_; lines.pop_back()) {
         auto parsed = parse_state(lines.back());
-        if (!parsed) return refuse_state(path_, parsed.error().text);
+        if (!parsed) return refuse_state(path_, parsed.error().message());
         saved_ = std::move(*parsed);
     }
     if (!saved_ && !bytes.empty()) return refuse_state(path_, no_state);

@@ -35,8 +35,8 @@ Result<void> make_signing_key(const SignFlags& flags) {
     const auto key = ANEL_TRY(signing::SigningKey::make(flags.new_key));
     const auto public_file = flags.signing_key + ".pub";
     const auto is_there = [](const std::string& path) {
-        return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} is there already, and no key is replaced: name another file", path));
+        return failure(ErrorCode::bad_configuration, fmt::format("{} is there already, and no key is replaced", path),
+                       "name another file");
     };
     if (ANEL_TRY(is_named(AT_FDCWD, public_file))) return is_there(public_file);
     const auto public_text = key.public_key().text();
@@ -60,8 +60,9 @@ Result<signing::Signer> open_signer(FileSystem& files, const SignFlags& flags) {
     const auto key_text = signing::read_whole(flags.signing_key);
     const auto key = signing::SigningKey::parse(key_text.value_or(""));
     if (!key) {
-        return refuse(fmt::format("--signing-key {}; allowed: the secret file that anel sign --new-key makes",
-                                  key_text ? flags.signing_key + ": it is no signing key" : key_text.error().text));
+        return refuse(
+            fmt::format("--signing-key {}; allowed: the secret file that anel sign --new-key makes",
+                        key_text ? flags.signing_key + ": it is no signing key" : key_text.error().message()));
     }
     if (const auto error = make_durable_folder(flags.heads)) {
         return refuse(fmt::format("--heads {}: {}", flags.heads, error.message()));

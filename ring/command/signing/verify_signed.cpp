@@ -49,10 +49,10 @@ nlohmann::json heads_as_json(const signing::HeadsReport& report) {
 int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOutput output) {
     constexpr std::size_t proof_bytes_max = 1024 * 1024 * 1024;  // escapes and base64 make a message much longer
     const auto text = signing::read_whole(file, proof_bytes_max);
-    if (!text) return fail("verify", "--proof " + text.error().text, exit_usage);
+    if (!text) return fail("verify", "--proof " + text.error().message(), exit_usage);
     const auto proof = signing::open_proof(*text, key);
     if (!proof) {
-        const auto why = fmt::format("{}: {}", file, proof.error().text);
+        const auto why = fmt::format("{}: {}", file, proof.error().message());
         if (output == ProofOutput::json) print_json({{"clean", false}, {"difference", why}});
         return fail("verify", why, exit_incomplete);
     }

@@ -25,7 +25,7 @@ void read_answer(const zmq::message_t& frame, NodeAnswer& answer) {
     const auto reply = decode_reply({frame.data<std::byte>(), frame.size()});
     const auto* status = reply && *reply ? std::get_if<StatusReply>(&**reply) : nullptr;
     if (status == nullptr) {
-        answer.problem = reply ? "its answer is not a status" : reply.error().text;
+        answer.problem = reply ? "its answer is not a status" : reply.error().message();
         return;
     }
     auto json = nlohmann::json::parse(status->json, nullptr, false);
@@ -37,7 +37,7 @@ void read_answer(const zmq::message_t& frame, NodeAnswer& answer) {
 Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, const std::optional<client::Key>& key) {
     Asked asked{{address, std::nullopt, "no answer", Cause::silence}};
     const auto endpoint = client::resolve_now(*client::parse_address(address));
-    if (!endpoint) return {{address, std::nullopt, endpoint.error().text}};
+    if (!endpoint) return {{address, std::nullopt, endpoint.error().message()}};
     try {
         client::Dealer dealer{context, key};
         dealer.open(*endpoint, [](zmq::socket_t&) {});

@@ -138,7 +138,7 @@ int watch(const StatusOptions& options, const std::vector<std::string>& nodes, c
 int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& answers) {
     FileSystem files;
     const auto token = page_token(files, options.data);
-    if (!token) return fail("status", token.error().text, exit_usage);
+    if (!token) return fail("status", token.error().message(), exit_usage);
     bool any = false;
     for (const auto& answer : answers) {
         const auto port = answer.status ? answer.status->value("http_port", 0) : 0;
@@ -162,11 +162,11 @@ std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::strin
 
 int run(const StatusOptions& options) {
     const auto nodes = client::parse_nodes(options.nodes);
-    if (!nodes) return fail("status", "--nodes: " + nodes.error().text, exit_usage);
+    if (!nodes) return fail("status", "--nodes: " + nodes.error().message(), exit_usage);
     if (options.timeout_ms <= 0) return fail("status", "--timeout-ms: the smallest allowed value is 1", exit_usage);
     if (options.interval_ms <= 0) return fail("status", "--interval-ms: the smallest allowed value is 1", exit_usage);
     const auto access = status_access(options.data, options.key_file);
-    if (!access) return fail("status", access.error().text, exit_usage);
+    if (!access) return fail("status", access.error().message(), exit_usage);
     if (options.watch) return watch(options, *nodes, *access);
     const auto answers = ask_all(*nodes, options.timeout_ms, *access);
     if (options.page) return print_pages(options, answers);

@@ -1,4 +1,4 @@
-// The ledger's most common errors, and the advice that their messages end with. docs/OPERATIONS.md has more.
+// The ledger's most common errors, and their hints. docs/OPERATIONS.md has more.
 #pragma once
 
 #include <fmt/format.h>
@@ -13,23 +13,27 @@ template <class... Args>
 [[nodiscard]] tl::unexpected<Error> fenced(fmt::format_string<Args...> text, Args&&... args) {
     return failure(ErrorCode::fenced, fmt::format(text, std::forward<Args>(args)...));
 }
-template <class... Args>
-[[nodiscard]] tl::unexpected<Error> ledger_damaged(fmt::format_string<Args...> text, Args&&... args) {
-    return failure(ErrorCode::ledger_damaged, fmt::format(text, std::forward<Args>(args)...));
+[[nodiscard]] inline tl::unexpected<Error> ledger_damaged(std::string cause, Hint hint = {}) {
+    return failure(ErrorCode::ledger_damaged, std::move(cause), std::move(hint));
 }
-template <class... Args>
-[[nodiscard]] tl::unexpected<Error> modified_externally(fmt::format_string<Args...> text, Args&&... args) {
-    return failure(ErrorCode::modified_externally, fmt::format(text, std::forward<Args>(args)...));
+[[nodiscard]] inline tl::unexpected<Error> modified_externally(std::string cause, Hint hint = {}) {
+    return failure(ErrorCode::modified_externally, std::move(cause), std::move(hint));
 }
 
 /// What to do after something other than the ring changed the data folder.
-namespace remedy {
+namespace hints {
+
+/// For a replica that cannot be restored. To adopt it would begin a second ledger beside the replicated log.
+inline constexpr const char* start_on_backup =
+    "move the folder aside and keep it, and start its node on a backup of another machine's folder (anel backup)";
 
 inline std::string repair(const std::filesystem::path& folder) {
     return fmt::format("stop all nodes and run anel repair {}", folder.string());
 }
-inline std::string adopt(const std::filesystem::path& folder) {
-    return fmt::format("stop all nodes and run anel repair --adopt {}", folder.string());
+/// @param before  the words that lead up to it, such as a better way
+inline Hint adopt(const std::filesystem::path& folder, std::string_view before = "") {
+    return {fmt::format("{}stop all nodes and run anel repair --adopt {}", before, folder.string()),
+            fmt::format("{}{}", before, start_on_backup)};
 }
 /// For text at the end of output.txt that the ring did not write.
 inline std::string cut_off(const std::filesystem::path& folder, std::uint64_t bytes) {
@@ -37,16 +41,17 @@ inline std::string cut_off(const std::filesystem::path& folder, std::uint64_t by
                        (folder / "output.txt").string());
 }
 /// For a lost part of the ledger of which there is no second copy.
-inline std::string put_back(const std::filesystem::path& folder) {
-    return fmt::format(
-        "stop all nodes and put it back; without it, move {0}/.anel away and run anel repair --adopt {0}: "
-        "a new ledger begins after the text of the old output.txt",
-        folder.string());
+inline Hint put_back(const std::filesystem::path& folder) {
+    return {
+        fmt::format("stop all nodes and put it back; without it, move {0}/.anel away and run anel repair --adopt {0}: "
+                    "a new ledger begins after the text of the old output.txt",
+                    folder.string()),
+        start_on_backup};
 }
 
-/// For a file that cannot be read back; the message has already named it.
+/// For a file that cannot be read back; the cause has already named it.
 inline constexpr const char* good_copy =
     "stop all nodes and put a good copy of that file back, or begin a new ledger (OPERATIONS.md, section 7)";
 
-}  // namespace remedy
+}  // namespace hints
 }  // namespace anel

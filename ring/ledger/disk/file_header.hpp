@@ -22,8 +22,8 @@ template <class Header>
 [[nodiscard]] inline Result<void> check_version(std::uint32_t found, std::uint32_t known, std::string_view what) {
     if (found == known) return {};
     return failure(ErrorCode::unsupported,
-                   fmt::format("{} has format version {}, this program knows {}: use the {} program that wrote it",
-                               what, found, known, found > known ? "newer" : "older"));
+                   fmt::format("{} has format version {}, this program knows {}", what, found, known),
+                   fmt::format("use the {} program that wrote it", found > known ? "newer" : "older"));
 }
 
 /// Reads the header at `offset` and checks nothing. If the file is too short for it, `magic` is empty.

@@ -126,13 +126,13 @@ bool no_inodes_left(int fd) {
 
 tl::unexpected<Error> io_failure(std::string_view what, int error) {
     const auto code = error == ENOSPC || error == EDQUOT ? ErrorCode::disk_full : ErrorCode::io_failed;
-    return failure(code, fmt::format("cannot {}: {}", what, std::strerror(error)));
+    return tl::unexpected{Error{code, fmt::format("cannot {}: {}", what, std::strerror(error)), {}, error}};
 }
 tl::unexpected<Error> creation_failure(int folder, std::string_view what, int error) {
     auto failed = io_failure(fmt::format("make {}", what), error);
     // The system says "No space left on device", which is confusing, because df shows free space.
     if (error == ENOSPC && no_inodes_left(folder)) {
-        failed.value().text = fmt::format("cannot make {}: no inodes are left (df -i)", what);
+        failed.value().cause = fmt::format("cannot make {}: no inodes are left (df -i)", what);
     }
     errno = error;
     return failed;

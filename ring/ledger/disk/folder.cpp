@@ -52,15 +52,15 @@ Result<Descriptor> open_folder(int parent, const char* name) {
 /// Nor may a part be a symbolic link or a pipe, for example: a node that writes to it would write somewhere else.
 Result<void> check_part(const Folders& folders, const std::filesystem::path& part) {
     if (is_mount(AT_FDCWD, part.string())) {
-        return unusable(fmt::format(
-            "{} is a mount of its own, but a ledger must be on one mount: mount the whole folder {} instead",
-            part.string(), folders.path.string()));
+        return unusable(fmt::format("{} is a mount of its own, but a ledger must be on one mount", part.string()),
+                        fmt::format("mount the whole folder {} instead", folders.path.string()));
     }
     std::error_code problem;  // a part that is missing or cannot be read is reported by the step that needs it
     const auto status = std::filesystem::symlink_status(part, problem);
     if (!std::filesystem::exists(status) || is_regular_file(status) || is_directory(status)) return {};
-    return unusable(fmt::format("{} is {}, and a ledger has only plain files and folders: move it away", part.string(),
-                                is_symlink(status) ? "a symbolic link" : "a special file"));
+    return unusable(fmt::format("{} is {}, and a ledger has only plain files and folders", part.string(),
+                                is_symlink(status) ? "a symbolic link" : "a special file"),
+                    "move it away");
 }
 
 Result<void> check_parts(const Folders& folders) {
@@ -83,7 +83,9 @@ Result<void> check_parts(const Folders& folders) {
 
 }  // namespace
 
-tl::unexpected<Error> unusable(std::string text) { return failure(ErrorCode::folder_unusable, std::move(text)); }
+tl::unexpected<Error> unusable(std::string cause, Hint hint) {
+    return failure(ErrorCode::folder_unusable, std::move(cause), std::move(hint));
+}
 
 bool is_mount(int folder, const std::string& name) {
     struct statx status {};
@@ -103,7 +105,7 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
     if (fd < 0) {
         switch (errno) {
             case ENOENT: return unusable(fmt::format("data folder {} is missing: create it, or name another", name));
-            case ENOTDIR: return unusable(fmt::format("data folder {} is not a folder: name a folder instead", name));
+            case ENOTDIR: return unusable(fmt::format("data folder {} is not a folder", name), "name a folder instead");
             case EACCES: return tl::unexpected<Error>{explain(folders, {}, EACCES)};
             default: return unusable(fmt::format("cannot open data folder {}: {}", name, std::strerror(errno)));
         }
@@ -116,15 +118,12 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
     }
     if (const char* kind = unfit_name(magic.value_or(static_cast<long>(system.f_type)))) {
         return unusable(
-            fmt::format("data folder {} is on {}, where shared maps and fsync cannot be relied on: put it on a "
-                        "file system of this machine (with Docker: a named volume)",
-                        name, kind));
+            fmt::format("data folder {} is on {}, where shared maps and fsync cannot be relied on", name, kind),
+            "put it on a file system of this machine (with Docker: a named volume)");
     }
     if (status_at(fd, mirror_state_name)) {
-        return unusable(
-            fmt::format("{0} is the copy that anel mirror keeps, and no data folder: name another, or stop the mirror "
-                        "and remove {0}/{1}",
-                        name, mirror_state_name));
+        return unusable(fmt::format("{} is the copy that anel mirror keeps, and no data folder", name),
+                        fmt::format("name another, or stop the mirror and remove {}/{}", name, mirror_state_name));
     }
     if ((mount.f_flag & ST_RDONLY) != 0) return tl::unexpected<Error>{explain(folders, {}, EROFS)};
     if (::faccessat(fd, ".", W_OK | X_OK, AT_EACCESS) != 0) return tl::unexpected<Error>{explain(folders, {}, errno)};
@@ -154,7 +153,7 @@ Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int pa
     ANEL_TRY(fsync_folder(files, parent, name));
     auto fd = open_folder(parent, name);
     if (fd && !fd->valid()) {
-        return modified_externally("the folder {} was removed while it was opened", name);
+        return modified_externally(fmt::format("the folder {} was removed while it was opened", name));
     }
     return fd;
 }
@@ -188,10 +187,9 @@ Result<void> void_unfinished_ledger(FileSystem& files, const Folders& folders) {
 Result<void> try_file_system(FileSystem& files, const Folders& folders) {
     const auto lacks = [&](std::string_view what, int error) -> Result<void> {
         if (error == ENOSPC || error == EDQUOT) return {};
-        return unusable(
-            fmt::format("the file system of {} cannot {} ({}), which the ledger needs: use ext4, xfs, btrfs or f2fs "
-                        "of this machine (with Docker: a named volume)",
-                        folders.path.string(), what, std::strerror(error)));
+        return unusable(fmt::format("the file system of {} cannot {} ({}), which the ledger needs",
+                                    folders.path.string(), what, std::strerror(error)),
+                        "use ext4, xfs, btrfs or f2fs of this machine (with Docker: a named volume)");
     };
     auto trial = NewFile::create(files, folders.anel.get(), {.kind = "probe", .what = "a trial file"});
     if (!trial) {

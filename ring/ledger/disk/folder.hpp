@@ -26,7 +26,7 @@ struct Folders {
 };
 
 /// The error `folder_unusable`.
-[[nodiscard]] tl::unexpected<Error> unusable(std::string text);
+[[nodiscard]] tl::unexpected<Error> unusable(std::string cause, Hint hint = {});
 
 /// Whether a file or folder is a mount point, even of a bind mount from the same disk. Always false before Linux 5.8.
 [[nodiscard]] bool is_mount(int folder, const std::string& name);

@@ -47,8 +47,9 @@ int lock_at_once(int fd, int how) {
 
 Result<void> share_folder_lock(int fd, const Folders& folders) {
     if (lock_at_once(fd, LOCK_SH) != 0 && errno == EWOULDBLOCK) {
-        return unusable(fmt::format("anel repair or migrate is running in {} ({}): start again when it has finished",
-                                    folders.path.string(), describe_holders(fd)));
+        return unusable(
+            fmt::format("anel repair or migrate is running in {} ({})", folders.path.string(), describe_holders(fd)),
+            "start again when it has finished");
     }
     return {};  // on a file system without locks, a repair refuses to run
 }
@@ -57,9 +58,9 @@ Result<void> take_folder_lock_alone(int fd, const Folders& folders) {
     if (lock_at_once(fd, LOCK_EX) == 0) return {};
     const std::string where = folders.path.string();
     if (errno == EWOULDBLOCK) {
-        return unusable(fmt::format(
-            "a node, a repair or a migration is running in {} ({}): stop all nodes first, including paused ones", where,
-            describe_holders(fd)));
+        return unusable(
+            fmt::format("a node, a repair or a migration is running in {} ({})", where, describe_holders(fd)),
+            "stop all nodes first, including paused ones");
     }
     return unusable(
         fmt::format("cannot tell whether a node is running in {}: cannot lock it: {}", where, std::strerror(errno)));

@@ -59,7 +59,7 @@ std::optional<Part> closed_part(const std::filesystem::path& folder) {
 }
 
 /// The command that makes a folder writable for this process.
-std::string remedy_for(const std::string& folder, const struct stat& owned) {
+std::string command_to_open(const std::string& folder, const struct stat& owned) {
     if (is_ours(owned)) return fmt::format("chmod -R u+rwX {}", folder);
     const auto way = fmt::format("{}chown -R {}:{} {}", has_own_numbers() ? "on the host, " : "", user_on_host(),
                                  number_on_host("/proc/self/gid_map", ::getegid()), folder);
@@ -69,44 +69,45 @@ std::string remedy_for(const std::string& folder, const struct stat& owned) {
                        owned.st_gid);
 }
 
-std::string not_allowed(const std::filesystem::path& folder) {
+Error unusable_folder(std::string cause, std::string hint) {
+    return {ErrorCode::folder_unusable, std::move(cause), std::move(hint)};
+}
+
+Error not_allowed(const std::filesystem::path& folder) {
     const auto name = folder.string();
     struct stat status {};
     if (::stat(folder.c_str(), &status) != 0) {
-        return fmt::format(
-            "data folder {} cannot be reached by uid {}: a folder above it is closed to that user (chmod "
-            "o+x), or SELinux refuses it (give the volume the suffix :z)",
-            name, ::geteuid());
+        return unusable_folder(fmt::format("data folder {} cannot be reached by uid {}", name, ::geteuid()),
+                               "a folder above it is closed to that user (chmod o+x), or SELinux refuses it (give the "
+                               "volume the suffix :z)");
     }
     const auto closed = closed_part(folder);
     if (!closed) {
-        return fmt::format(
-            "data folder {} cannot be written by uid {}, although owner and mode allow it: with SELinux, "
-            "give the volume the suffix :z (-v FOLDER:{}:z)",
-            name, ::geteuid(), name);
+        return unusable_folder(
+            fmt::format("data folder {} cannot be written by uid {}, although owner and mode allow it", name,
+                        ::geteuid()),
+            fmt::format("with SELinux, give the volume the suffix :z (-v FOLDER:{}:z)", name));
     }
-    return fmt::format("{}{} (owner uid {}, mode {:o}) cannot be written by uid {}: {}",
-                       closed->name == name ? "data folder " : "", closed->name, closed->status.st_uid,
-                       closed->status.st_mode & 07777U, ::geteuid(), remedy_for(name, closed->status));
+    return unusable_folder(fmt::format("{}{} (owner uid {}, mode {:o}) cannot be written by uid {}",
+                                       closed->name == name ? "data folder " : "", closed->name, closed->status.st_uid,
+                                       closed->status.st_mode & 07777U, ::geteuid()),
+                           command_to_open(name, closed->status));
 }
 
 }  // namespace
 
 Error explain(const Folders& folders, Error error, int error_number) {
-    const std::string name = folders.path.string();
-    const auto of_folder = [](std::string text) { return Error{ErrorCode::folder_unusable, std::move(text)}; };
+    const auto name = "data folder " + folders.path.string();
     switch (error_number) {
         case EACCES:
-        case EPERM: return of_folder(not_allowed(folders.path));
+        case EPERM: return not_allowed(folders.path);
         case EROFS:
-            return of_folder(fmt::format(
-                "data folder {} is mounted read-only: mount it writable (only readers may have :ro)", name));
-        case EDQUOT:
-            return of_folder(fmt::format("data folder {} has used up its disk quota: raise it, or remove files", name));
+            return unusable_folder(name + " is mounted read-only", "mount it writable (only readers may have :ro)");
+        case EDQUOT: return unusable_folder(name + " has used up its disk quota", "raise it, or remove files");
         case ENOSPC:
-            return of_folder(no_inodes_left(folders.data.get())
-                                 ? fmt::format("data folder {} is on a disk without free inodes: remove files", name)
-                                 : fmt::format("data folder {} is on a full disk: free some space", name));
+            return no_inodes_left(folders.data.get())
+                       ? unusable_folder(name + " is on a disk without free inodes", "remove files")
+                       : unusable_folder(name + " is on a full disk", "free some space");
         default: return error;
     }
 }

@@ -135,8 +135,8 @@ Result<std::optional<CheckpointMark>> newest_mark(FileSystem& files, const Folde
 }
 
 tl::unexpected<Error> checkpoint_is_damaged(const Folders& folders) {
-    return ledger_damaged("the newest checkpoint in {}/.anel/checkpoint is damaged: {}", folders.path.string(),
-                          remedy::good_copy);
+    return ledger_damaged(fmt::format("the newest checkpoint in {}/.anel/checkpoint is damaged", folders.path.string()),
+                          hints::good_copy);
 }
 
 Result<void> trim_below(FileSystem& files, const Folders& folders, const CheckpointMark& mark) {

@@ -26,8 +26,9 @@ Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, 
 }
 
 tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber number) {
-    return ledger_damaged("{}/.anel/journal/{} is missing, and no checkpoint covers it: {}", folders.path.string(),
-                          number.value, remedy::put_back(folders.path));
+    return ledger_damaged(
+        fmt::format("{}/.anel/journal/{} is missing, and no checkpoint covers it", folders.path.string(), number.value),
+        hints::put_back(folders.path));
 }
 
 Result<KeptJournal> find_kept_journal(const LedgerView& view) {
@@ -54,14 +55,14 @@ Result<KeptJournal> find_kept_journal(const LedgerView& view) {
         if (lowest <= needed) return kept;
         auto now = ANEL_TRY(view.newest_mark());
         if (now == mark && !mark && numbers.front() == lowest) {
-            return ledger_damaged(
-                "the journal in {} begins with segment {}, and .anel/checkpoint has no valid checkpoint that covers "
-                "the earlier ones: {}",
-                folders.path.string(), lowest, remedy::put_back(folders.path));
+            return ledger_damaged(fmt::format("the journal in {} begins with segment {}, and .anel/checkpoint has no "
+                                              "valid checkpoint that covers the earlier ones",
+                                              folders.path.string(), lowest),
+                                  hints::put_back(folders.path));
         }
         if (now == mark) return missing_segment(folders, {lowest - 1});
     }
-    return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be read; try again");
+    return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be read", "try again");
 }
 
 Result<Segment*> JournalWalk::next() {

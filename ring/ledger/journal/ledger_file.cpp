@@ -30,11 +30,11 @@ Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Fold
     const std::string what = (folders.path / ".anel/ledger").string();
     const auto header = ANEL_TRY(read_header<LedgerHeader>(fd.get(), MappedPage::bytes, what));
     if (header.magic != ledger_magic) {
-        return ledger_damaged("{} is not the file of a ledger: {}", what, remedy::good_copy);
+        return ledger_damaged(fmt::format("{} is not the file of a ledger", what), hints::good_copy);
     }
     ANEL_TRY(check_version(header.version, ledger_version, what));
     if (header.crc != crc_of_header(header) || header.identity.format > OutputFormat::jsonl) {
-        return ledger_damaged("{} is damaged (its checksum is wrong): {}", what, remedy::good_copy);
+        return ledger_damaged(fmt::format("{} is damaged (its checksum is wrong)", what), hints::good_copy);
     }
     LedgerFile file;
     file.identity_ = header.identity;
@@ -59,8 +59,8 @@ Result<bool> LedgerFile::create(FileSystem& files, const Folders& folders, const
 
 Result<void> LedgerFile::check_name(const Folders& folders) const {
     if (!status_if_same(folders.data.get(), ".anel/ledger", present_.inode)) {
-        return modified_externally(".anel/ledger was removed or replaced while the ring ran: {}",
-                                   remedy::put_back(folders.path));
+        return modified_externally(".anel/ledger was removed or replaced while the ring ran",
+                                   hints::put_back(folders.path));
     }
     return {};
 }

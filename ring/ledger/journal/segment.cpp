@@ -68,11 +68,12 @@ Result<std::unique_ptr<Segment>> Segment::open(FileSystem& files, int journal, S
     segment->fd_ = std::move(fd);
     auto& header = segment->header_ = ANEL_TRY(read_header<SegmentHeader>(segment->fd(), MappedPage::bytes, what));
     if (header.magic != segment_magic) {
-        return ledger_damaged("{} is not a segment of a journal: {}", what, remedy::good_copy);
+        return ledger_damaged(fmt::format("{} is not a segment of a journal", what), hints::good_copy);
     }
     ANEL_TRY(check_version(header.version, segment_version, what));
     if (header.crc != crc_of_header(header) || header.number != number.value || header.ledger != ledger.value) {
-        return ledger_damaged("the header of {} is damaged or belongs to another ledger: {}", what, remedy::good_copy);
+        return ledger_damaged(fmt::format("the header of {} is damaged or belongs to another ledger", what),
+                              hints::good_copy);
     }
     segment->words_ = ANEL_TRY(MappedPage::map(segment->fd(), write, what));
     segment->from_earlier_boot_ = header.boot != boot;
@@ -217,8 +218,10 @@ void Segment::append(const RecordHeader& header) {
 }
 
 tl::unexpected<Error> Segment::damaged(std::uint64_t slot, std::uint64_t offset, std::string_view why) const {
-    return ledger_damaged("the record of round {} (.anel/journal/{}, slot {}, byte {}) cannot be read back: {}: {}",
-                          header_.base_round + slot, header_.number, slot, offset, why, remedy::good_copy);
+    return ledger_damaged(
+        fmt::format("the record of round {} (.anel/journal/{}, slot {}, byte {}) cannot be read back: {}",
+                    header_.base_round + slot, header_.number, slot, offset, why),
+        hints::good_copy);
 }
 
 }  // namespace anel

@@ -125,10 +125,11 @@ void SyncThread::answer(std::unique_lock<Mutex>& lock) {
     // A segment that was forgotten has a successor, and the node that made the successor made this one durable first.
     Result<Round> durable = watched ? sync(*watched) : wanted;
     if (durable && *durable < wanted) {  // the ring itself never takes a decided round back
-        durable = failure(ErrorCode::modified_externally,
-                          fmt::format(".anel/journal/{} was put back to an earlier state while this node ran, and has "
-                                      "lost round {}: run anel verify, and start this node again",
-                                      number.value, wanted.value));
+        durable = failure(
+            ErrorCode::modified_externally,
+            fmt::format(".anel/journal/{} was put back to an earlier state while this node ran, and has lost round {}",
+                        number.value, wanted.value),
+            "run anel verify, and start this node again");
     }
     if (!durable) {
         fail(durable.error());

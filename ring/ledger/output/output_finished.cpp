@@ -15,7 +15,7 @@ namespace anel {
 Result<Descriptor> OutputReader::open_finished(const std::string& file, int access) const {
     const bool is_special = !status_at(data_, file.c_str()).value_or(FileStatus{.is_regular = true}).is_regular;
     if (!writable_)
-        return is_special ? modified_externally("{} is not a plain file", file)
+        return is_special ? modified_externally(fmt::format("{} is not a plain file", file))
                           : open_existing(*files_, data_, file, O_RDONLY);
     // A file that was put back may belong to another user. What a node cannot read must not stop it, so that is removed.
     if (is_special || (::faccessat(data_, file.c_str(), R_OK, AT_EACCESS) != 0 && errno == EACCES)) return Descriptor{};

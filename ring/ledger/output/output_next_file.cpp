@@ -23,13 +23,14 @@ Result<void> OutputWriter::check_next() const {
     struct statx status {};
     const bool is_there = env().status(data_, finished.c_str(), AT_SYMLINK_NOFOLLOW, STATX_INO, status) == 0;
     if (is_there && status.stx_ino != identity().inode) {
-        return modified_externally(
-            "{} is in the way: output.txt gets that name when a new file is started; move it away",
-            (path_ / finished).string());
+        return modified_externally(fmt::format("{} is in the way: output.txt gets that name when a new file is started",
+                                               (path_ / finished).string()),
+                                   "move it away");
     }
     if (const auto archive = archive_name(newest().number); status_at(data_, archive.c_str())) {
-        return modified_externally("{} is in the way: output.txt will be the file with that number; move it away",
-                                   (path_ / archive).string());
+        return modified_externally(
+            fmt::format("{} is in the way: output.txt will be the file with that number", (path_ / archive).string()),
+            "move it away");
     }
     return {};
 }
@@ -83,7 +84,7 @@ Result<void> OutputWriter::rename_next(const OutputFile& next) {
     static_cast<void>(show_move());  // the next write tries again and reports the error
     ANEL_TRY(fsync_folder(*files_, data_, "the data folder"));
     if (newest().number < next.number) {
-        return modified_externally("the new output.txt was removed before it had its name: {}", remedy::adopt(path_));
+        return modified_externally("the new output.txt was removed before it had its name", hints::adopt(path_));
     }
     return {};
 }

@@ -86,7 +86,7 @@ Result<std::uint64_t> OutputReader::tail_hash(std::uint64_t end) const {
     Bytes tail(std::min(end - std::min(end, newest().base), tail_bytes));
     auto got = ANEL_TRY(read(tail, end - tail.size()));
     if (got < tail.size()) {
-        return modified_externally("output.txt is shorter than the {} bytes that are certain", end);
+        return modified_externally(fmt::format("output.txt is shorter than the {} bytes that are certain", end));
     }
     return XXH3_64bits(tail.data(), tail.size());
 }
@@ -109,7 +109,7 @@ Result<bool> OutputReader::open_newest() {
         if (!fd.valid()) return false;
         const auto identity = ANEL_TRY(identity_of(fd.get(), output_name));
         if (!ANEL_TRY(status_of(fd.get(), output_name)).is_regular) {
-            return unusable(fmt::format("{} is not a regular file: move it away", (path_ / output_name).string()));
+            return unusable(fmt::format("{} is not a regular file", (path_ / output_name).string()), "move it away");
         }
         // A newer file is entered in the series before it gets the name. So if the series is the same before and after
         // the open, this is the file that the series ends with.

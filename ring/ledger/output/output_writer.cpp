@@ -149,15 +149,14 @@ Result<bool> OutputWriter::reports_write_errors(Round round, std::uint64_t offse
 Result<std::uint64_t> OutputWriter::checked_size(std::uint64_t bytes) const {
     const auto status = status_if_same(data_, output_name, identity().inode);
     if (!status) {
-        return modified_externally(
-            "output.txt was removed or replaced while the ring ran: put the old file back, or {}",
-            remedy::adopt(path_));
+        return modified_externally("output.txt was removed or replaced while the ring ran",
+                                   hints::adopt(path_, "put the old file back, or "));
     }
     const std::uint64_t least = bytes - std::min(bytes, newest().base);
     const auto size = status->bytes;
     if (size < least) {
-        return modified_externally("output.txt was shortened to {} bytes, {} were written: {}", size, least,
-                                   remedy::repair(path_));
+        return modified_externally(fmt::format("output.txt was shortened to {} bytes, {} were written", size, least),
+                                   hints::repair(path_));
     }
     return size;
 }
@@ -170,8 +169,9 @@ Result<void> OutputWriter::check_end(std::uint64_t bytes) const {
     const auto size = ANEL_TRY(checked_size(bytes));
     const std::uint64_t written = bytes - std::min(bytes, newest().base);
     if (size <= written) return {};
-    return modified_externally("output.txt has {} bytes, {} were written; somebody else wrote after them: {}", size,
-                               written, remedy::cut_off(path_, written));
+    return modified_externally(
+        fmt::format("output.txt has {} bytes, {} were written; somebody else wrote after them", size, written),
+        hints::cut_off(path_, written));
 }
 
 void OutputWriter::take(OutputWriter other) {

@@ -65,8 +65,9 @@ Result<Series> read_chunks(FileSystem& files, int anel, const Chunks& chunks) {
     Series series;
     std::uint64_t next = chunks.first;
     const auto damaged = [&] {
-        return ledger_damaged(".anel/{} is damaged or missing (entry {}): {}", chunk_name(chunk_of(next)), next,
-                              remedy::good_copy);
+        return ledger_damaged(
+            fmt::format(".anel/{} is damaged or missing (entry {})", chunk_name(chunk_of(next)), next),
+            hints::good_copy);
     };
     Bytes bytes(chunk_entries * entry_bytes);
     for (auto chunk = chunks.first; chunk <= chunks.last; chunk += chunk_entries) {
@@ -123,7 +124,8 @@ Result<Series> read_series(FileSystem& files, int anel) {
 }
 
 tl::unexpected<Error> series_is_cut(const std::filesystem::path& folder) {
-    return ledger_damaged("{}/.anel/series.* was removed or shortened: {}", folder.string(), remedy::put_back(folder));
+    return ledger_damaged(fmt::format("{}/.anel/series.* was removed or shortened", folder.string()),
+                          hints::put_back(folder));
 }
 
 Result<void> write_series_entry(FileSystem& files, int anel, const OutputFile& file) {

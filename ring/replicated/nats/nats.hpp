@@ -29,8 +29,8 @@ inline constexpr auto how_to_make_room =
 }
 
 /// An error in the setting `ledger`, or in the servers that it names.
-[[nodiscard]] inline tl::unexpected<Error> wrong_ledger(const std::string& text) {
-    return failure(ErrorCode::bad_configuration, "ledger (ANEL_LEDGER): " + text);
+[[nodiscard]] inline tl::unexpected<Error> wrong_ledger(const std::string& cause, Hint hint = {}) {
+    return failure(ErrorCode::bad_configuration, "ledger (ANEL_LEDGER): " + cause, std::move(hint));
 }
 
 /// As check_servers().

@@ -38,7 +38,7 @@ struct PagesRead {
         }
         for (const auto& facts : pages.ask(endpoints)) {
             if (facts) by_name.emplace(facts->name, *facts);
-            else silent.push_back(facts.error().text);
+            else silent.push_back(facts.error().message());
         }
     }
     /// Asks the other servers of the cluster, of which those have told that were asked.
@@ -50,29 +50,33 @@ struct PagesRead {
     }
 };
 
-/// Why an ack of this server cannot be trusted; empty: it can.
-std::string fault_of(const ServerFacts& server) {
+Error unsafe(std::string cause, std::string hint) {
+    return {ErrorCode::bad_configuration, std::move(cause), std::move(hint)};
+}
+
+/// Why an ack of this server cannot be trusted; none: it can.
+std::optional<Error> fault_of(const ServerFacts& server) {
     std::pair<int, int> number{};
     std::sscanf(server.version.c_str(), "%d.%d", &number.first, &number.second);
     if (number < version_least) {
-        return fmt::format(
-            "the server {} runs nats-server {}: use {}.{} or newer (SCALE.md, \"Upgrading the servers\"), {}",
-            server.name, server.version, version_least.first, version_least.second, unless);
+        return unsafe(fmt::format("the server {} runs nats-server {}", server.name, server.version),
+                      fmt::format("use {}.{} or newer (SCALE.md, \"Upgrading the servers\"), {}", version_least.first,
+                                  version_least.second, unless));
     }
     if (server.syncs_always) return {};
-    return fmt::format(
-        "the server {} does not sync each write, so a power cut may take acked messages: set sync_interval: always in "
-        "its jetstream block and start it again, {}",
-        server.name, unless);
+    return unsafe(
+        fmt::format("the server {} does not sync each write, so a power cut may take acked messages", server.name),
+        fmt::format("set sync_interval: always in its jetstream block and start it again, {}", unless));
 }
 
-std::string lack_of_copies(const EngineAddress& address, const std::optional<StreamFacts>& stream) {
+std::optional<Error> lack_of_copies(const EngineAddress& address, const std::optional<StreamFacts>& stream) {
     if ((stream ? stream->replicas : replicas_for(address)) >= nats_servers_least) return {};
     if (!stream) {
-        return fmt::format("the ledger would be on one disk: name {} servers at least, {}", nats_servers_least, unless);
+        return unsafe("the ledger would be on one disk",
+                      fmt::format("name {} servers at least, {}", nats_servers_least, unless));
     }
-    return fmt::format("the stream {} has too few replicas, {}: it needs at least {}", stream_of(address),
-                       stream->replicas, nats_servers_least);
+    return unsafe(fmt::format("the stream {} has too few replicas, {}", stream_of(address), stream->replicas),
+                  fmt::format("it needs at least {}", nats_servers_least));
 }
 
 std::string lack_of_room(const PagesRead& read, const EngineAddress& address) {
@@ -103,9 +107,9 @@ ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address, con
     verdict.none_says = std::ranges::none_of(that_matter, is_known);
     for (const auto& name : that_matter) {
         if (!is_known(name)) unknown.push_back(name);
-        else if (verdict.unsafe.empty()) verdict.unsafe = fault_of(read.by_name.at(name));
+        else if (!verdict.unsafe) verdict.unsafe = fault_of(read.by_name.at(name));
     }
-    if (verdict.unsafe.empty()) verdict.unsafe = lack_of_copies(address, stream);
+    if (!verdict.unsafe) verdict.unsafe = lack_of_copies(address, stream);
     if (!stream) verdict.no_room = lack_of_room(read, address);
     if (unknown.empty()) return verdict;
     if (read.silent.empty()) read.silent.emplace_back("ANEL_LEDGER does not name them");
@@ -143,7 +147,7 @@ Result<void> check_connection(NatsConnection& connection, const EngineAddress& a
 Result<std::optional<StreamFacts>> ask_for_stream(NatsConnection& connection, const EngineAddress& address) {
     const auto answer = connection.ask("STREAM.INFO." + stream_of(address));
     if (answer && answer->error_code == JetStreamAnswer::no_such_stream) return std::nullopt;
-    if (answer && answer->is_refusal()) return failure(ErrorCode::unreachable, refusal_in(*answer));
+    if (answer && answer->is_refusal()) return tl::unexpected{refusal_in(*answer)};
     if (auto stream = answer ? stream_facts_of(*answer) : std::nullopt; stream && stream->has_leader) return stream;
     return failure(ErrorCode::unreachable,
                    "JetStream does not answer: the servers elect a leader, or most of them are down, or it is off");

@@ -16,8 +16,8 @@ namespace anel {
 
 /// What the monitoring pages say about the servers that matter. Each text is a line for people; empty: no such case.
 struct ServersVerdict {
-    std::string unsafe;   ///< a server is too old, or does not sync, or there are too few
-    std::string unknown;  ///< these servers do not say
+    std::optional<Error> unsafe;  ///< a server is too old, or does not sync, or there are too few
+    std::string unknown;          ///< these servers do not say
     bool none_says = false;
     std::string no_room;  ///< for a stream that is still to be made
 };

@@ -107,7 +107,7 @@ void NatsConnection::keep_open(const std::stop_token& stop) {
 Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, const std::stop_token& stop) {
     // Before the first connection, the start decides when to say these: the servers may be starting, too.
     const auto fails = [&](const Error& error) {
-        if (openings_ > 0 && !stop.stop_requested()) troubles_->note(error.text);
+        if (openings_ > 0 && !stop.stop_requested()) troubles_->note(error);
         return tl::unexpected{error};
     };
     if (!options_) {
@@ -123,7 +123,7 @@ Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, c
         auto handle = log_in(options_.get(), server);
         if (handle && *handle) return std::make_shared<NatsSocket>(std::move(*handle), server);
         if (handle) continue;
-        troubles_->note(handle.error().text);
+        troubles_->note(handle.error());
         if (!refused) refused = handle.error();
     }
     if (refused) {
@@ -138,7 +138,7 @@ void NatsConnection::watch(const Socket& current, const std::stop_token& stop) {
     while (!stop.stop_requested()) {
         // A server does not take up a subscription again that it has refused, so only a new connection can work.
         if (const auto refusal = current->refusal(); !refusal.empty()) {
-            troubles_->note(refusal);
+            troubles_->note({ErrorCode::bad_configuration, refusal});
             std::unique_lock lock{mutex_};
             changed_.wait_for(lock, stop, after_a_refusal, [] { return false; });
             return;
@@ -155,7 +155,8 @@ Result<void> NatsConnection::wait_until_tried() {
     std::unique_lock lock{mutex_};
     changed_.wait(lock, [this] { return socket_ || failed_; });
     if (socket_) return {};
-    return failed_->code == ErrorCode::bad_configuration ? wrong_ledger(failed_->text) : tl::unexpected{*failed_};
+    return failed_->code == ErrorCode::bad_configuration ? wrong_ledger(failed_->cause, failed_->hint)
+                                                         : tl::unexpected{*failed_};
 }
 
 NatsConnection::Socket NatsConnection::socket(std::chrono::milliseconds patience) {

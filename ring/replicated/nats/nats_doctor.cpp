@@ -18,7 +18,7 @@ Result<std::vector<std::string>> refused_logins(const EngineAddress& address) {
     const auto options = ANEL_TRY(nats_options_for(address));
     std::vector<std::string> lines;
     for (const auto& server : address.servers) {
-        if (const auto handle = log_in(options.get(), server); !handle) lines.push_back(handle.error().text);
+        if (const auto handle = log_in(options.get(), server); !handle) lines.push_back(handle.error().message());
     }
     return lines;
 }
@@ -38,7 +38,7 @@ Result<void> try_append(NatsConnection& connection, const EngineAddress& address
     const auto never = std::to_string(std::numeric_limits<std::int64_t>::max());
     const auto answer =
         connection.request({.subject = log_subject_of(address, about.start.id), .headers = {{expected_header, never}}});
-    if (answer && answer->is_refusal()) return failure(ErrorCode::unreachable, refusal_in(*answer));
+    if (answer && answer->is_refusal()) return tl::unexpected{refusal_in(*answer)};
     return connection.try_subjects({}, {});
 }
 
@@ -63,13 +63,12 @@ Result<ServersFound> check_nats_servers(const EngineAddress& address) {
     const auto stream = ANEL_TRY(wait_for_stream(connection, address));
     NatsPages pages{address.ca};
     const auto verdict = judge_servers(pages, address, stream);
-    if (!address.unchecked && !verdict.unsafe.empty()) return wrong_ledger(verdict.unsafe);
+    if (!address.unchecked && verdict.unsafe) return wrong_ledger(verdict.unsafe->cause, verdict.unsafe->hint);
     if (!address.unchecked && verdict.none_says) return failure(ErrorCode::unreachable, verdict.unknown);
     if (!verdict.no_room.empty()) return failure(ErrorCode::unreachable, verdict.no_room);
     ANEL_TRY(stream ? try_append(connection, address, *stream) : try_new_stream(connection, address));
-    for (const auto& line : {verdict.unsafe, verdict.unknown}) {
-        if (!line.empty()) warnings.push_back(line);
-    }
+    if (verdict.unsafe) warnings.push_back(verdict.unsafe->message());
+    if (!verdict.unknown.empty()) warnings.push_back(verdict.unknown);
     ServersFound found{fmt::format("{}", fmt::join(warnings, ". ")), std::nullopt};
     if (stream) found.ledger = ANEL_TRY(description_of(*stream, address)).start.id;
     return found;

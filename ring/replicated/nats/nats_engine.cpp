@@ -37,10 +37,9 @@ auto keep_trying(Troubles& troubles, Attempt attempt) {
     for (const auto began = Clock::now();; std::this_thread::sleep_for(ask_every)) {
         auto result = attempt();
         if (result || result.error().code != ErrorCode::unreachable) return result;
-        auto& text = result.error().text;
-        if (Clock::now() > began + quiet_for) troubles.note(text);
+        if (Clock::now() > began + quiet_for) troubles.note(result.error());
         if (Clock::now() < began + engine_patience) continue;
-        text = "ledger (ANEL_LEDGER): gave up after a minute: " + text;
+        result.error().cause.insert(0, "ledger (ANEL_LEDGER): gave up after a minute: ");
         return result;
     }
 }
@@ -62,10 +61,11 @@ struct SecondConnection {
 /// A node signs on only when it has found its stream. So if one lives and there is no stream, the servers have lost it.
 Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& address) {
     if (!nodes.hears_any_node()) return {};
-    return failure(ErrorCode::unreachable,
-                   fmt::format("the servers have no ledger {}, but nodes of it still run, so this one begins no new "
-                               "one: see SCALE.md, \"If the servers lose the log\"",
-                               address.name));
+    return failure(
+        ErrorCode::unreachable,
+        fmt::format("the servers have no ledger {}, but nodes of it still run, so this one begins no new one",
+                    address.name),
+        "see SCALE.md, \"If the servers lose the log\"");
 }
 
 /// One look for the stream after the other, until it is there and can be trusted.
@@ -88,7 +88,7 @@ public:
         if (!stream && !new_log_) return denied(denials + 1);
         if (!address_.unchecked) {
             const auto verdict = judge_servers(pages_, address_, stream);
-            if (!verdict.unsafe.empty()) return wrong_ledger(verdict.unsafe);
+            if (verdict.unsafe) return wrong_ledger(verdict.unsafe->cause, verdict.unsafe->hint);
             if (verdict.none_says) return failure(ErrorCode::unreachable, verdict.unknown);
         }
         if (stream) return description_of(*stream, address_);
@@ -101,8 +101,9 @@ private:
         denials_ = denials;
         const auto text = fmt::format("the servers have no ledger {}", address_.name);
         if (denials < denials_to_believe) return failure(ErrorCode::unreachable, text);
-        return wrong_ledger(fmt::format("{}, and this node's folder belongs to one: check the name. If it is right, {}",
-                                        text, keep_this_folder));
+        return failure(ErrorCode::log_missing,
+                       fmt::format("ledger (ANEL_LEDGER): {}, and this node's folder belongs to one", text),
+                       fmt::format("check the name. If it is right, {}", keep_this_folder));
     }
 
     /// Another node may be quicker. The next look shows whose stream it is, and on which servers.
@@ -117,7 +118,7 @@ private:
                                     {"deny_delete", true},
                                     {"deny_purge", true}};
         const auto answer = connection_.ask("STREAM.CREATE." + stream_of(address_), config, 2s);
-        if (answer && answer->is_refusal()) return failure(ErrorCode::unreachable, refusal_in(*answer));
+        if (answer && answer->is_refusal()) return tl::unexpected{refusal_in(*answer)};
         const auto permitted = connection_.try_subjects({"$JS.API.STREAM.CREATE." + stream_of(address_)}, {});
         if (!permitted) return tl::unexpected{permitted.error()};
         return failure(ErrorCode::unreachable, "the servers have not made the ledger's stream yet");

@@ -128,11 +128,8 @@ Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
             listen(lock, claim_settles);
         }
         if (node.value == limits::nodes_max || is_taken(node)) {
-            return failure(
-                ErrorCode::id_taken,
-                fmt::format(
-                    "id = {}: a living node has it; choose another id, or leave it out to get the lowest free one",
-                    node.value));
+            return failure(ErrorCode::id_taken, fmt::format("id = {}: a living node has it", node.value),
+                           "choose another id, or leave it out to get the lowest free one");
         }
         self_ = node;
         has_news_ = true;

@@ -104,11 +104,12 @@ bool JetStreamAnswer::is_refusal() const {
     return !error.empty() && std::ranges::find(ordinary, error_code) == ordinary.end();
 }
 
-std::string refusal_in(const JetStreamAnswer& answer) {
+Error refusal_in(const JetStreamAnswer& answer) {
+    // NATS has no code of its own for a full disk, so its words choose the hint. Nothing else depends on them.
     const auto says = [&](std::string_view word) { return answer.error.find(word) != std::string::npos; };
-    const auto line = fmt::format("the servers say \"{}\"", answer.error);
     const bool is_full = says("storage") || says("resource") || says("space");
-    return is_full ? fmt::format("{}; {}", line, how_to_make_room) : line;
+    return {ErrorCode::unreachable, fmt::format("the servers say \"{}\"", answer.error),
+            is_full ? how_to_make_room : ""};
 }
 
 std::optional<std::uint64_t> position_of(const JetStreamAnswer& ack) {
@@ -137,8 +138,8 @@ std::optional<StreamFacts> stream_facts_of(const JetStreamAnswer& info) {
 
 Result<StreamDescription> description_of(const StreamFacts& stream, const EngineAddress& address) {
     if (const auto about = parse_description(stream.description)) return *about;
-    return wrong_ledger(
-        fmt::format("the stream {} is not of this version of Anel; choose another name", stream_of(address)));
+    return wrong_ledger(fmt::format("the stream {} is not of this version of Anel", stream_of(address)),
+                        "choose another name");
 }
 
 bool is_misplaced(std::uint64_t position, std::string_view expected) {

@@ -48,7 +48,7 @@ struct JetStreamAnswer {
 [[nodiscard]] JetStreamAnswer parse_answer(std::string_view text);
 
 /// A line for people, with the servers' words.
-[[nodiscard]] std::string refusal_in(const JetStreamAnswer& answer);
+[[nodiscard]] Error refusal_in(const JetStreamAnswer& answer);
 
 /// The number in {"stream": ..., "seq": 7}; none: the entry was not taken.
 [[nodiscard]] std::optional<std::uint64_t> position_of(const JetStreamAnswer& ack);

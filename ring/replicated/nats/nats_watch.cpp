@@ -32,9 +32,10 @@ void NatsWatch::look() {
     auto& troubles = connection_->troubles();
     const auto stream = ask_for_stream(*connection_, address_);
     if (!stream) return;  // what was known stays
-    troubles.set("stream", *stream ? ""
-                                   : fmt::format("the servers say that there is no stream {}. If that lasts, {}",
-                                                 stream_of(address_), keep_this_folder));
+    const Error missing{ErrorCode::log_missing,
+                        fmt::format("the servers say that there is no stream {}", stream_of(address_)),
+                        fmt::format("if that lasts, {}", keep_this_folder)};
+    troubles.set("stream", *stream ? std::nullopt : std::optional{missing});
     if (!*stream || address_.unchecked) return;
     const auto verdict = judge_servers(pages_, address_, *stream);
     if (!verdict.none_says) troubles.set("settings", verdict.unsafe);

@@ -89,7 +89,7 @@ private:
 
     std::size_t on_reply(std::string_view frame) {
         const auto reply = decode_reply(as_bytes(frame));
-        if (!reply) throw std::runtime_error{"an answer that cannot be read: " + reply.error().text};
+        if (!reply) throw std::runtime_error{"an answer that cannot be read: " + reply.error().message()};
         if (!*reply) return 0;
         if (std::holds_alternative<Welcome>(**reply)) welcome_ = true;
         if (const auto* reject = std::get_if<Reject>(&**reply)) throw std::runtime_error{"refused: " + reject->text};

@@ -55,7 +55,7 @@ void Operator::run_keeper(const std::string& name,
         const auto done = work(files, station.data());
         kernel_.check_alive();
         if (done || kernel_.self().met_error || kernel_.self().met_full_disk) return;
-        throw Violation{fmt::format("S6: {} fails without a cause: {}", name, done.error().text)};
+        throw Violation{fmt::format("S6: {} fails without a cause: {}", name, done.error().message())};
     };
     kernel_.spawn(name, station, Program::Role::tool, keep, {});
 }
@@ -87,7 +87,7 @@ void Operator::verify() {
         world_.strike(Fault::verified);
         if (report && !report->difference) return;
         throw Violation{"S6: verify finds fault with a sound ledger: " +
-                        (report ? *report->difference : report.error().text)};
+                        (report ? *report->difference : report.error().message())};
     });
 }
 
@@ -101,7 +101,7 @@ void Operator::back_up() {
         const auto report = backup(station.data(), target);
         kernel_.check_alive();
         if (kernel_.self().met_error || kernel_.self().met_full_disk) return;
-        if (!report) throw Violation{"S6: a backup fails without a cause: " + report.error().text};
+        if (!report) throw Violation{"S6: a backup fails without a cause: " + report.error().message()};
         if (!report->sound()) throw Violation{"S2: a backup of a sound ledger lacks something"};
         if (is_shared && report->last_round < durable) throw Violation{"S2: a backup lacks rounds that were durable"};
         world_.strike(Fault::backed_up);

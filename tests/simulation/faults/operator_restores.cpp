@@ -17,7 +17,7 @@ void run_repair(Kernel& kernel, const std::string& folder, RepairMode mode) {
     options.mode = mode;
     const auto report = repair(options);
     kernel.check_alive();
-    if (!report) throw Violation{"S6: a repair fails without a cause: " + report.error().text};
+    if (!report) throw Violation{"S6: a repair fails without a cause: " + report.error().message()};
 }
 
 }  // namespace
@@ -133,8 +133,8 @@ void Operator::migrate() {
         const auto report = anel::migrate(source.data(), targets);
         kernel_.check_alive();
         // An earlier run may have been killed when it had done everything.
-        if (!report && report.error().text.find("was moved by anel migrate") == std::string::npos) {
-            throw Violation{"S6: a migration fails without a cause: " + report.error().text};
+        if (!report && report.error().message().find("was moved by anel migrate") == std::string::npos) {
+            throw Violation{"S6: a migration fails without a cause: " + report.error().message()};
         }
         start_old_folder(source.data());
     };
@@ -149,7 +149,7 @@ void Operator::migrate() {
 }
 
 void Operator::follow_advice(Station& station, const Error& error) {
-    const auto says = [&](std::string_view words) { return error.text.find(words) != std::string::npos; };
+    const auto says = [&](std::string_view words) { return error.message().find(words) != std::string::npos; };
     const auto soon = [&](std::function<void()> cure) {
         station.is_closed = true;
         world_.events.after(world_.random.between(1ms, 100ms), [this, &station, work = std::move(cure)] {
@@ -163,7 +163,7 @@ void Operator::follow_advice(Station& station, const Error& error) {
         const auto mend = [this, &station] { run_repair(kernel_, station.data(), RepairMode::rewrite); };
         return soon([=, this, &station] { run_offline("repair", station, mend, open); });
     }
-    if (!log_went_back_) throw Violation{"S6: a node ends without a cause: " + error.text};
+    if (!log_went_back_) throw Violation{"S6: a node ends without a cause: " + error.message()};
     world_.strike(Fault::node_told_restored);
     // Any other line asks to start the node again.
     if (!says("keep this node's folder") && !says("move it aside")) return;

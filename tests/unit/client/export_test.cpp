@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(one_process_at_a_time_has_the_folder) {
         BOOST_REQUIRE(first.has_value());
         const auto second = ExportFolder::open(places.target(), RowFormat::csv);
         BOOST_REQUIRE(!second.has_value());
-        BOOST_TEST(second.error().text.find("another anel export is using this folder") != std::string::npos);
+        BOOST_TEST(second.error().message().find("another anel export is using this folder") != std::string::npos);
     }
     BOOST_TEST(ExportFolder::open(places.target(), RowFormat::csv).has_value());
     BOOST_TEST((ExportFolder::open(places.path / "no" / "folder", RowFormat::csv).error().code ==

@@ -87,7 +87,7 @@ BOOST_AUTO_TEST_CASE(a_name_that_nobody_knows_is_named_with_the_reason) {
     Resolver resolver{[] {}};
     const auto answer = ask(resolver, {"nobody.example", 5000});
     BOOST_REQUIRE(!answer);
-    BOOST_TEST(answer.error().text == "the name 'nobody.example' cannot be resolved: Name or service not known");
+    BOOST_TEST(answer.error().message() == "the name 'nobody.example' cannot be resolved: Name or service not known");
 }
 
 BOOST_AUTO_TEST_CASE(a_client_says_which_name_cannot_be_resolved) {

@@ -17,7 +17,7 @@ const std::string secret_key = "D:)Q[IlAW!ahhC2ac:9*A}h:p?([4%wOTJ%JR%cs";
 
 std::string error_of(const std::string& text) {
     const auto read = parse_certificate(text);
-    return read ? "none" : read.error().text;
+    return read ? "none" : read.error().message();
 }
 
 std::string with(const std::string& metadata) {

@@ -250,7 +250,7 @@ BOOST_AUTO_TEST_CASE(changed_or_cut_text_is_not_compressed_and_is_not_tried_agai
     const auto report = compress_finished(ledger.disk, ledger.folder.path(), put_off).value();
     BOOST_TEST(report.archived == Numbers{3});
     BOOST_TEST(report.failed.size() == 3U);
-    BOOST_TEST(report.failed.at(2).text.starts_with("output.000002.txt is not compressed: its text is not what"));
+    BOOST_TEST(report.failed.at(2).message().starts_with("output.000002.txt is not compressed: its text is not what"));
     BOOST_TEST(ledger.names() == (Names{finished_name(1), finished_name(2), archive_name(3), finished_name(4)}));
     put_off.at(1) = put_off.at(4) = Env::Time::max();
     put_off.at(2) = {};

@@ -231,7 +231,7 @@ BOOST_AUTO_TEST_CASE(a_last_record_that_was_edited_is_covered_by_no_checkpoint) 
     must_checkpoint(*ledger, 2);
     BOOST_REQUIRE(error);
     BOOST_TEST((error->code == ErrorCode::ledger_damaged));
-    BOOST_TEST(error->text.find("checksum of its content") != std::string::npos, error->text);
+    BOOST_TEST(error->message().find("checksum of its content") != std::string::npos, error->message());
     BOOST_TEST(folder.numbers("checkpoint").empty());
 }
 
@@ -247,7 +247,7 @@ BOOST_AUTO_TEST_CASE(a_failed_checkpoint_is_reported_by_whichever_call_comes_nex
     }
     const auto told = [](const auto& refused) {
         BOOST_TEST((refused.error().code == ErrorCode::io_failed));
-        BOOST_TEST(refused.error().text == "cannot write a checkpoint: Input/output error");
+        BOOST_TEST(refused.error().message() == "cannot write a checkpoint: Input/output error");
     };
     told(ledger->write_record(segment, make_round(3)));
     told(ledger->rotate(segment, Round{2}, std::nullopt));

@@ -196,16 +196,16 @@ struct Sum {
 /// The error says what went wrong in one line, and is one of those that end a node.
 void check_end(const Error& error, const Fault& fault, FileCall::Kind call) {
     const std::set<ErrorCode> known{ErrorCode::sync_failed, ErrorCode::io_failed, ErrorCode::folder_unusable};
-    BOOST_TEST(known.contains(error.code), error.text);
-    BOOST_TEST(error.text.find('\n') == std::string::npos);
+    BOOST_TEST(known.contains(error.code), error.message());
+    BOOST_TEST(error.message().find('\n') == std::string::npos);
     if (call != FileCall::sync) {
-        BOOST_TEST((error.code != ErrorCode::sync_failed), error.text);
+        BOOST_TEST((error.code != ErrorCode::sync_failed), error.message());
     }
-    const bool told = error.text.find(std::strerror(fault.error)) != std::string::npos ||
-                      (fault.error == ENOSPC && error.text.find("full disk") != std::string::npos) ||
-                      (fault.error == EDQUOT && error.text.find("disk quota") != std::string::npos) ||
-                      (fault.error == EROFS && error.text.find("read-only") != std::string::npos);
-    BOOST_TEST(told, error.text);
+    const bool told = error.message().find(std::strerror(fault.error)) != std::string::npos ||
+                      (fault.error == ENOSPC && error.message().find("full disk") != std::string::npos) ||
+                      (fault.error == EDQUOT && error.message().find("disk quota") != std::string::npos) ||
+                      (fault.error == EROFS && error.message().find("read-only") != std::string::npos);
+    BOOST_TEST(told, error.message());
 }
 
 void one_fault(const Fault& fault, FileCall::Kind call, anel::testing::Dice& dice, Sum& sum) {

@@ -27,9 +27,9 @@ namespace {
 std::string refusal(const LedgerOptions& options, ErrorCode code) {
     auto ledger = FileLedger::open(options);
     BOOST_REQUIRE(!ledger);
-    BOOST_TEST((ledger.error().code == code), ledger.error().text);
-    BOOST_TEST(ledger.error().text.find('\n') == std::string::npos);
-    return ledger.error().text;
+    BOOST_TEST((ledger.error().code == code), ledger.error().message());
+    BOOST_TEST(ledger.error().message().find('\n') == std::string::npos);
+    return ledger.error().message();
 }
 bool has(const std::string& text, std::string_view part) {
     BOOST_TEST(text.find(part) != std::string::npos, text);
@@ -120,7 +120,7 @@ BOOST_AUTO_TEST_CASE(the_refusal_of_a_folder_that_this_user_cannot_write_names_b
                 return "cannot become another user";
             }
             const auto ledger = FileLedger::open(options_for(folder));
-            return ledger ? "it was opened" : ledger.error().text;
+            return ledger ? "it was opened" : ledger.error().message();
         });
     };
     const auto by = "cannot be written by uid 12345: ";
@@ -151,7 +151,7 @@ BOOST_AUTO_TEST_CASE(a_refusal_in_a_container_with_its_own_user_ids_names_those_
         write("/proc/self/uid_map", "1000 12345 1");
         write("/proc/self/gid_map", "1001 23456 1");
         const auto ledger = FileLedger::open(options_for(folder));
-        return ledger ? "it was opened" : ledger.error().text;
+        return ledger ? "it was opened" : ledger.error().message();
     });
     if (text == "skipped") {
         tell_skipped("may not make a user namespace here");
@@ -193,7 +193,7 @@ BOOST_AUTO_TEST_CASE(the_refusal_of_inner_files_of_another_user_names_both_users
                    }
                    auto ledger = FileLedger::open(options_for(folder));
                    const std::string ours = "/output.txt (owner uid 0, mode 644) cannot be written by uid 12345";
-                   return !ledger && ledger.error().text.find(ours) != std::string::npos ? 0 : 2;
+                   return !ledger && ledger.error().message().find(ours) != std::string::npos ? 0 : 2;
                }) == 0);
 }
 
@@ -264,7 +264,7 @@ BOOST_AUTO_TEST_CASE(a_disk_without_inodes_or_at_a_quota_is_not_called_full) {
         for (int number = 0; number < 40; ++number) {
             write(folder.path() / std::to_string(number), "");
         }
-        has(ledger->grant({0}).error().text, "no inodes are left");
+        has(ledger->grant({0}).error().message(), "no inodes are left");
         ledger.reset();
         std::filesystem::remove_all(folder.path() / ".anel");
         for (int number = 40; number < 80; ++number) {
@@ -283,7 +283,7 @@ BOOST_AUTO_TEST_CASE(a_disk_without_inodes_or_at_a_quota_is_not_called_full) {
     auto options = options_for(other);
     options.files = &files;
     auto ledger = must_open(options);
-    has(ledger->grant({0}).error().text, std::strerror(EDQUOT));
+    has(ledger->grant({0}).error().message(), std::strerror(EDQUOT));
 }
 
 BOOST_AUTO_TEST_CASE(a_new_file_system_is_an_empty_place_for_a_backup) {
@@ -292,10 +292,10 @@ BOOST_AUTO_TEST_CASE(a_new_file_system_is_an_empty_place_for_a_backup) {
     const Folder target;
     std::filesystem::create_directory(target.path() / "lost+found");
     const auto copied = backup(folder.path(), target.path());
-    BOOST_TEST(copied.has_value(), (copied ? "" : copied.error().text));
+    BOOST_TEST(copied.has_value(), (copied ? "" : copied.error().message()));
     const auto again = backup(folder.path(), target.path());
     BOOST_REQUIRE(!again);
-    has(again.error().text, "it must be an empty folder");
+    has(again.error().message(), "it must be an empty folder");
 }
 
 BOOST_AUTO_TEST_CASE(a_backup_fails_if_it_cannot_open_the_checksums) {
@@ -305,7 +305,7 @@ BOOST_AUTO_TEST_CASE(a_backup_fails_if_it_cannot_open_the_checksums) {
     const Folder target;
     const auto copied = backup(folder.path(), target.path());
     BOOST_REQUIRE(!copied);
-    has(copied.error().text, "cannot open index");
+    has(copied.error().message(), "cannot open index");
 }
 
 BOOST_AUTO_TEST_CASE(a_backup_fails_if_the_name_of_its_new_folder_is_not_durable) {
@@ -332,7 +332,7 @@ BOOST_AUTO_TEST_CASE(a_disk_that_fills_up_never_half_decides) {
     while (true) {
         auto done = append(*ledger, grant.segment, make_round(round, "a", 30'000));
         if (!done) {
-            BOOST_TEST((done.error().code == ErrorCode::disk_full), done.error().text);
+            BOOST_TEST((done.error().code == ErrorCode::disk_full), done.error().message());
             break;
         }
         expected += text_of(round, "a", 30'000);

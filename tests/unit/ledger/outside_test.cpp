@@ -103,9 +103,9 @@ BOOST_AUTO_TEST_CASE(outside_changes_between_runs_are_noticed_and_named_and_the_
             const auto before = contents(folder);
             const auto error = refusal(folder);
             BOOST_TEST((error.code == deed.code));
-            BOOST_TEST(error.text.find(deed.told) != std::string::npos, error.text);
-            BOOST_TEST(error.text.find(deed.remedy) != std::string::npos, error.text);
-            BOOST_TEST(error.text.find('\n') == std::string::npos);
+            BOOST_TEST(error.message().find(deed.told) != std::string::npos, error.message());
+            BOOST_TEST(error.message().find(deed.remedy) != std::string::npos, error.message());
+            BOOST_TEST(error.message().find('\n') == std::string::npos);
             BOOST_TEST((contents(folder) == before));
             const auto audited = audit(folder.path());
             BOOST_TEST((!audited || audited->difference));
@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(the_removal_of_the_first_segment_is_noticed) {
         fs::remove_all(folder.path() / part);
         const auto error = refusal(folder);
         BOOST_TEST((error.code == ErrorCode::ledger_damaged));
-        BOOST_TEST(error.text.find(std::string{part} + " is missing") != std::string::npos, error.text);
+        BOOST_TEST(error.message().find(std::string{part} + " is missing") != std::string::npos, error.message());
     }
 }
 
@@ -162,8 +162,8 @@ BOOST_AUTO_TEST_CASE(outside_changes_while_the_ring_runs_are_noticed_before_the_
             const auto refused = ledger->write_record({6}, make_round(7));
             BOOST_REQUIRE(!refused);
             BOOST_TEST((refused.error().code == deed.code));
-            BOOST_TEST(refused.error().text.find(deed.told) != std::string::npos, refused.error().text);
-            BOOST_TEST(refused.error().text.find(deed.remedy) != std::string::npos, refused.error().text);
+            BOOST_TEST(refused.error().message().find(deed.told) != std::string::npos, refused.error().message());
+            BOOST_TEST(refused.error().message().find(deed.remedy) != std::string::npos, refused.error().message());
         }
     }
 }
@@ -200,8 +200,8 @@ BOOST_AUTO_TEST_CASE(text_appended_from_outside_stops_the_ring_until_it_is_gone_
             BOOST_TEST((done.error().code == ErrorCode::modified_externally));
             BOOST_TEST(folder.output() == text_of(1) + "mine");
             const auto own = text_of(1).size();
-            BOOST_TEST(done.error().text.ends_with("truncate -s " + std::to_string(own) + " " +
-                                                   (folder.path() / "output.txt").string()));
+            BOOST_TEST(done.error().message().ends_with("truncate -s " + std::to_string(own) + " " +
+                                                        (folder.path() / "output.txt").string()));
             fs::resize_file(folder.path() / "output.txt", own);
             must_append(*ledger, segment, make_round(2));
             BOOST_TEST(folder.output() == text_of(1) + text_of(2));
@@ -218,7 +218,7 @@ BOOST_AUTO_TEST_CASE(an_edit_while_the_ring_runs_is_noticed_at_the_next_checkpoi
             auto options = options_for(folder);
             std::string why;
             options.durable = [&](const tl::expected<Round, Error>& durable) {
-                if (!durable) why = durable.error().text;
+                if (!durable) why = durable.error().message();
             };
             auto ledger = must_open(options);
             const auto segment = must_grant(*ledger, 0).segment;
@@ -259,7 +259,7 @@ BOOST_AUTO_TEST_CASE(an_edit_just_before_the_previous_checkpoint_is_noticed_at_t
     must_append(*ledger, segment, make_round(2));
     must_checkpoint(*ledger, 2);
     BOOST_REQUIRE(!ledger->check());
-    BOOST_TEST(ledger->check().error().text.starts_with("output.txt was changed while the ring ran"));
+    BOOST_TEST(ledger->check().error().message().starts_with("output.txt was changed while the ring ran"));
 }
 
 /// Links go to the open folder wherever it is. What is there covers nothing for who starts.
@@ -282,8 +282,8 @@ BOOST_AUTO_TEST_CASE(checkpoints_moved_while_the_ring_runs_are_missed_and_nothin
             must_checkpoint(*ledger, 6);
             BOOST_REQUIRE(error);
             BOOST_TEST((error->code == ErrorCode::modified_externally));
-            BOOST_TEST(error->text.starts_with(".anel/checkpoint was removed or replaced while the ring ran: "),
-                       error->text);
+            BOOST_TEST(error->message().starts_with(".anel/checkpoint was removed or replaced while the ring ran: "),
+                       error->message());
             BOOST_TEST(folder.numbers("journal") == journal);
         }
     }

@@ -48,7 +48,7 @@ void meet(std::atomic<std::uint64_t>& gate, std::uint64_t all) {
 
 /// Says why a process of ours gives up.
 int give_up(int code, const Error& error) {
-    std::fprintf(stderr, "process %d gives up: %s\n", code, error.text.c_str());
+    std::fprintf(stderr, "process %d gives up: %s\n", code, error.message().c_str());
     return code;
 }
 

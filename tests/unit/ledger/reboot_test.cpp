@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(a_record_that_cannot_be_read_is_an_error_and_never_the_end_
             BOOST_TEST(ledger->read({0})->tip.round.value == 3U);
             BOOST_TEST(folder.output() == text_of(1) + text_of(2) + text_of(3));
             if (granted) break;
-            BOOST_TEST((granted.error().code == ErrorCode::io_failed), granted.error().text);
+            BOOST_TEST((granted.error().code == ErrorCode::io_failed), granted.error().message());
             ++failures;
         }
     }

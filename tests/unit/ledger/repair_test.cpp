@@ -163,8 +163,8 @@ BOOST_AUTO_TEST_CASE(a_repair_is_refused_while_a_node_lives_and_a_node_is_refuse
         auto report = repair(options_of(folder, RepairMode::rewrite));
         BOOST_REQUIRE(!report);
         BOOST_TEST((report.error().code == ErrorCode::folder_unusable));
-        BOOST_TEST(report.error().text.find(fmt::format("process {}", ::getpid())) != std::string::npos,
-                   report.error().text);
+        BOOST_TEST(report.error().message().find(fmt::format("process {}", ::getpid())) != std::string::npos,
+                   report.error().message());
         auto options = options_of(folder, RepairMode::rewrite);
         options.dry_run = true;
         BOOST_TEST(repair(options).has_value());
@@ -174,7 +174,7 @@ BOOST_AUTO_TEST_CASE(a_repair_is_refused_while_a_node_lives_and_a_node_is_refuse
     BOOST_REQUIRE(take_folder_lock_alone(folders->data.get(), *folders).has_value());
     const auto error = refusal(folder);
     BOOST_TEST((error.code == ErrorCode::folder_unusable));
-    BOOST_TEST(error.text.find("anel repair or migrate is running") != std::string::npos, error.text);
+    BOOST_TEST(error.message().find("anel repair or migrate is running") != std::string::npos, error.message());
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_adopts_a_copied_folder_and_sequences_go_on) {
@@ -184,7 +184,8 @@ BOOST_AUTO_TEST_CASE(a_repair_adopts_a_copied_folder_and_sequences_go_on) {
     copy_folder(original, copy);
     const auto error = refusal(copy);
     BOOST_TEST((error.code == ErrorCode::modified_externally));
-    BOOST_TEST(error.text.find("anel repair --adopt " + copy.path().string()) != std::string::npos, error.text);
+    BOOST_TEST(error.message().find("anel repair --adopt " + copy.path().string()) != std::string::npos,
+               error.message());
     const auto plain = must_repair(copy);
     BOOST_TEST(plain.needs_adoption());
     BOOST_TEST(!plain.adopted);
@@ -251,7 +252,7 @@ BOOST_AUTO_TEST_CASE(a_repair_makes_a_missing_output_again_if_the_journal_has_al
         must_append(*ledger, grant.segment, make_round(2));
     }
     fs::remove(folder.path() / "output.txt");
-    BOOST_TEST(refusal(folder).text.find("is missing") != std::string::npos);
+    BOOST_TEST(refusal(folder).message().find("is missing") != std::string::npos);
     const auto plain = must_repair(folder);
     BOOST_TEST(plain.has(output_missing));
     BOOST_TEST(plain.ranges(lost).empty());
@@ -266,7 +267,7 @@ BOOST_AUTO_TEST_CASE(a_repair_keeps_what_a_newer_output_has_beyond_the_end_of_an
     for (const std::string_view end : {"\n", ""}) {
         const Folder folder;
         restore_older_ledger(folder, end);
-        BOOST_TEST(refusal(folder).text.find(".anel was copied or restored") != std::string::npos);
+        BOOST_TEST(refusal(folder).message().find(".anel was copied or restored") != std::string::npos);
         const auto before = folder.output();
         const auto report = must_repair(folder, RepairMode::adopt);
         BOOST_TEST((report.ranges(trailing) == std::vector{ByteRange{long_output().size(), before.size()}}));
@@ -308,7 +309,7 @@ BOOST_AUTO_TEST_CASE(a_repair_finds_what_was_cut_or_edited_of_the_kept_text_befo
     BOOST_TEST(must_repair(folder, RepairMode::adopt).adopted);
     must_be_clean(folder);
     fs::resize_file(folder.path() / "output.txt", text.size() - 7);
-    BOOST_TEST(refusal(folder).text.find("it was shortened") != std::string::npos);
+    BOOST_TEST(refusal(folder).message().find("it was shortened") != std::string::npos);
     BOOST_TEST((must_repair(folder).ranges(lost) == std::vector{ByteRange{text.size() - 7, text.size()}}));
     static_cast<void>(must_repair(folder, RepairMode::adopt));
     text.replace(text.size() - 8, 8, "e      \n");
@@ -357,7 +358,7 @@ BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_between_two_ledgers_is_comple
     make_long_ledger(folder);
     fs::rename(folder.path() / ".anel", folder.path() / ".anel.new");
     const auto error = refusal(folder);
-    BOOST_TEST(error.text.find("was interrupted") != std::string::npos, error.text);
+    BOOST_TEST(error.message().find("was interrupted") != std::string::npos, error.message());
     BOOST_TEST(must_repair(folder).ranges(differs).empty());
     go_on(folder, 5, long_output());
 }
@@ -383,7 +384,8 @@ BOOST_AUTO_TEST_CASE(a_repair_writes_nothing_into_an_output_that_is_shifted_or_o
         std::ofstream{folder.path() / "output.txt", std::ios::binary} << text;
         const auto report = repair(options_of(folder, mode));
         BOOST_REQUIRE(!report);
-        BOOST_TEST(report.error().text.find("has other text where the journal's rounds belong") != std::string::npos);
+        BOOST_TEST(report.error().message().find("has other text where the journal's rounds belong") !=
+                   std::string::npos);
         BOOST_TEST((folder.output() == text));
     }
 }
@@ -394,11 +396,11 @@ BOOST_AUTO_TEST_CASE(a_repair_says_that_a_checkpoint_is_damaged) {
     fs::resize_file(folder.path() / ".anel/checkpoint/3", 120);
     const auto read = must_open(options_for(folder))->read({0});
     BOOST_REQUIRE(!read);
-    BOOST_TEST(read.error().text.find("is damaged") != std::string::npos, read.error().text);
+    BOOST_TEST(read.error().message().find("is damaged") != std::string::npos, read.error().message());
     for (const auto mode : {RepairMode::rewrite, RepairMode::adopt}) {
         const auto report = repair(options_of(folder, mode));
         BOOST_REQUIRE(!report);
-        BOOST_TEST(report.error().text.find("checkpoint") != std::string::npos, report.error().text);
+        BOOST_TEST(report.error().message().find("checkpoint") != std::string::npos, report.error().message());
     }
 }
 

@@ -194,7 +194,7 @@ bool sleeps(int calls, const std::function<Result<void>(FileLedger&, SegmentNumb
         return false;
     }
     if (!done) {
-        BOOST_TEST((done.error().code == ErrorCode::fenced), done.error().text);
+        BOOST_TEST((done.error().code == ErrorCode::fenced), done.error().message());
     }
     // Whoever comes next finds all, and the name of the newest.
     slow.reset();
@@ -379,8 +379,9 @@ BOOST_AUTO_TEST_CASE(a_file_in_the_way_is_named_before_anything_is_sealed) {
     std::ofstream{folder.path() / "output.000001.txt"} << "mine";
     const auto refused = ledger->rotate(grant.segment, {1}, 1);
     BOOST_TEST((refused.error().code == ErrorCode::modified_externally));
-    BOOST_TEST(refused.error().text.find("output.000001.txt is in the way") != std::string::npos, refused.error().text);
-    BOOST_TEST(refused.error().text.find('\n') == std::string::npos);
+    BOOST_TEST(refused.error().message().find("output.000001.txt is in the way") != std::string::npos,
+               refused.error().message());
+    BOOST_TEST(refused.error().message().find('\n') == std::string::npos);
     fs::remove(folder.path() / "output.000001.txt");
     BOOST_TEST(ledger->rotate(grant.segment, {1}, 1).has_value());
 }
@@ -399,12 +400,12 @@ BOOST_AUTO_TEST_CASE(a_series_that_is_gone_is_missed_and_nothing_is_accepted_in_
     fs::rename(folder.path() / ".anel/series.2", folder.path() / "kept");
     const auto opened = FileLedger::open(options_for(folder));
     BOOST_REQUIRE(!opened);
-    BOOST_TEST(opened.error().text.find(".anel/series.* was removed or shortened") != std::string::npos,
-               opened.error().text);
+    BOOST_TEST(opened.error().message().find(".anel/series.* was removed or shortened") != std::string::npos,
+               opened.error().message());
     const auto repaired =
         repair({.folder = folder.path(), .mode = RepairMode::adopt, .dry_run = false, .files = nullptr, .boot = {}});
     BOOST_REQUIRE(!repaired);
-    BOOST_TEST((repaired.error().code == ErrorCode::ledger_damaged), repaired.error().text);
+    BOOST_TEST((repaired.error().code == ErrorCode::ledger_damaged), repaired.error().message());
     fs::rename(folder.path() / "kept", folder.path() / ".anel/series.2");
     static_cast<void>(must_open(options_for(folder)));
 }

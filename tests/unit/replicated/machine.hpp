@@ -33,7 +33,7 @@ struct Machine {
                                        .durable =
                                            [this](const Result<Round>& result) {
                                                if (result) return;
-                                               failed = result.error().text;
+                                               failed = result.error().message();
                                                has_failed = true;
                                            },
                                        .sure_for = sure_for});

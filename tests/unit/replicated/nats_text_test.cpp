@@ -25,7 +25,8 @@ BOOST_AUTO_TEST_CASE(a_lost_race_is_no_refusal_and_a_full_store_is_one_in_the_se
     BOOST_TEST(!parse_answer(R"({"seq": 7})").is_refusal());
     const auto full = parse_answer(R"({"error": {"err_code": 10023, "description": "insufficient resources"}})");
     BOOST_TEST(full.is_refusal());
-    BOOST_TEST(refusal_in(full).starts_with("the servers say \"insufficient resources\"; a ledger reserves 4 GiB"));
+    BOOST_TEST(
+        refusal_in(full).message().starts_with("the servers say \"insufficient resources\": a ledger reserves 4 GiB"));
 }
 
 BOOST_AUTO_TEST_CASE(a_page_without_the_settings_says_neither_yes_nor_no) {
@@ -92,12 +93,12 @@ BOOST_AUTO_TEST_CASE(a_trouble_is_said_once_and_lasts_while_it_is_noted) {
                       [&](const std::string& line) { said.push_back("over: " + line); }};
     const Troubles::Clock::time_point first;
     const auto again = first + std::chrono::seconds{1};
-    troubles.note("refused", first);
-    troubles.note("refused", again);
-    troubles.set("settings", "no sync: set it");
+    troubles.note({.cause = "refused"}, first);
+    troubles.note({.cause = "refused"}, again);
+    troubles.set("settings", Error{.cause = "no sync", .hint = "set it"});
     BOOST_TEST(troubles.all(first + Troubles::noted_for).size() == 2U);
     BOOST_TEST(troubles.all(again + Troubles::noted_for).size() == 1U);
-    troubles.set("settings", "");
+    troubles.set("settings", std::nullopt);
     BOOST_TEST(troubles.all().empty());
     BOOST_TEST((said == std::vector<std::string>{"refused", "no sync: set it", "over: refused", "over: no sync"}));
 }

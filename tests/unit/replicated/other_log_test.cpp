@@ -175,7 +175,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_whose_rounds_have_all_survived_ends_too_and_can_s
     put_back(0);
     const auto written = sleeper.write();
     BOOST_REQUIRE(!written.has_value());
-    BOOST_TEST((written.error().code == ErrorCode::unreachable), written.error().text);
+    BOOST_TEST((written.error().code == ErrorCode::unreachable), written.error().message());
     sleeper.stop();
     sleeper.must_start();
     BOOST_TEST(sleeper.tip().epoch.value == 2U);

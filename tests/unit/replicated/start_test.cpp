@@ -46,7 +46,8 @@ BOOST_AUTO_TEST_CASE(a_copy_that_is_older_than_the_log_is_refused) {
     const auto late = two.start();
     BOOST_REQUIRE(!late.has_value());
     BOOST_TEST((late.error().code == ErrorCode::folder_unusable));
-    BOOST_TEST(late.error().text.find("has 0 rounds, and the log does not reach back that far") != std::string::npos);
+    BOOST_TEST(late.error().message().find("has 0 rounds, and the log does not reach back that far") !=
+               std::string::npos);
 }
 
 /// For example, a ring moves to three machines, and a node with an empty folder is quicker than the one with the ledger.
@@ -56,7 +57,7 @@ BOOST_AUTO_TEST_CASE(a_log_without_rounds_takes_only_the_folder_that_it_was_made
     empty.start_of_log.round = {5};
     const auto refused = empty.start();
     BOOST_REQUIRE(!refused.has_value());
-    BOOST_TEST(refused.error().text.find("begins after round 5 of another folder") != std::string::npos);
+    BOOST_TEST(refused.error().message().find("begins after round 5 of another folder") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(a_file_that_was_begun_before_a_crash_is_not_begun_twice) {
@@ -132,7 +133,7 @@ BOOST_AUTO_TEST_CASE(a_copy_with_more_rounds_than_the_log_is_refused) {
     engine.entries.resize(engine.entries.size() - 2);  // the engine has lost what it had acked
     const auto again = one.start();
     BOOST_REQUIRE(!again.has_value());
-    BOOST_TEST(again.error().text.find("has 5 rounds, and the replicated log ends with round 3: keep this") !=
+    BOOST_TEST(again.error().message().find("has 5 rounds, and the replicated log ends with round 3: keep this") !=
                std::string::npos);
 }
 

@@ -58,7 +58,7 @@ struct Desk {
         return signer;
     }
     std::string refusal() {
-        return Signer::open(files, folder.path(), key).map([](auto&&) {}).error().text;
+        return Signer::open(files, folder.path(), key).map([](auto&&) {}).error().message();
     }
     [[nodiscard]] std::vector<Head> heads() const {
         std::vector<Head> all;

@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(a_proof_reads_back_but_not_after_a_change_of_any_byte) {
     BOOST_TEST(proof.leaf == "b\n");
     BOOST_TEST(proof.head.note.starts_with("anel/0000000000000abc/0000000000000007/from/41\n3\n"));
     for (const auto& changed : changes_of(text)) BOOST_TEST(!open_proof(changed, key.public_key()), changed);
-    BOOST_TEST(open_proof(text, new_key().public_key()).error().text == "it is not signed with this key");
+    BOOST_TEST(open_proof(text, new_key().public_key()).error().message() == "it is not signed with this key");
 }
 
 BOOST_AUTO_TEST_CASE(the_signature_of_a_witness_does_no_harm_and_is_not_enough) {

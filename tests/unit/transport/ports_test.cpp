@@ -228,7 +228,7 @@ BOOST_AUTO_TEST_CASE(a_port_in_use_is_told) {
                                                   .key = *new_key_pair()});
     BOOST_REQUIRE(!second);
     BOOST_TEST((second.error().code == ErrorCode::address_in_use));
-    BOOST_TEST(second.error().text.find(std::to_string(port)) != std::string::npos);
+    BOOST_TEST(second.error().message().find(std::to_string(port)) != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(without_a_port_for_clients_a_node_takes_the_next_free_one) {

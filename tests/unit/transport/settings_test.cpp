@@ -12,7 +12,7 @@ namespace {
 
 std::string error_of(const std::vector<Source>& sources) {
     const auto settled = resolve_settings(sources);
-    return settled ? "" : settled.error().text;
+    return settled ? "" : settled.error().message();
 }
 
 }  // namespace
@@ -152,7 +152,7 @@ BOOST_AUTO_TEST_CASE(a_file_may_hold_plain_keys_of_the_table_and_nothing_else) {
     BOOST_TEST((*values == Values{{"id", "3"}, {"format", "jsonl"}}));
     const auto refused = [](const char* text, const char* word) {
         const auto read = values_of_toml(text, "x");
-        return !read && read.error().text.find(word) != std::string::npos;
+        return !read && read.error().message().find(word) != std::string::npos;
     };
     BOOST_TEST(refused("id = 3\ntoken_timeout = 5\n", "x:2: token_timeout is not a setting"));
     BOOST_TEST(refused("id = [1]\n", "x:1: a table or a list begins; allowed: lines of the form"));
