@@ -2,13 +2,14 @@
 
 #include <stdexcept>
 
+#include "client/checks.hpp"
 #include "client/shell.hpp"
 #include "common/try.hpp"
 
 namespace anel::client {
 
-Result<std::unique_ptr<Client>> Client::start(Options options) {
-    auto shell = ANEL_TRY(Shell::start(std::move(options)));
+Expected<std::unique_ptr<Client>> Client::start(Options options) {
+    auto shell = ANEL_TRY(Shell::start(std::move(options)).map_error(cannot_start));
     return std::unique_ptr<Client>{new Client{std::move(shell)}};
 }
 

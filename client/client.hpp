@@ -14,7 +14,6 @@
 #include "client/options.hpp"
 #include "client/outcome.hpp"
 #include "common/ids.hpp"
-#include "common/result.hpp"
 
 namespace anel::client {
 
@@ -47,7 +46,7 @@ class Client {
 public:
     /// Starts a client. The error says what is wrong with the options, or that the process has run
     /// out of descriptors or threads.
-    [[nodiscard]] static Result<std::unique_ptr<Client>> start(Options options);
+    [[nodiscard]] static Expected<std::unique_ptr<Client>> start(Options options);
     /// Like start(), but throws instead of returning an error.
     /// @throws std::invalid_argument
     explicit Client(Options options);

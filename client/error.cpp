@@ -26,6 +26,9 @@ std::string_view name_of(Code code) {
         case Code::timeout: return "timeout";
         case Code::closed: return "closed";
         case Code::cannot_start: return "cannot_start";
+        case Code::removed: return "removed";
+        case Code::damaged: return "damaged";
+        case Code::name_refused: return "name_refused";
         case Code::out_of_order: return "out_of_order";
         case Code::state_damaged: return "state_damaged";
         case Code::state_newer: return "state_newer";

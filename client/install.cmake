@@ -5,9 +5,9 @@ include(GNUInstallDirs)
 find_package(tl-expected REQUIRED)
 
 # In the tree a header is included by its path from the root, which could clash with a user's own headers
-# (common/result.hpp); installed, it is <anel/result.hpp>. A header that includes one that is not installed is an error.
+# (common/ids.hpp); installed, it is <anel/ids.hpp>. A header that includes one that is not installed is an error.
 set(public_headers client/client.hpp client/error.hpp client/options.hpp client/outcome.hpp client/producer.hpp
-                   client/reader.hpp client/timing.hpp common/ids.hpp common/result.hpp common/strong.hpp)
+                   client/reader.hpp client/timing.hpp common/ids.hpp common/strong.hpp)
 set(installed_headers)
 foreach(header ${public_headers})
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${header})

@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <string>
 
-#include "client/address.hpp"
+#include "client/checks.hpp"
 
 namespace anel::client {
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "client/address.hpp"
+#include "client/checks.hpp"
 #include "common/client_protocol.hpp"
 #include "common/lines.hpp"
 #include "common/try.hpp"
@@ -32,7 +32,7 @@ Result<Endpoint> parse_address(const std::string& text) {
     return Endpoint{std::move(host), *port};
 }
 
-Result<std::vector<std::string>> parse_nodes(const std::string& text) {
+static Result<std::vector<std::string>> nodes_in(const std::string& text) {
     std::vector<std::string> nodes;
     for (std::string_view rest = text; !rest.empty();) {
         if (constexpr std::string_view scheme = "tcp://"; rest.starts_with(scheme)) rest.remove_prefix(scheme.size());
@@ -50,6 +50,10 @@ Result<std::vector<std::string>> parse_nodes(const std::string& text) {
     }
     if (nodes.empty()) return bad(fmt::format("'{}' names no node", text), "give host:port, separated by commas");
     return nodes;
+}
+
+Expected<std::vector<std::string>> parse_nodes(const std::string& text) {
+    return nodes_in(text).map_error(cannot_start);
 }
 
 Result<void> check(const Options& options) {

@@ -10,7 +10,6 @@
 
 #include "client/outcome.hpp"
 #include "client/timing.hpp"
-#include "common/result.hpp"
 
 namespace anel::client {
 
@@ -48,11 +47,8 @@ struct Options {
     bool stay = false;
 };
 
-/// Checks the options as far as that is possible without a node.
-[[nodiscard]] Result<void> check(const Options& options);
-
 /// Reads a list of nodes as people write it: "host:port" or "[v6]:port", separated by commas. "host:5000..5004" stands
 /// for five ports of one host, and "tcp://" may stand before a host. The error says what is wrong and what is allowed.
-[[nodiscard]] Result<std::vector<std::string>> parse_nodes(const std::string& text);
+[[nodiscard]] Expected<std::vector<std::string>> parse_nodes(const std::string& text);
 
 }  // namespace anel::client

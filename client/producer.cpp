@@ -157,7 +157,7 @@ private:
         failure = {Code::state_not_saved, "save_state has thrown an exception"};
         const auto saved = given_.save_state(given_.state);
         failure.reset();
-        return saved ? Done{} : producer_error(Code::state_not_saved, saved.error().message());
+        return saved ? Done{} : producer_error(Code::state_not_saved, saved.error());
     }
 
     Options options_;

@@ -12,7 +12,6 @@
 
 #include "client/options.hpp"
 #include "client/outcome.hpp"
-#include "common/result.hpp"
 
 namespace anel::client {
 
@@ -21,8 +20,8 @@ struct ProducerOptions {
     /// The last state that the program has stored; empty at its first run. A state is one short line of ASCII.
     std::string state{};
     /// Must store this state in place of the last one, and return only when it would survive a power cut. resume()
-    /// calls it twice, on the caller's thread.
-    std::function<Result<void>(const std::string& state)> save_state{};
+    /// calls it twice, on the caller's thread. @return an error if it could not: the reason, for people
+    std::function<tl::expected<void, std::string>(const std::string& state)> save_state{};
     /// The highest number that earlier runs can have posted, if the program knows it. If the ring has more, resume()
     /// fails with `state_stale`, and the producer with the newer data is not disturbed.
     std::optional<std::uint64_t> max_count{};
@@ -69,7 +68,7 @@ public:
     /// - `other_history`: a backup or a snapshot was restored, and messages that the state counts are gone.
     /// - `conflict`: another process has used the name, or the state is missing or an old copy, or the ledger is.
     /// - `state_damaged`, `state_newer`, `state_stale`, `state_not_saved`, `cannot_start`, `wrong_name`: see Code.
-    [[nodiscard]] tl::expected<std::uint64_t, ClientError> resume(std::chrono::milliseconds timeout);
+    [[nodiscard]] Expected<std::uint64_t> resume(std::chrono::milliseconds timeout);
 
     /// Adds a message, and does not wait for its ack. Options::when_full says whether it waits for room.
     /// @param number  one more than that of the last message, or than the count of resume()
@@ -83,7 +82,7 @@ public:
     /// Waits until the window has room, or the producer has ended. @return false if the timeout passed first.
     [[nodiscard]] bool wait_for_room(std::chrono::milliseconds timeout);
     /// Waits until all messages are durable. @return `timeout`, or why the producer has ended.
-    [[nodiscard]] tl::expected<void, ClientError> flush(std::chrono::milliseconds timeout);
+    [[nodiscard]] Expected<void> flush(std::chrono::milliseconds timeout);
 
     /// Until resume() has succeeded, this has only the last state.
     [[nodiscard]] Progress progress() const;

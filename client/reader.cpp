@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "client/checks.hpp"
 #include "client/clock.hpp"
 #include "client/feed_source.hpp"
 #include "common/reading/named_reader.hpp"
@@ -30,6 +31,15 @@ Result<Selection> selection_of(const ReaderOptions& options) {
         selection.start = *cursor;
     }
     return selection;
+}
+
+/// For the errors that are final.
+Code code_of(ReadFault fault) {
+    if (fault == ReadFault::other_ledger) return Code::other_ledger;
+    if (fault == ReadFault::other_history) return Code::other_history;
+    if (fault == ReadFault::name_refused) return Code::name_refused;
+    if (fault == ReadFault::removed) return Code::removed;
+    return fault == ReadFault::damaged ? Code::damaged : Code::malformed;
 }
 
 /// What is left of a time-out.
@@ -89,8 +99,9 @@ public:
         return false;
     }
 
-    [[nodiscard]] const std::string& trouble() const {
-        return trouble_.empty() && named_ ? named_->trouble() : trouble_;
+    [[nodiscard]] std::optional<ClientError> last_error() const {
+        const auto& text = trouble_.empty() && named_ ? named_->trouble() : trouble_;
+        return text.empty() ? std::nullopt : std::optional{ClientError{Code::unreachable, text}};
     }
 
 private:
@@ -121,7 +132,7 @@ private:
     }
 
     static Unreadable unreadable(const ReadError& error) {
-        return {std::string{name_of(error.fault)}, error.text,
+        return {{code_of(error.fault), error.text},
                 error.resume.value != 0 ? std::optional{error.resume} : std::nullopt};
     }
 
@@ -148,10 +159,10 @@ private:
     std::string trouble_;
 };
 
-Result<Reader> Reader::open(const ReaderOptions& options) {
-    const auto selection = ANEL_TRY(selection_of(options));
-    if (!options.name.empty()) ANEL_TRY(check_reader_name(options.name));
-    auto source = ANEL_TRY(FeedSource::open(options.feeds, options.key_file));
+Expected<Reader> Reader::open(const ReaderOptions& options) {
+    const auto selection = ANEL_TRY(selection_of(options).map_error(cannot_start));
+    if (!options.name.empty()) ANEL_TRY(check_reader_name(options.name).map_error(cannot_start));
+    auto source = ANEL_TRY(FeedSource::open(options.feeds, options.key_file).map_error(cannot_start));
     return Reader{std::make_unique<Body>(std::move(source), selection, options.name)};
 }
 
@@ -164,6 +175,6 @@ tl::expected<std::optional<ReadMessage>, Unreadable> Reader::next(std::chrono::m
     return body_->next(timeout);
 }
 tl::expected<bool, Unreadable> Reader::done(std::chrono::milliseconds timeout) { return body_->done(timeout); }
-const std::string& Reader::trouble() const { return body_->trouble(); }
+std::optional<ClientError> Reader::last_error() const { return body_->last_error(); }
 
 }  // namespace anel::client

@@ -9,8 +9,8 @@
 #include <variant>
 #include <vector>
 
+#include "client/error.hpp"
 #include "common/ids.hpp"
-#include "common/result.hpp"
 
 namespace anel::client {
 
@@ -56,10 +56,9 @@ struct ReadMessage {
     Timestamp timestamp = 0;
 };
 
-/// No node can give the next message. The reader stays where it is.
-struct Unreadable {
-    std::string code;  ///< `removed`, `damaged`, `other_ledger`, `other_history` or `name_refused` (PROTOCOL.md, 3.3)
-    std::string text;  ///< one line for people, which names the sequences
+/// No node can give the next message. The reader stays where it is. The code is `removed`, `damaged`, `other_ledger`,
+/// `other_history` or `name_refused` (docs/PROTOCOL.md, section 3.3), and the text names the sequences.
+struct Unreadable : ClientError {
     std::optional<Sequence> resume;  ///< to go on without the lost messages, begin a new reader with this one
 };
 
@@ -72,18 +71,18 @@ struct Unreadable {
 class Reader {
 public:
     /// The error says what is wrong with the options. No node is asked yet.
-    [[nodiscard]] static Result<Reader> open(const ReaderOptions& options);
+    [[nodiscard]] static Expected<Reader> open(const ReaderOptions& options);
     Reader(Reader&&) noexcept;
     Reader& operator=(Reader&&) noexcept;
     ~Reader();
 
-    /// The next message; none if there was none within `timeout`. Then trouble() says whether nodes answered.
+    /// The next message; none if there was none within `timeout`. Then last_error() says whether nodes answered.
     [[nodiscard]] tl::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout);
     /// For a reader with a name, before it ends: all messages that were given are handled. Without this call the next
     /// start repeats the last ones. @return false: the folder has not confirmed it within `timeout`
     [[nodiscard]] tl::expected<bool, Unreadable> done(std::chrono::milliseconds timeout);
-    /// Why no node has answered lately; empty if all is well.
-    [[nodiscard]] const std::string& trouble() const;
+    /// Why no node has answered lately; none if all is well.
+    [[nodiscard]] std::optional<ClientError> last_error() const;
 
 private:
     class Body;

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "client/address.hpp"
+#include "client/checks.hpp"
 
 namespace anel::client {
 

@@ -11,7 +11,7 @@
 
 #include <zmq.hpp>
 
-#include "client/address.hpp"
+#include "client/checks.hpp"
 #include "client/client.hpp"
 #include "client/link.hpp"
 #include "client/resolver.hpp"

@@ -20,6 +20,6 @@ int main(int argc, char** argv) {
             return 1;
         }
         if (const auto& message = *next) std::cout << message->sequence.value << ' ' << message->payload << std::endl;
-        else if (!reader.trouble().empty()) std::cerr << reader.trouble() << '\n';
+        else if (const auto error = reader.last_error()) std::cerr << error->text << '\n';
     }
 }

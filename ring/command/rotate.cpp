@@ -19,12 +19,12 @@ struct RotateOptions {
 
 int run(const RotateOptions& options) {
     auto nodes = client::parse_nodes(options.nodes);
-    if (!nodes) return fail("rotate", "--nodes: " + nodes.error().message(), exit_usage);
+    if (!nodes) return fail("rotate", "--nodes: " + nodes.error().text, exit_usage);
     client::Options wanted{.nodes = std::move(*nodes),
                            .client_id = fmt::format("{}{:016x}", rotate_prefix, random_number())};
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     const auto started = client::Client::start(std::move(wanted));
-    if (!started) return fail("rotate", started.error().message(), exit_usage);
+    if (!started) return fail("rotate", started.error().text, exit_usage);
     // A client says bye only after its welcome, and that comes when the round of its hello is durable.
     const std::chrono::duration<double> patience{std::clamp(options.retry_for_s, 0.0, 1e9)};
     if ((*started)->close(std::chrono::ceil<std::chrono::milliseconds>(patience), client::Farewell::bye)) {

@@ -19,7 +19,7 @@ from ring import Ring  # noqa: E402
 
 BUILD = pathlib.Path(BINARIES).parent
 EXAMPLE = HERE.parent.parent / "client" / "example"
-PUBLIC = {"client.hpp", "error.hpp", "ids.hpp", "options.hpp", "outcome.hpp", "producer.hpp", "reader.hpp", "result.hpp",
+PUBLIC = {"client.hpp", "error.hpp", "ids.hpp", "options.hpp", "outcome.hpp", "producer.hpp", "reader.hpp",
           "strong.hpp", "timing.hpp"}
 
 

@@ -19,21 +19,23 @@ std::string in_base64(std::string_view bytes) {
 }
 
 nlohmann::json json_of(const Unreadable& error) {
-    const auto& [code, text, resume] = error;
-    return {{"unreadable", {code, text, resume ? nlohmann::json(resume->value) : nlohmann::json{}}}};
+    const auto resume = error.resume ? nlohmann::json(error.resume->value) : nlohmann::json{};
+    return {{"unreadable", {name_of(error.code), error.text, resume}}};
 }
+
+std::string last_error_of(const Reader& reader) { return reader.last_error().value_or(ClientError{}).text; }
 
 nlohmann::json done_of(Reader& reader, std::chrono::milliseconds timeout) {
     const auto done = reader.done(timeout);
-    return done ? nlohmann::json{{"trouble", reader.trouble()}, {"done", *done}} : json_of(done.error());
+    return done ? nlohmann::json{{"trouble", last_error_of(reader)}, {"done", *done}} : json_of(done.error());
 }
 
 nlohmann::json next_of(Reader& reader, std::chrono::milliseconds timeout) {
     const auto next = reader.next(timeout);
     if (!next) return json_of(next.error());
     const auto& one = *next;
-    if (!one) return {{"trouble", reader.trouble()}};
-    return {{"trouble", reader.trouble()},
+    if (!one) return {{"trouble", last_error_of(reader)}};
+    return {{"trouble", last_error_of(reader)},
             {"message",
              {one->sequence.value, one->round.value, one->wall_us, one->container.value, in_base64(one->payload),
               one->cursor, in_base64(one->client_id), one->client_sequence.value, one->timestamp}}};
@@ -52,7 +54,7 @@ int main(int argc, char** argv) {
     if (argc > 4 && *argv[4] != 0) options.key_file = argv[4];
     if (argc > 5) options.name = argv[5];
     auto reader = Reader::open(options);
-    std::cout << (reader ? "" : reader.error().message()) << std::endl;
+    std::cout << (reader ? "" : reader.error().text) << std::endl;
     if (!reader) return 2;
     for (std::int64_t timeout = 0; std::cin >> timeout;) {
         const std::chrono::milliseconds time{timeout};

@@ -26,7 +26,7 @@ class AsyncioReader:
 
     @property
     def trouble(self):
-        return self.reader.trouble
+        return error.text if (error := self.reader.last_error) else ""
 
     def read(self, timeout):
         return asyncio.run(self.reader.read(timeout))

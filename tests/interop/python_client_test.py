@@ -555,10 +555,10 @@ class WithASlowNameServer(unittest.TestCase):
             raise OSError(answer)
         with mock.patch("socket.getaddrinfo", look_up):
             wait_until(lambda: read_briefly() or not answers, "the look-up has begun")
-            self.assertEqual(reader.trouble, "")
+            self.assertIsNone(reader.last_error)
             may_answer.set()
-            wait_until(lambda: read_briefly() or reader.trouble, "the reader has an answer")
-        self.assertIn("the first answer", reader.trouble)
+            wait_until(lambda: read_briefly() or reader.last_error, "the reader has an answer")
+        self.assertIn("the first answer", reader.last_error.text)
 
     def test_a_reader_keeps_to_its_time_out(self):
         reader = anel.Reader("slow.invalid:7000")

@@ -15,6 +15,7 @@ from .link import GONE, why_gone
 from .messages import Message
 from .name import Name
 from .options import check_process, parse_nodes
+from .outcome import Error
 from .resolver import Resolver
 from .tailer import Asker, Start, Tailer
 
@@ -125,9 +126,10 @@ class ReaderShell:
         self._process = os.getpid()
 
     @property
-    def trouble(self) -> str:
-        """Why no node has answered lately; empty if all is well."""
-        return self._tailer.trouble or (self._name.trouble if self._name else "")
+    def last_error(self) -> Error | None:
+        """Why no node has answered lately, with the code `unreachable`; None if all is well."""
+        text = self._tailer.trouble or (self._name.trouble if self._name else "")
+        return Error("unreachable", text) if text else None
 
     def close(self) -> None:
         """Ends the connection. The place is kept, and a later read continues from it."""
@@ -205,7 +207,7 @@ class Reader(ReaderShell):
     """
 
     def read(self, timeout: float | None = None) -> Message | None:
-        """The next message; None: none came within `timeout` seconds. Then `trouble` says whether nodes answered.
+        """The next message; None: none came within `timeout` seconds. Then `last_error` says whether nodes answered.
 
         @raise Unreadable: no node can give the next message.
         """

@@ -58,7 +58,7 @@ int run(const DoctorOptions& options) {
     if (!settings) return fail("doctor", settings.error().message(), exit_usage);
     if (options.file_system) return report({doctor::check_file_system(settings->data)}, options);
     const auto clients = options.nodes.empty() ? std::vector<std::string>{} : client::parse_nodes(options.nodes);
-    if (!clients) return fail("doctor", "--nodes: " + clients.error().message(), exit_usage);
+    if (!clients) return fail("doctor", "--nodes: " + clients.error().text, exit_usage);
     const auto access = status_access(settings->data, options.key_file);
     if (!access) return fail("doctor", access.error().message(), exit_usage);
     const auto before = moment_now();

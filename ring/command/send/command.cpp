@@ -49,7 +49,7 @@ void add_resume_options(Command& command, SendOptions& options) {
 
 Result<client::Options> client_options(const SendOptions& options) {
     auto nodes = client::parse_nodes(options.nodes);
-    if (!nodes) return failure(ErrorCode::bad_configuration, "--nodes: " + nodes.error().message());
+    if (!nodes) return failure(ErrorCode::bad_configuration, "--nodes: " + nodes.error().text);
     client::Options wanted{.nodes = std::move(*nodes), .client_id = options.id};
     wanted.first_node = options.first_node;
     wanted.stay = options.stay;

@@ -209,7 +209,7 @@ int send_plainly(const SendOptions& options) {
     catch_signals();
     const auto begun = steady_clock::now();
     auto started = Client::start(std::move(wanted));
-    if (!started) return fail("send", started.error().message(), exit_usage);
+    if (!started) return fail("send", started.error().text, exit_usage);
     auto& client = **started;
 
     Sender sender{options, client, tally, lines.get()};

@@ -97,7 +97,7 @@ private:
     Result<void> start() {
         const auto save = [this](const std::string& producer_state) {
             state_.producer = producer_state;
-            return file_.save(state_);
+            return file_.save(state_).map_error(&Error::message);
         };
         producer_.emplace(ANEL_TRY(client_options(options_)),
                           client::ProducerOptions{state_.producer, save, state_.noted()});

@@ -4,7 +4,7 @@
 #include <future>
 #include <zmq.hpp>
 
-#include "client/address.hpp"
+#include "client/checks.hpp"
 #include "client/dealer.hpp"
 #include "client/resolver.hpp"
 #include "common/client_protocol.hpp"

@@ -162,7 +162,7 @@ std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::strin
 
 int run(const StatusOptions& options) {
     const auto nodes = client::parse_nodes(options.nodes);
-    if (!nodes) return fail("status", "--nodes: " + nodes.error().message(), exit_usage);
+    if (!nodes) return fail("status", "--nodes: " + nodes.error().text, exit_usage);
     if (options.timeout_ms <= 0) return fail("status", "--timeout-ms: the smallest allowed value is 1", exit_usage);
     if (options.interval_ms <= 0) return fail("status", "--interval-ms: the smallest allowed value is 1", exit_usage);
     const auto access = status_access(options.data, options.key_file);

@@ -3,7 +3,7 @@
 
 #include <random>
 
-#include "client/address.hpp"
+#include "client/checks.hpp"
 #include "client/client.hpp"
 #include "common/endpoint.hpp"
 #include "common/random_number.hpp"
@@ -78,7 +78,7 @@ std::optional<Round> wait_for_others(const std::vector<std::string>& nodes, cons
 
 int run(const DemoOptions& options) {
     auto nodes = client::parse_nodes(options.nodes);
-    if (!nodes) return fail("demo", "--nodes: " + nodes.error().message(), exit_usage);
+    if (!nodes) return fail("demo", "--nodes: " + nodes.error().text, exit_usage);
     client::Options wanted{.nodes = *nodes};
     wanted.client_id = options.id;
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
@@ -90,7 +90,7 @@ int run(const DemoOptions& options) {
     const auto asked =
         options.together > 0 ? as_numbers(*nodes) : *nodes;  // before its hello, which the others wait for
     auto started = client::Client::start(std::move(wanted));
-    if (!started) return fail("demo", started.error().message(), exit_usage);
+    if (!started) return fail("demo", started.error().text, exit_usage);
     auto& client = **started;
 
     std::mt19937_64 random{random_number()};

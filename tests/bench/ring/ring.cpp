@@ -21,7 +21,7 @@ constexpr std::uint64_t output_bytes = std::uint64_t{1} << 30U;
 std::string Ring::prepare() {
     if (!ours()) {
         const auto nodes = client::parse_nodes(options_.to);
-        return nodes ? std::string{} : "--to: " + nodes.error().message();
+        return nodes ? std::string{} : "--to: " + nodes.error().text;
     }
     own_folder_ = options_.data.empty();
     if (own_folder_) {
