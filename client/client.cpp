@@ -22,8 +22,8 @@ Client::Client(Options options) {
 Client::Client(std::unique_ptr<Shell> shell) : shell_{std::move(shell)} {}
 Client::~Client() = default;
 
-Outcome Client::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline) {
-    return shell_->send(payload, timestamp, deadline);
+Outcome Client::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds timeout) {
+    return shell_->send(payload, timestamp, timeout);
 }
 
 std::future<Outcome> Client::push(std::string_view payload, Timestamp timestamp) {
@@ -48,9 +48,9 @@ tl::expected<Taken, Refused> Client::post(std::span<const std::string_view> payl
     return shell_->push(payloads, timestamp, {});
 }
 
-bool Client::wait_for_room(std::chrono::milliseconds deadline) { return shell_->wait_for_room(deadline); }
-bool Client::flush(std::chrono::milliseconds deadline) { return shell_->flush(deadline); }
-bool Client::close(std::chrono::milliseconds deadline, Farewell farewell) { return shell_->close(deadline, farewell); }
+bool Client::wait_for_capacity(std::chrono::milliseconds timeout) { return shell_->wait_for_capacity(timeout); }
+bool Client::flush(std::chrono::milliseconds timeout) { return shell_->flush(timeout); }
+bool Client::close(std::chrono::milliseconds timeout, OnClose on_close) { return shell_->close(timeout, on_close); }
 const std::string& Client::client_id() const { return shell_->client_id(); }
 Instance Client::instance() const { return shell_->instance(); }
 std::size_t Client::unsettled() const { return shell_->unsettled(); }

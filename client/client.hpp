@@ -23,13 +23,13 @@ class Shell;  ///< not part of the interface
 using Callback = std::function<void(const Outcome&)>;
 
 /// What happens to the session when the client closes.
-enum class Farewell {
-    keep,  ///< the session stays in the ledger, and the same client id may come back
-    bye,   ///< this client id and instance send nothing more, so the ledger may forget the session
+enum class OnClose {
+    keep_session,  ///< the session stays in the ledger, and the same client id may come back
+    end_session,   ///< this client id and instance send nothing more, so the ledger may forget the session
 };
 
 /// A client of the ring, with a thread of its own. All functions may be called on any thread. In a callback every
-/// deadline counts as 0, and the client must not be destroyed there.
+/// timeout counts as 0, and the client must not be destroyed there.
 ///
 ///     anel::client::Client client{{.nodes = {"127.0.0.1:5000", "127.0.0.1:5001"}, .client_id = "tea"}};
 ///     auto outcome = client.send("hello", 1, std::chrono::seconds{10});
@@ -37,7 +37,7 @@ enum class Farewell {
 ///
 /// It connects to one node at a time, says hello, and pushes in batches. Messages that are not acked are sent again.
 /// When the node is silent, gone, or cannot serve it, the client goes to the next one. It retries for ever; use the
-/// deadline of flush() or close() to give up. The ledger has the messages in the order of their pushes. The client stays
+/// timeout of flush() or close() to give up. The ledger has the messages in the order of their pushes. The client stays
 /// with the ring of the first node that answers, and passes over nodes of any other. While it is busy it follows the
 /// holder of the token (Options::stay).
 ///
@@ -58,10 +58,10 @@ public:
     /// Pushes one message and waits for its outcome: the quickest way to send one message at a time. Do not use it in a
     /// callback, which cannot wait.
     /// @param timestamp  orders the messages of a round; microseconds since 1970, unless you mean something else
-    /// @param deadline  If it passes while the window is full, the message is Refused. If it passes later, the outcome
-    /// is Unknown and the client keeps sending the message, so do not send it again. The call may overrun the deadline
+    /// @param timeout  If it passes while the window is full, the message is Refused. If it passes later, the outcome
+    /// is Unknown and the client keeps sending the message, so do not send it again. The call may overrun the timeout
     /// by 5 ms.
-    [[nodiscard]] Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
+    [[nodiscard]] Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds timeout);
     /// Pushes one message and does not wait for its outcome.
     /// @return a future that is ready when the outcome is known. For many messages a callback or post() costs less.
     [[nodiscard]] std::future<Outcome> push(std::string_view payload, Timestamp timestamp);
@@ -75,15 +75,15 @@ public:
     /// stops before a message that is too large. Post that one alone to learn why. For an empty span, count() is 0.
     [[nodiscard]] tl::expected<Taken, Refused> post(std::span<const std::string_view> payloads, Timestamp timestamp);
 
-    /// Waits until the window has room. @return false if the deadline passed first.
-    [[nodiscard]] bool wait_for_room(std::chrono::milliseconds deadline);
-    /// Waits until the outcome of all messages is known. @return false if the deadline passed first.
-    [[nodiscard]] bool flush(std::chrono::milliseconds deadline);
-    /// Flushes, says `bye` if `farewell` asks for it, and ends the thread. Messages that are left are treated as in the
+    /// Waits until the window has room. @return false if the timeout passed first.
+    [[nodiscard]] bool wait_for_capacity(std::chrono::milliseconds timeout);
+    /// Waits until the outcome of all messages is known. @return false if the timeout passed first.
+    [[nodiscard]] bool flush(std::chrono::milliseconds timeout);
+    /// Flushes, says `bye` if `on_close` asks for it, and ends the thread. Messages that are left are treated as in the
     /// destructor.
-    /// @return whether each message was Durable or Refused before the deadline (and the bye is durable), and no
+    /// @return whether each message was Durable or Refused before the timeout (and the bye is durable), and no
     /// message was Lost.
-    bool close(std::chrono::milliseconds deadline, Farewell farewell = Farewell::keep);
+    bool close(std::chrono::milliseconds timeout, OnClose on_close = OnClose::keep_session);
 
     /// The client id of the options, or the generated one.
     [[nodiscard]] const std::string& client_id() const;

@@ -12,8 +12,8 @@
 namespace anel::client {
 namespace {
 
-constexpr std::chrono::milliseconds feed_patience_min = 3 * feed_heartbeat;
-constexpr std::chrono::milliseconds feed_patience_max = 60 * feed_heartbeat;
+constexpr std::chrono::milliseconds feed_timeout_min = 3 * feed_heartbeat;
+constexpr std::chrono::milliseconds feed_timeout_max = 60 * feed_heartbeat;
 constexpr std::chrono::milliseconds pause_after_lap{500};
 constexpr std::chrono::milliseconds look_up_pause{10};
 constexpr unsigned empty_answers_max = 5;  ///< each takes a heartbeat
@@ -29,17 +29,17 @@ void set_reader_heartbeats(zmq::socket_t& socket) {
 
 /// Whether an answer is of the kind that was asked for, and continues the cursor without a gap.
 bool fits(const FeedAnswer& answer, const FeedRequest& request) {
-    if (std::holds_alternative<Keep>(request) != std::holds_alternative<Kept>(answer)) return false;
+    if (std::holds_alternative<CommitCursor>(request) != std::holds_alternative<CommittedCursor>(answer)) return false;
     const auto* read = std::get_if<FeedRead>(&request);
-    const auto* portion = std::get_if<Portion>(&answer);
-    if (read == nullptr || portion == nullptr) return read == nullptr && portion == nullptr;
-    if (read->cursor.ledger != LedgerId{} && read->cursor.ledger != portion->next.ledger) return false;
+    const auto* batch = std::get_if<ReadBatch>(&answer);
+    if (read == nullptr || batch == nullptr) return read == nullptr && batch == nullptr;
+    if (read->cursor.ledger != LedgerId{} && read->cursor.ledger != batch->next.ledger) return false;
     Sequence last = read->cursor.sequence;
-    for (const auto& round : portion->rounds) {
+    for (const auto& round : batch->rounds) {
         if (round.first != last.next()) return false;
         last = round.last();
     }
-    return last == portion->next.sequence;
+    return last == batch->next.sequence;
 }
 
 }  // namespace
@@ -59,43 +59,44 @@ Result<std::unique_ptr<FeedSource>> FeedSource::open(const std::vector<std::stri
 }
 
 FeedSource::FeedSource(std::vector<Endpoint> addresses, std::optional<Key> key)
-    : addresses_{std::move(addresses)}, key_{std::move(key)}, dealer_{context_, key_}, patience_{feed_patience_min} {}
+    : addresses_{std::move(addresses)}, key_{std::move(key)}, dealer_{context_, key_}, timeout_{feed_timeout_min} {}
 
-ReadResult<std::optional<Extent>> FeedSource::find(const Search& search, std::chrono::milliseconds wait) {
+ReadResult<std::optional<Bounds>> FeedSource::find(const Search& search, std::chrono::milliseconds wait) {
     const auto answer = ANEL_TRY(ask(search, wait));
-    return answer ? std::optional{std::get<Extent>(*answer)} : std::nullopt;
+    return answer ? std::optional{std::get<Bounds>(*answer)} : std::nullopt;
 }
 
-ReadResult<std::optional<Portion>> FeedSource::read(const Cursor& cursor, std::size_t bytes,
-                                                    std::chrono::milliseconds wait) {
+ReadResult<std::optional<ReadBatch>> FeedSource::read(const Cursor& cursor, std::size_t bytes,
+                                                      std::chrono::milliseconds wait) {
     auto answer = ANEL_TRY(ask(FeedRead{.cursor = cursor, .bytes = bytes, .asks_files = true}, wait));
     if (!answer) return std::nullopt;
-    auto& portion = std::get<Portion>(*answer);
+    auto& batch = std::get<ReadBatch>(*answer);
     // Another node may have more, because this one may be cut off from the others.
-    empty_answers_ = portion.rounds.empty() ? empty_answers_ + 1 : 0;
-    const bool stands_still = portion.end < cursor.sequence || empty_answers_ >= empty_answers_max;
+    empty_answers_ = batch.rounds.empty() ? empty_answers_ + 1 : 0;
+    const bool stands_still = batch.end < cursor.sequence || empty_answers_ >= empty_answers_max;
     if (stands_still && addresses_.size() > 1) leave_node();
-    return std::move(portion);
+    return std::move(batch);
 }
 
-ReadResult<std::optional<Kept>> FeedSource::keep(const Keep& request, std::chrono::milliseconds wait) {
+ReadResult<std::optional<CommittedCursor>> FeedSource::commit_cursor(const CommitCursor& request,
+                                                                     std::chrono::milliseconds wait) {
     try {
-        if (!keeper_) keeper_.reset(new FeedSource{addresses_, key_});
+        if (!committer_) committer_.reset(new FeedSource{addresses_, key_});
     } catch (const zmq::error_t& error) {
         return read_failure(ReadFault::unreachable, error.what());
     }
-    auto answer = keeper_->ask(request, wait);
-    if (!answer && !is_final(answer.error().fault) && keeper_->addresses_.size() < addresses_.size()) {
+    auto answer = committer_->ask(request, wait);
+    if (!answer && !is_final(answer.error().fault) && committer_->addresses_.size() < addresses_.size()) {
         answer.error().text += "; on several machines the first feed keeps the name";
     }
     if (!answer) return tl::unexpected{std::move(answer.error())};
     if (!*answer) return std::nullopt;
-    const auto& kept = std::get<Kept>(**answer);
-    if (!kept.is_copy || keeper_->addresses_.size() == 1) return kept;
+    const auto& committed = std::get<CommittedCursor>(**answer);
+    if (!committed.is_copy || committer_->addresses_.size() == 1) return committed;
     // A name that was made at each machine that the reader ever came to would hold back their retention for good.
-    keeper_->addresses_.resize(1);
-    if (keeper_->at_ == 0) return kept;
-    keeper_->leave_node();
+    committer_->addresses_.resize(1);
+    if (committer_->at_ == 0) return committed;
+    committer_->leave_node();
     return std::nullopt;
 }
 
@@ -110,14 +111,14 @@ ReadResult<std::optional<FeedAnswer>> FeedSource::ask(const FeedRequest& request
             refusal_.reset();
         }
         if (answer) return answer;
-        const auto trouble = fmt::format("{}: {}", to_text(addresses_[at_]), answer.error().text);
+        const auto warning = fmt::format("{}: {}", to_text(addresses_[at_]), answer.error().text);
         if (!refusal_ && is_final(answer.error().fault)) refusal_ = answer.error();
         leave_node();
         if (++failures_ < addresses_.size()) continue;
         failures_ = 0;
         if (refusal_) return tl::unexpected{*std::exchange(refusal_, std::nullopt)};
         pause_until_ = now() + pause_after_lap;
-        return read_failure(ReadFault::unreachable, "no node answers; the last one: " + trouble);
+        return read_failure(ReadFault::unreachable, "no node answers; the last one: " + warning);
     }
 }
 
@@ -140,7 +141,7 @@ ReadResult<std::optional<FeedAnswer>> FeedSource::ask_node(const FeedRequest& re
         return read_failure(ReadFault::unreachable, error.what());
     }
     asked_.reset();
-    if (now() - asked_at_ < feed_patience_min / 2) patience_ = feed_patience_min;
+    if (now() - asked_at_ < feed_timeout_min / 2) timeout_ = feed_timeout_min;
     auto answer = ANEL_TRY(decode_feed_answer({received_.data<std::byte>(), received_.size()}));
     if (auto* error = std::get_if<ReadError>(&answer)) return tl::unexpected{std::move(*error)};
     if (!fits(answer, request)) return read_failure(ReadFault::unreadable, "its answer does not fit the request");
@@ -157,7 +158,7 @@ ReadResult<bool> FeedSource::connect() {
 
 ReadResult<bool> FeedSource::receive(Instant until) {
     while (true) {
-        const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(until, asked_at_ + patience_) - now());
+        const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(until, asked_at_ + timeout_) - now());
         std::array<zmq::pollitem_t, 2> items{
             {{dealer_.socket().handle(), 0, ZMQ_POLLIN, 0}, {dealer_.monitor().handle(), 0, ZMQ_POLLIN, 0}}};
         zmq::poll(items, std::max(left, std::chrono::milliseconds{0}));
@@ -167,8 +168,8 @@ ReadResult<bool> FeedSource::receive(Instant until) {
             if (const auto* gone = std::get_if<Dealer::Gone>(&*event))
                 return read_failure(ReadFault::unreachable, gone->why);
         }
-        if (now() >= asked_at_ + patience_) {
-            if (failures_ + 1 == addresses_.size()) patience_ = std::min(2 * patience_, feed_patience_max);
+        if (now() >= asked_at_ + timeout_) {
+            if (failures_ + 1 == addresses_.size()) timeout_ = std::min(2 * timeout_, feed_timeout_max);
             return read_failure(ReadFault::unreachable, "it does not answer");
         }
         if (now() >= until) return false;

@@ -18,11 +18,12 @@ public:
     [[nodiscard]] static Result<std::unique_ptr<FeedSource>> open(const std::vector<std::string>& feeds,
                                                                   const std::optional<std::filesystem::path>& key_file);
 
-    [[nodiscard]] ReadResult<std::optional<Extent>> find(const Search& search, std::chrono::milliseconds wait) override;
-    [[nodiscard]] ReadResult<std::optional<Portion>> read(const Cursor& cursor, std::size_t bytes,
-                                                          std::chrono::milliseconds wait) override;
+    [[nodiscard]] ReadResult<std::optional<Bounds>> find(const Search& search, std::chrono::milliseconds wait) override;
+    [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
+                                                            std::chrono::milliseconds wait) override;
     /// It has a connection of its own. On several machines it asks only the first feed, whose folder has the name.
-    [[nodiscard]] ReadResult<std::optional<Kept>> keep(const Keep& request, std::chrono::milliseconds wait) override;
+    [[nodiscard]] ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
+                                                                           std::chrono::milliseconds wait) override;
 
 private:
     FeedSource(std::vector<Endpoint> addresses, std::optional<Key> key);
@@ -38,7 +39,7 @@ private:
 
     std::vector<Endpoint> addresses_;
     std::optional<Key> key_;
-    std::unique_ptr<FeedSource> keeper_;  ///< asks for keep(); made by its first call
+    std::unique_ptr<FeedSource> committer_;  ///< asks for keep(); made by its first call
     zmq::context_t context_{1};
     Dealer dealer_;
     Resolver resolver_{nullptr};
@@ -49,7 +50,7 @@ private:
     Instant pause_until_{};             ///< after a lap in vain
     std::optional<FeedRequest> asked_;  ///< of the present node, and not answered
     Instant asked_at_{};
-    std::chrono::milliseconds patience_;  ///< for an answer. It grows while no node answers, because links may be slow
+    std::chrono::milliseconds timeout_;  ///< for an answer. It grows while no node answers, because links may be slow
     zmq::message_t received_;
 };
 

@@ -95,7 +95,7 @@ private:
             ANEL_TRY(save());
         } else {
             claim.instance = probes_.front();
-            if (claim.instance == state_.instance) claim.birth = state_.birth;
+            if (claim.instance == state_.instance) claim.session_epoch = state_.session_epoch;
         }
         auto started = Shell::start(options_, claim);
         if (!started) return producer_error(Code::cannot_start, started.error().message());
@@ -121,7 +121,7 @@ private:
         ANEL_TRY(advance_to(session));
         state_.instance = state_.tried.back();
         state_.tried.pop_back();
-        state_.birth = session.birth;
+        state_.session_epoch = session.session_epoch;
         state_.is_reset = false;
         ANEL_TRY(save());
         next_number = state_.count + 1;
@@ -192,8 +192,8 @@ tl::expected<std::size_t, Refused> Producer::post(std::uint64_t first, std::span
     return count;
 }
 
-bool Producer::wait_for_room(std::chrono::milliseconds timeout) {
-    return !body_->next_number || body_->shell->wait_for_room(timeout);
+bool Producer::wait_for_capacity(std::chrono::milliseconds timeout) {
+    return !body_->next_number || body_->shell->wait_for_capacity(timeout);
 }
 
 Done Producer::flush(std::chrono::milliseconds timeout) {

@@ -80,7 +80,7 @@ public:
                                                           std::span<const std::string_view> payloads,
                                                           Timestamp timestamp);
     /// Waits until the window has room, or the producer has ended. @return false if the timeout passed first.
-    [[nodiscard]] bool wait_for_room(std::chrono::milliseconds timeout);
+    [[nodiscard]] bool wait_for_capacity(std::chrono::milliseconds timeout);
     /// Waits until all messages are durable. @return `timeout`, or why the producer has ended.
     [[nodiscard]] Expected<void> flush(std::chrono::milliseconds timeout);
 

@@ -23,7 +23,7 @@ std::string with_crc(std::string_view text) {
 
 std::string to_text(const ProducerState& state) {
     auto text = fmt::format("{} {} {} {} {} {:d} {} {} {} {}", state_version, state.count, state.last.value,
-                            state.instance.value, state.birth.value, state.is_reset, state.cursor.ledger.value,
+                            state.instance.value, state.session_epoch.value, state.is_reset, state.cursor.ledger.value,
                             state.cursor.sequence.value, state.cursor.hash, state.tried.size());
     for (const auto instance : state.tried) text += fmt::format(" {}", instance.value);
     for (const auto ledger : state.former_ledgers) text += fmt::format(" {}", ledger.value);
@@ -49,7 +49,7 @@ tl::expected<ProducerState, ClientError> parse_producer_state(std::string_view t
     ProducerState state{.count = numbers[1],
                         .last = {numbers[2]},
                         .instance = {numbers[3]},
-                        .birth = {numbers[4]},
+                        .session_epoch = {numbers[4]},
                         .is_reset = numbers[5] != 0,
                         .cursor = {{numbers[6]}, {numbers[7]}, numbers[8]}};
     for (auto at = fixed_numbers; at < numbers.size(); ++at) {

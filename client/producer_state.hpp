@@ -15,7 +15,7 @@ struct ProducerState {
     std::uint64_t count = 0;  ///< so many messages of the program are durable at least
     ClientSequence last{};    ///< the client sequence of the last of them
     Instance instance{};      ///< the last one that was welcomed; 0: none, so nothing was pushed
-    Round birth{};
+    Round session_epoch{};
     bool is_reset = false;  ///< `count` is what a person has decided, whatever the ring has
     Cursor cursor{};
     std::vector<Instance> tried{};  ///< those that may have taken the session over, and have pushed nothing

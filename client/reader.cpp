@@ -76,7 +76,7 @@ public:
         do {
             if (const auto stepped = step(countdown); !stepped) {
                 if (is_final(stepped.error().fault)) return tl::unexpected{unreadable(stepped.error())};
-                trouble_ = stepped.error().text;
+                last_error_ = stepped.error().text;
             }
         } while (received_.empty() && !countdown.is_over());
         if (received_.empty()) return std::nullopt;
@@ -90,17 +90,17 @@ public:
         if (!given_) return true;
         const Countdown countdown{timeout};
         do {
-            const auto kept = named_->keep(*given_, countdown.slice());
-            if (!kept && is_final(kept.error().fault)) return tl::unexpected{unreadable(kept.error())};
-            if (kept && !*kept) continue;
-            trouble_ = kept ? "" : kept.error().text;
-            if (kept) return true;
+            const auto committed = named_->commit_cursor(*given_, countdown.slice());
+            if (!committed && is_final(committed.error().fault)) return tl::unexpected{unreadable(committed.error())};
+            if (committed && !*committed) continue;
+            last_error_ = committed ? "" : committed.error().text;
+            if (committed) return true;
         } while (!countdown.is_over());
         return false;
     }
 
     [[nodiscard]] std::optional<ClientError> last_error() const {
-        const auto& text = trouble_.empty() && named_ ? named_->trouble() : trouble_;
+        const auto& text = last_error_.empty() && named_ ? named_->last_error() : last_error_;
         return text.empty() ? std::nullopt : std::optional{ClientError{Code::unreachable, text}};
     }
 
@@ -112,7 +112,7 @@ private:
         if (!received_.empty()) return {};
         if (broken_) return tl::unexpected{*broken_};
         const auto rounds = ANEL_TRY(tailer_->next(countdown.slice()));
-        if (!rounds.empty() || tailer_->has_caught_up()) trouble_.clear();
+        if (!rounds.empty() || tailer_->has_caught_up()) last_error_.clear();
         for (const auto& round : rounds) take(round);
         if (received_.empty() && broken_) return tl::unexpected{*broken_};
         return {};
@@ -120,13 +120,13 @@ private:
 
     /// Begins at the place of the name, or makes it. @return false: not yet
     ReadResult<bool> take_name(const Countdown& countdown) {
-        if (!ANEL_TRY(named_->look(countdown.slice()))) return false;
+        if (!ANEL_TRY(named_->fetch(countdown.slice()))) return false;
         if (!tailer_) {
-            selection_.resume(named_->place());
+            selection_.resume(named_->committed());
             tailer_.emplace(*source_, selection_);
         }
         if (!ANEL_TRY(tailer_->start(countdown.slice()))) return false;
-        if (!ANEL_TRY(named_->keep(tailer_->cursor(), countdown.slice()))) return false;
+        if (!ANEL_TRY(named_->commit_cursor(tailer_->cursor(), countdown.slice()))) return false;
         given_ = tailer_->cursor();
         return true;
     }
@@ -140,11 +140,11 @@ private:
         if (broken_) return;
         MessageParser parser{round};
         while (const auto* message = parser.next()) {
-            const auto sender = message->sender.value_or(ParsedMessage::Sender{});
-            received_.push_back({message->sequence, round.round, round.wall_us, message->container,
+            const auto fields = message->client.value_or(ParsedMessage::ClientFields{});
+            received_.push_back({message->sequence, round.round, round.wall_us, message->node,
                                  std::string{message->payload},
                                  to_text(Cursor{tailer_->cursor().ledger, message->sequence, round.hash}),
-                                 std::string{sender.client_id}, sender.client_sequence, sender.timestamp});
+                                 std::string{fields.client_id}, fields.client_sequence, fields.timestamp});
         }
         if (!parser.is_whole()) broken_ = not_messages(round);
     }
@@ -156,7 +156,7 @@ private:
     std::optional<Cursor> given_;   ///< with a name: after the last message that the caller has got; none: not begun
     std::deque<ReadMessage> received_;
     std::optional<ReadError> broken_;  ///< what follows `received_` is no messages
-    std::string trouble_;
+    std::string last_error_;
 };
 
 Expected<Reader> Reader::open(const ReaderOptions& options) {

@@ -35,7 +35,7 @@ struct ReaderOptions {
     /// A Sequence: begin with that message.
     std::variant<from::Oldest, from::End, Sequence, from::Time, from::Cursor> start = from::Oldest{};
     std::optional<std::filesystem::path> key_file{};  ///< as for a Client
-    /// The folder keeps the place of a reader with a name, and removes nothing after it (docs/KEEPING.md). `start` then
+    /// The folder keeps the place of a reader with a name, and removes nothing after it (docs/RETENTION.md). `start` then
     /// counts only for a new name, unless it is a cursor. A message is taken as handled when the next one is asked for.
     std::string name{};
 };
@@ -45,7 +45,7 @@ struct ReadMessage {
     Sequence sequence;
     Round round;
     WallTime wall_us = 0;  ///< the time of its round by the ring's clock, in microseconds since 1970
-    NodeId container;      ///< the node that took it
+    NodeId node;           ///< the node that took it
     std::string payload;   ///< byte for byte as it was pushed
     /// Store it together with the message's effect, and begin at from::Cursor the next time: then each message has its
     /// effect exactly once (docs/READING.md).

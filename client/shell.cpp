@@ -92,7 +92,7 @@ Shell::Shell(Options options, std::optional<Key> key, const std::optional<Claim>
     }};
 }
 
-Shell::~Shell() { (void)close(std::chrono::milliseconds{0}, Farewell::keep); }
+Shell::~Shell() { (void)close(std::chrono::milliseconds{0}, OnClose::keep_session); }
 
 // --- for the threads of the user -----------------------------------------------------------------
 
@@ -105,7 +105,7 @@ tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> paylo
     const bool in_callback = is_own_thread();
     while (!taken && taken.error().code == Code::would_block && options_.when_full == WhenFull::block && !in_callback) {
         const auto until = awaited_until.value_or(after(std::chrono::milliseconds::max()));
-        if (!changed_.wait_until(lock, until, [&] { return session_.has_room() || ended_; })) break;
+        if (!changed_.wait_until(lock, until, [&] { return session_.has_capacity() || ended_; })) break;
         taken = add(timestamp, payloads);
     }
     if (!taken) return taken;
@@ -178,9 +178,9 @@ std::chrono::steady_clock::time_point Shell::end_of_wait(std::chrono::millisecon
     return after(is_own_thread() ? std::chrono::milliseconds{0} : deadline);
 }
 
-bool Shell::wait_for_room(std::chrono::milliseconds deadline) {
+bool Shell::wait_for_capacity(std::chrono::milliseconds deadline) {
     std::unique_lock lock{mutex_};
-    return changed_.wait_until(lock, end_of_wait(deadline), [&] { return session_.has_room() || ended_; });
+    return changed_.wait_until(lock, end_of_wait(deadline), [&] { return session_.has_capacity() || ended_; });
 }
 
 bool Shell::wait_for_welcome(std::chrono::milliseconds deadline) {
@@ -195,10 +195,10 @@ bool Shell::flush(std::chrono::milliseconds deadline) {
     });
 }
 
-bool Shell::close(std::chrono::milliseconds deadline, Farewell farewell) {
+bool Shell::close(std::chrono::milliseconds deadline, OnClose on_close) {
     const auto until = end_of_wait(deadline);
     bool done = flush(deadline);
-    if (farewell == Farewell::bye && done) {
+    if (on_close == OnClose::end_session && done) {
         std::unique_lock lock{mutex_};
         leave_requested_ = true;
         wake();

@@ -37,11 +37,11 @@ public:
                                       Callback callback,
                                       std::optional<std::chrono::steady_clock::time_point> awaited_until = {});
     Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
-    bool wait_for_room(std::chrono::milliseconds deadline);
+    bool wait_for_capacity(std::chrono::milliseconds deadline);
     /// Only with a claim. @return false if it was neither welcomed nor has ended when the deadline passed.
     bool wait_for_welcome(std::chrono::milliseconds deadline);
     bool flush(std::chrono::milliseconds deadline);
-    bool close(std::chrono::milliseconds deadline, Farewell farewell);
+    bool close(std::chrono::milliseconds deadline, OnClose on_close);
 
     const std::string& client_id() const { return options_.client_id; }
     Instance instance();

@@ -92,16 +92,16 @@ private:
         ANEL_TRY(read_sender());
         const auto sent = reader_.number();
         if (!sent) return reader_.wrong("sent", "a whole number, 0 or more");
-        const auto birth = fields > 3 ? reader_.number() : std::uint64_t{0};
-        if (!birth) return reader_.wrong("the birth", "a whole number, 0 or more");
-        std::optional<Cursor> place{std::in_place};
+        const auto session_epoch = fields > 3 ? reader_.number() : std::uint64_t{0};
+        if (!session_epoch) return reader_.wrong("the birth", "a whole number, 0 or more");
+        std::optional<Cursor> cursor{std::in_place};
         if (fields == hello_fields_max) {
             const auto text = reader_.text();
-            place = text ? parse_cursor(*text) : std::nullopt;
-            if (!place || place->ledger == LedgerId{}) return bad("the cursor must be a string ledger:sequence:hash");
+            cursor = text ? parse_cursor(*text) : std::nullopt;
+            if (!cursor || cursor->ledger == LedgerId{}) return bad("the cursor must be a string ledger:sequence:hash");
         }
         if (!reader_.done()) return trailing();
-        return HelloRequest{std::string{client_id_}, instance_, ClientSequence{*sent}, Round{*birth}, *place};
+        return HelloRequest{std::string{client_id_}, instance_, ClientSequence{*sent}, Round{*session_epoch}, *cursor};
     }
 
     Result<ClientRequest> read_bye(std::uint32_t fields) {
@@ -183,7 +183,7 @@ public:
             if (*key == "max_message_bytes") reply.limits.message_bytes = *value;
             if (*key == "max_batch_bytes") reply.limits.batch_bytes = *value;
             if (*key == "window_bytes") reply.limits.window_bytes = *value;
-            if (*key == "birth") reply.birth = Round{*value};
+            if (*key == "session_epoch") reply.session_epoch = Round{*value};
         }
         return finish(std::move(reply));
     }
@@ -283,7 +283,7 @@ std::optional<ClientRequest> decode_taken(BytesView frame) {
     return std::move(*read);
 }
 
-std::optional<HelloRequest> decode_hello_with_place(BytesView frame) {
+std::optional<HelloRequest> decode_hello_with_cursor(BytesView frame) {
     // No other request has as many fields.
     if (is_plain_text(frame) || MsgpackReader{frame}.array() != 2 + hello_fields_max) return std::nullopt;
     auto request = decode_taken(frame);
@@ -292,10 +292,11 @@ std::optional<HelloRequest> decode_hello_with_place(BytesView frame) {
 }
 
 Bytes encode(const HelloRequest& request) {
-    const auto& [client_id, instance, sent, birth, place] = request;
-    if (place.ledger != LedgerId{}) return message(protocol, "hello", client_id, instance, sent, birth, to_text(place));
-    return birth.value != 0 ? message(protocol, "hello", client_id, instance, sent, birth)
-                            : message(protocol, "hello", client_id, instance, sent);
+    const auto& [client_id, instance, sent, session_epoch, cursor] = request;
+    if (cursor.ledger != LedgerId{})
+        return message(protocol, "hello", client_id, instance, sent, session_epoch, to_text(cursor));
+    return session_epoch.value != 0 ? message(protocol, "hello", client_id, instance, sent, session_epoch)
+                                    : message(protocol, "hello", client_id, instance, sent);
 }
 Bytes encode(const ByeRequest& request) { return message(protocol, "bye", request.client_id, request.instance); }
 Bytes encode(const StatusRequest&) { return message(protocol, "status"); }
@@ -343,11 +344,11 @@ Bytes encode(const ClientReply& reply) {
     return std::visit(
         Overloaded{
             [](const Welcome& welcome) {
-                const auto& [client_id, last, node, limits, birth] = welcome;
+                const auto& [client_id, last, node, limits, session_epoch] = welcome;
                 const NamedNumbers terms{{"max_message_bytes", limits.message_bytes},
                                          {"max_batch_bytes", limits.batch_bytes},
                                          {"window_bytes", limits.window_bytes},
-                                         {"birth", birth.value}};
+                                         {"session_epoch", session_epoch.value}};
                 return message(protocol, "welcome", client_id, last, node, terms);
             },
             [](const Ack& ack) {

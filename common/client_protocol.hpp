@@ -26,9 +26,9 @@ inline constexpr std::uint64_t client_protocol_version = 1;
 struct HelloRequest {
     std::string client_id;
     Instance instance;
-    ClientSequence sent;  ///< the highest client sequence that this instance ever pushed, or 0
-    Round birth{};        ///< of the session to continue, as its welcome said; 0 if any session will do
-    Cursor place{};       ///< after the last message that was acked to this client; without a ledger it shows none
+    ClientSequence sent;    ///< the highest client sequence that this instance ever pushed, or 0
+    Round session_epoch{};  ///< of the session to continue, as its welcome said; 0 if any session will do
+    Cursor cursor{};        ///< after the last message that was acked to this client; without a ledger it shows none
     friend bool operator==(const HelloRequest&, const HelloRequest&) = default;
 };
 
@@ -103,7 +103,7 @@ struct BadRequest {
 [[nodiscard]] std::optional<ClientRequest> decode_taken(BytesView frame);
 
 /// The request, if it is a hello that shows a place. For any other frame this reads only the first bytes.
-[[nodiscard]] std::optional<HelloRequest> decode_hello_with_place(BytesView frame);
+[[nodiscard]] std::optional<HelloRequest> decode_hello_with_cursor(BytesView frame);
 
 [[nodiscard]] Bytes encode(const HelloRequest& request);
 [[nodiscard]] Bytes encode(const ByeRequest& request);
@@ -157,7 +157,7 @@ struct Welcome {
     ClientSequence last;  ///< the last client sequence that is written
     NodeId node;
     limits::ClientLimits limits;
-    Round birth{};  ///< of the session: a client that has pushed anything names it in each later hello
+    Round session_epoch{};  ///< of the session: a client that has pushed anything names it in each later hello
     friend bool operator==(const Welcome&, const Welcome&) = default;
 };
 /// An ack covers every client sequence up to `last`. It is sent only when all of them are durable.

@@ -49,7 +49,7 @@ Result<FeedRequest> read_find(FieldReader& reader) {
     return Search{*since, *until, *offset};
 }
 
-Result<FeedRequest> read_keep(FieldReader& reader) {
+Result<FeedRequest> read_commit(FieldReader& reader) {
     const auto name = reader.text();
     if (!name) return reader.wrong("the name", "a string");
     const auto text = reader.text();
@@ -59,7 +59,7 @@ Result<FeedRequest> read_keep(FieldReader& reader) {
         return bad_frame(fmt::format("the cursor cannot be read; allowed: {}, or an empty one", cursor_form));
     const auto make = reader.number();
     if (!make) return reader.wrong("make", "0 or 1");
-    return Keep{std::string{*name}, cursor, *make != 0};
+    return CommitCursor{std::string{*name}, cursor, *make != 0};
 }
 
 Result<FeedRequest> read_read(FieldReader& reader, bool has_files) {
@@ -74,21 +74,21 @@ Result<FeedRequest> read_read(FieldReader& reader, bool has_files) {
     return FeedRead{*cursor, *bytes, *files != 0};
 }
 
-std::optional<FeedAnswer> read_extent(FieldReader& reader) {
-    Extent extent;
+std::optional<FeedAnswer> read_bounds(FieldReader& reader) {
+    Bounds bounds;
     const auto ledger = reader.text();
     const auto format = reader.text();
     std::uint64_t is_copy = 0;
-    if (!read_numbers(reader, extent.oldest.value, extent.end.value, extent.first.value, extent.last.value,
-                      extent.unnumbered_bytes, is_copy)) {
+    if (!read_numbers(reader, bounds.oldest.value, bounds.end.value, bounds.first.value, bounds.last.value,
+                      bounds.unnumbered_bytes, is_copy)) {
         return std::nullopt;
     }
     const auto id = parse_hash(*ledger);
-    if (!id || extent.oldest.value == 0 || extent.first.value == 0) return std::nullopt;
-    extent.ledger = {*id};
-    extent.format = format == name_of(OutputFormat::jsonl) ? OutputFormat::jsonl : OutputFormat::classic;
-    extent.is_copy = is_copy != 0;
-    return extent;
+    if (!id || bounds.oldest.value == 0 || bounds.first.value == 0) return std::nullopt;
+    bounds.ledger = {*id};
+    bounds.format = format == name_of(OutputFormat::jsonl) ? OutputFormat::jsonl : OutputFormat::classic;
+    bounds.is_copy = is_copy != 0;
+    return bounds;
 }
 
 std::optional<RoundText> read_round(FieldReader& reader) {
@@ -105,31 +105,31 @@ std::optional<RoundText> read_round(FieldReader& reader) {
     return round;
 }
 
-std::optional<FeedAnswer> read_portion(FieldReader& reader, bool has_begins) {
-    Portion portion;
+std::optional<FeedAnswer> read_batch(FieldReader& reader, bool has_begins) {
+    ReadBatch batch;
     const auto next = parse_cursor(reader.text().value_or(""));
-    const auto count = next && read_numbers(reader, portion.end.value) ? reader.array() : std::nullopt;
+    const auto count = next && read_numbers(reader, batch.end.value) ? reader.array() : std::nullopt;
     if (!count) return std::nullopt;
-    portion.next = *next;
-    while (portion.rounds.size() < *count) {
+    batch.next = *next;
+    while (batch.rounds.size() < *count) {
         const auto round = read_round(reader);
         if (!round) return std::nullopt;
-        portion.rounds.push_back(*round);
+        batch.rounds.push_back(*round);
     }
-    if (!has_begins) return portion;
+    if (!has_begins) return batch;
     const auto begins = reader.number();
     if (!begins) return std::nullopt;
-    portion.begins_file = *begins != 0;
-    return portion;
+    batch.begins_file = *begins != 0;
+    return batch;
 }
 
-std::optional<FeedAnswer> read_kept(FieldReader& reader) {
+std::optional<FeedAnswer> read_committed(FieldReader& reader) {
     const auto text = reader.text();
     const auto is_copy = reader.number();
     if (!is_copy) return std::nullopt;
-    const auto place = parse_cursor(*text);
-    if (!place && !text->empty()) return std::nullopt;
-    return Kept{place, *is_copy != 0};
+    const auto cursor = parse_cursor(*text);
+    if (!cursor && !text->empty()) return std::nullopt;
+    return CommittedCursor{cursor, *is_copy != 0};
 }
 
 std::optional<FeedAnswer> read_reject(FieldReader& reader) {
@@ -149,8 +149,9 @@ Bytes encode(const FeedRequest& request) {
         return read->asks_files ? message(feed_protocol_version, "read", cursor, read->bytes, std::uint64_t{1})
                                 : message(feed_protocol_version, "read", cursor, read->bytes);
     }
-    if (const auto* keep = std::get_if<Keep>(&request)) {
-        return message(feed_protocol_version, "keep", keep->name, text_if_any(keep->done), one_if(keep->may_make));
+    if (const auto* commit_cursor = std::get_if<CommitCursor>(&request)) {
+        return message(feed_protocol_version, "commit", commit_cursor->name, text_if_any(commit_cursor->done),
+                       one_if(commit_cursor->may_make));
     }
     const auto& search = std::get<Search>(request);
     return message(feed_protocol_version, "find", Signed{search.since}, Signed{search.until}, search.offset);
@@ -160,20 +161,18 @@ Bytes encode(const FeedAnswer& answer) {
     if (const auto* error = std::get_if<ReadError>(&answer)) {
         return message(feed_protocol_version, "reject", name_of(error->fault), error->text, error->resume);
     }
-    if (const auto* portion = std::get_if<Portion>(&answer)) {
-        const auto next = to_text(portion->next);
-        if (!portion->begins_file)
-            return message(feed_protocol_version, "portion", next, portion->end, portion->rounds);
-        return message(feed_protocol_version, "portion", next, portion->end, portion->rounds,
-                       one_if(*portion->begins_file));
+    if (const auto* batch = std::get_if<ReadBatch>(&answer)) {
+        const auto next = to_text(batch->next);
+        if (!batch->begins_file) return message(feed_protocol_version, "batch", next, batch->end, batch->rounds);
+        return message(feed_protocol_version, "batch", next, batch->end, batch->rounds, one_if(*batch->begins_file));
     }
-    if (const auto* kept = std::get_if<Kept>(&answer)) {
-        return message(feed_protocol_version, "kept", text_if_any(kept->place), one_if(kept->is_copy));
+    if (const auto* committed = std::get_if<CommittedCursor>(&answer)) {
+        return message(feed_protocol_version, "committed", text_if_any(committed->cursor), one_if(committed->is_copy));
     }
-    const auto& extent = std::get<Extent>(answer);
-    return message(feed_protocol_version, "extent", hash_text(extent.ledger.value), name_of(extent.format),
-                   extent.oldest, extent.end, extent.first, extent.last, extent.unnumbered_bytes,
-                   one_if(extent.is_copy));
+    const auto& bounds = std::get<Bounds>(answer);
+    return message(feed_protocol_version, "bounds", hash_text(bounds.ledger.value), name_of(bounds.format),
+                   bounds.oldest, bounds.end, bounds.first, bounds.last, bounds.unnumbered_bytes,
+                   one_if(bounds.is_copy));
 }
 
 Result<FeedRequest> decode_feed_request(BytesView frame) {
@@ -183,9 +182,9 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
     }
     FieldReader reader{frame};
     const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
-    if (kind != "find" && kind != "read" && kind != "keep")
+    if (kind != "find" && kind != "read" && kind != "commit")
         return bad_frame("unknown kind; the requests of the feed are find, read and keep");
-    if (kind == "keep" && fields != 3) {
+    if (kind == "commit" && fields != 3) {
         return bad_frame(fmt::format("keep has 3 fields: name, cursor, make; this one has {}", fields));
     }
     if (kind == "find" && fields != 3) {
@@ -196,7 +195,7 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
     }
     auto request = kind == "find"   ? read_find(reader)
                    : kind == "read" ? read_read(reader, fields == 3)
-                                    : read_keep(reader);
+                                    : read_commit(reader);
     return request && !reader.done() ? bad_frame("there are bytes after the request") : request;
 }
 
@@ -204,9 +203,9 @@ Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     FieldReader reader{frame};
     const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
     std::optional<FeedAnswer> answer;
-    if (kind == "extent" && fields == 8) answer = read_extent(reader);
-    if (kind == "portion" && (fields == 3 || fields == 4)) answer = read_portion(reader, fields == 4);
-    if (kind == "kept" && fields == 2) answer = read_kept(reader);
+    if (kind == "bounds" && fields == 8) answer = read_bounds(reader);
+    if (kind == "batch" && (fields == 3 || fields == 4)) answer = read_batch(reader, fields == 4);
+    if (kind == "committed" && fields == 2) answer = read_committed(reader);
     if (kind == "reject" && fields == 3) answer = read_reject(reader);
     if (!answer || !reader.done()) return bad_frame("it does not answer as a feed does; is this its ANEL_FEED_PORT?");
     return std::move(*answer);

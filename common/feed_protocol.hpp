@@ -38,8 +38,8 @@ struct FeedRead {
     bool asks_files = false;  ///< a portion with messages is to say whether it begins a file
     friend bool operator==(const FeedRead&, const FeedRead&) = default;
 };
-using FeedRequest = std::variant<Search, FeedRead, Keep>;
-using FeedAnswer = std::variant<Extent, Portion, Kept, ReadError>;
+using FeedRequest = std::variant<Search, FeedRead, CommitCursor>;
+using FeedAnswer = std::variant<Bounds, ReadBatch, CommittedCursor, ReadError>;
 
 [[nodiscard]] Bytes encode(const FeedRequest& request);
 [[nodiscard]] Bytes encode(const FeedAnswer& answer);

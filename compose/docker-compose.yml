@@ -9,7 +9,7 @@
 # ANEL_HOST_HTTP_PORT (the status page of the first node, 8080), ANEL_HOST_FEED_PORT (its feed, 7001),
 # ANEL_OUTPUT_BYTES and ANEL_OUTPUT_SECONDS (when output.txt goes on in a new file; by default never),
 # ANEL_OUTPUT_SECONDS_MIN (the least age at which ANEL_OUTPUT_BYTES ends a file, 10),
-# ANEL_KEEP_BYTES and ANEL_KEEP_DAYS (how much of the output is kept; by default all), ANEL_COMPRESS (zstd: archives).
+# ANEL_RETENTION_BYTES and ANEL_RETENTION_DAYS (how much of the output is kept; by default all), ANEL_COMPRESS (zstd: archives).
 #
 # README.md has the ways to share the file with others.
 #
@@ -58,8 +58,8 @@ x-node-environment: &node_environment
   ANEL_OUTPUT_BYTES: ${ANEL_OUTPUT_BYTES:-0}
   ANEL_OUTPUT_SECONDS: ${ANEL_OUTPUT_SECONDS:-0}
   ANEL_OUTPUT_SECONDS_MIN: ${ANEL_OUTPUT_SECONDS_MIN:-10}
-  ANEL_KEEP_BYTES: ${ANEL_KEEP_BYTES:-0}
-  ANEL_KEEP_DAYS: ${ANEL_KEEP_DAYS:-0}
+  ANEL_RETENTION_BYTES: ${ANEL_RETENTION_BYTES:-0}
+  ANEL_RETENTION_DAYS: ${ANEL_RETENTION_DAYS:-0}
   ANEL_COMPRESS: ${ANEL_COMPRESS:-off}
   # Status page and metrics, for those who have the token: `anel status --page` in a node prints a link.
   ANEL_HTTP_PORT: 8080

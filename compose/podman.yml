@@ -29,9 +29,9 @@ x-node-environment: &node_environment
   ANEL_HTTP_PORT: 8080
   ANEL_HTTP_BIND: "*"
   ANEL_FEED_PORT: 7000
-  # Retention and archives, if your environment sets them (docs/KEEPING.md).
-  ANEL_KEEP_BYTES:
-  ANEL_KEEP_DAYS:
+  # Retention and archives, if your environment sets them (docs/RETENTION.md).
+  ANEL_RETENTION_BYTES:
+  ANEL_RETENTION_DAYS:
   ANEL_COMPRESS:
 
 # podman-compose cannot wait until the nodes are healthy, so each client does that itself.

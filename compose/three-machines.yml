@@ -24,9 +24,9 @@ x-node: &node
 
 x-node-environment: &node_environment
   ANEL_NODES_EXPECTED: 3
-  # Taken from your environment, if they are set there (docs/KEEPING.md).
-  ANEL_KEEP_BYTES:
-  ANEL_KEEP_DAYS:
+  # Taken from your environment, if they are set there (docs/RETENTION.md).
+  ANEL_RETENTION_BYTES:
+  ANEL_RETENTION_DAYS:
   ANEL_COMPRESS:
 
 services:

@@ -1,4 +1,4 @@
-# The node. Arrows point one way: common <- core <- ledger <- keys <- reading <- transport, inspect, keeping <- feed, daemon <- status.
+# The node. Arrows point one way: common <- core <- ledger <- keys <- reading <- transport, inspect, retention <- feed, daemon <- status.
 find_package(PkgConfig REQUIRED)
 find_package(Boost CONFIG REQUIRED)  # for Beast, which has headers only
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET GLOBAL libxxhash)
@@ -13,7 +13,7 @@ add_subdirectory(core)
 add_subdirectory(ledger)
 add_subdirectory(keys)
 add_subdirectory(reading)
-add_subdirectory(keeping)
+add_subdirectory(retention)
 add_subdirectory(inspect)
 add_subdirectory(signing)
 add_subdirectory(transport)

@@ -24,7 +24,7 @@
 #include "ring/ledger/bid_files.hpp"
 #include "ring/ledger/disk/power_cut_risk.hpp"
 #include "ring/shared.hpp"
-#include "ring/status/lookout.hpp"
+#include "ring/status/health_monitor.hpp"
 #include "ring/status/status_page.hpp"
 #include "ring/transport/route.hpp"
 
@@ -147,7 +147,7 @@ Result<Ending> run(Settings settings) {
     const auto& ledger = shared.ledger;
     const auto& nodes = shared.nodes;
     const auto& ask_copies = shared.ask_copies;
-    const auto& follower = shared.key_follower;
+    const auto& key_sync = shared.key_sync;
     const auto self = settings.node.self = shared.self;
     name_in_log(self);
     if (slow) slow->waits_for("the rest of the log, from the servers of ANEL_LEDGER");
@@ -169,24 +169,25 @@ Result<Ending> run(Settings settings) {
                                   own_host.error().message())};
     }
     ANEL_TRY(check_advertise(settings, *own_host));
-    FeedFigures feed_figures;
-    SharedOutlook outlook;
+    FeedMetrics feed_metrics;
+    SharedHealth health;
     std::atomic<bool> is_paused = false;
-    const auto troubles = [&] { return shared.troubles->all(); };
-    const Keeper keeper{settings.data, settings.keep, settings.compress};
+    const auto warnings = [&] { return shared.warnings->all(); };
+    const RetentionThread retention{settings.data, settings.retention, settings.compress};
     const ProcessInfo process{
-        settings, Incarnation{random_number()}, moment_now(), sync_us, feed_figures, troubles, outlook, keeper, risk};
+        settings, Incarnation{random_number()}, moment_now(), sync_us, feed_metrics, warnings, health, retention, risk};
 
     const auto key = ANEL_TRY(new_key_pair());
     zmq::context_t context{socket_threads};
     ClientFolder clients{settings.data};
-    const auto read_keys = [&] { return follower ? shared.read_ring_keys() : clients.read(); };
+    const auto read_keys = [&] { return key_sync ? shared.read_ring_keys() : clients.read(); };
     auto options = transport_options(settings, process.incarnation, key, *own_host);
     options.client_keys = read_keys();
     options.landmark = landmark;
     const auto transport = ANEL_TRY(Transport::open(context, options));
-    std::optional<RegisterFiles> note;
-    if (ask_copies) note = ANEL_TRY(note_in_folder(settings, options.bind_host, transport->registration()));
+    std::optional<RegisterFiles> folder_register;
+    if (ask_copies)
+        folder_register = ANEL_TRY(register_in_folder(settings, options.bind_host, transport->registration()));
 
     Mailbox<ReportRequest> report_requests;
     StatusPage page{process, report_requests, context, key};
@@ -209,11 +210,11 @@ Result<Ending> run(Settings settings) {
              .bytes_under_way = std::min<std::size_t>(limits::feed_bytes_under_way_max, settings.unread_bytes / 2),
              .ask_log = ask_log,
              .keys = read_keys(),
-             .figures = feed_figures,
+             .metrics = feed_metrics,
              .guard = transport->guard(),
-             .doubt = [&]() -> std::string_view {
+             .why_stale = [&]() -> std::string_view {
                  if (is_paused) return "its disk is full";
-                 return outlook.now().is_in_touch() ? "" : "it reaches no majority of the servers";
+                 return health.now().is_in_touch() ? "" : "it reaches no majority of the servers";
              }}));
     }
 
@@ -223,9 +224,9 @@ Result<Ending> run(Settings settings) {
     const auto at = transport->registration();
     spdlog::info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", ANEL_VERSION,
                  process.incarnation.value, at.clients, at.nodes, settings.data, history.tip.round.value);
-    std::optional<Lookout> lookout;
-    if (ask_copies) lookout.emplace(Lookout::Parts{self, ask_copies, report_requests, context, key, outlook});
-    PlaceChecks places{settings.data, ledger->id(), ledger_thread ? &*ledger_thread : nullptr};
+    std::optional<HealthMonitor> monitor;
+    if (ask_copies) monitor.emplace(HealthMonitor::Parts{self, ask_copies, report_requests, context, key, health});
+    CursorChecks cursor_checks{settings.data, ledger->id(), ledger_thread ? &*ledger_thread : nullptr};
     const auto tell_feed = [&](const ClientKeys& keys) {
         if (output_feed) output_feed->clients_are(keys);
     };
@@ -233,24 +234,24 @@ Result<Ending> run(Settings settings) {
                    .ledger = *ledger,
                    .ledger_thread = ledger_thread ? &*ledger_thread : nullptr,
                    .check_path = shared.check_path,
-                   .places = places,
+                   .cursor_checks = cursor_checks,
                    .nodes = *nodes,
                    .transport = *transport,
-                   .keys_descriptor = follower ? follower->descriptor() : clients.descriptor(),
+                   .keys_descriptor = key_sync ? key_sync->descriptor() : clients.descriptor(),
                    .read_keys = read_keys,
                    .tell_feed = tell_feed,
                    .bids = bids,
                    .signals = signals,
                    .answers = answers,
                    .report_requests = report_requests,
-                   .room = ask_copies ? std::optional{Room{settings}} : std::nullopt,
+                   .space_check = ask_copies ? std::optional{SpaceCheck{settings}} : std::nullopt,
                    .may_change_id = !settings.id,
                    .tell_paused = [&] { is_paused = true; },
-                   .room_held = [&] { return keeper.seen().held; }},
+                   .space_held = [&] { return retention.seen().held; }},
                   self,
                   settings.node.client_limits,
                   {.status = [&](const Report& report) { return status_json(report, process); },
-                   .figures = [&](const Report& report) { return figures_json(report, process); }}};
+                   .metrics = [&](const Report& report) { return metrics_json(report, process); }}};
     auto ending = daemon.run();
     if (ending.exit_code != 0 || is_paused) return ending;
     if (const auto finished = ledger->finish(node.status().tip.round); !finished) return ending_of(finished.error());
@@ -264,20 +265,20 @@ Ending run_lives(const Settings& settings) {
         const auto ran = run(settings);
         if (ran && ran->exit_code == begin_again) continue;
         if (ran) return *ran;
-        const Room room{settings};
+        const SpaceCheck space_check{settings};
         const auto code = ran.error().code;
-        const bool lacks_room =
-            code == ErrorCode::disk_full || (code == ErrorCode::folder_unusable && !room.is_there());
-        if (settings.ledger.empty() || !lacks_room) return ending_of(ran.error());
-        fmt::print(stderr, "aneld: {}\n", room.trouble(ran.error()));
+        const bool lacks_space =
+            code == ErrorCode::disk_full || (code == ErrorCode::folder_unusable && !space_check.is_there());
+        if (settings.ledger.empty() || !lacks_space) return ending_of(ran.error());
+        fmt::print(stderr, "aneld: {}\n", space_check.warning(ran.error()));
         Signals signals;
         const ExitOnSignal meanwhile{signals};
         do {
             // The limit may be new, or a reader that held it back may be gone. The next start explains any error.
             FileSystem files;
-            if (settings.keep.any()) (void)prune(files, settings.data, {settings.keep, moment_now().wall_us});
-            std::this_thread::sleep_for(Room::look_every);
-        } while (!room.is_there());
+            if (settings.retention.any()) (void)prune(files, settings.data, {settings.retention, moment_now().wall_us});
+            std::this_thread::sleep_for(SpaceCheck::poll_interval);
+        } while (!space_check.is_there());
     }
 }
 

@@ -46,20 +46,20 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options,
     slow.waits_for("the servers of ANEL_LEDGER to pass on its claim to an id");
     const auto self = ANEL_TRY(engine.nodes->take_id(settings.id));
     slow.waits_for("the ring's keys, from the servers of ANEL_LEDGER");
-    auto key_follower = ANEL_TRY(
-        KeyFollower::start(*engine.keys, {.folder = settings.data, .self = self, .troubles = engine.troubles}));
+    auto key_sync =
+        ANEL_TRY(KeySync::start(*engine.keys, {.folder = settings.data, .self = self, .warnings = engine.warnings}));
     return Shared{.ledger = std::move(ledger),
                   .nodes = std::move(engine.nodes),
                   .check_path = check_path,
-                  .troubles = engine.troubles,
+                  .warnings = engine.warnings,
                   .self = self,
                   .watch = engine.watch,
                   .ask_copies = engine.ask_copies,
                   .key_value = std::move(engine.keys),
-                  .key_follower = std::move(key_follower)};
+                  .key_sync = std::move(key_sync)};
 }
 
-Result<RegisterFiles> note_in_folder(const Settings& settings, const std::string& bind_host, Registration at) {
+Result<RegisterFiles> register_in_folder(const Settings& settings, const std::string& bind_host, Registration at) {
     for (auto* address : {&at.nodes, &at.clients}) {
         *address = to_text({host_nearby(bind_host), parse_endpoint(*address).value_or(Endpoint{}).port});
     }
@@ -70,12 +70,12 @@ Result<RegisterFiles> note_in_folder(const Settings& settings, const std::string
 }
 
 ClientKeys Shared::read_ring_keys() const {
-    auto keys = key_follower->read();
+    auto keys = key_sync->read();
     for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
-        const auto trouble = keys.troubles.find(node.value);
-        const bool tells = trouble != keys.troubles.end() && node != self && nodes->known().contains(node);
-        troubles->set(fmt::format("keys of {}", node.value),
-                      tells ? std::optional{Error{ErrorCode::bad_configuration, trouble->second}} : std::nullopt);
+        const auto warning = keys.warnings.find(node.value);
+        const bool tells = warning != keys.warnings.end() && node != self && nodes->known().contains(node);
+        warnings->set(fmt::format("keys of {}", node.value),
+                      tells ? std::optional{Error{ErrorCode::bad_configuration, warning->second}} : std::nullopt);
     }
     return keys;
 }

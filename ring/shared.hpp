@@ -11,7 +11,7 @@
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/replicated/engine.hpp"
-#include "ring/replicated/key_follower.hpp"
+#include "ring/replicated/key_sync.hpp"
 
 namespace anel {
 
@@ -20,14 +20,14 @@ struct Shared {
     std::unique_ptr<NodeRegister> nodes;
     /// FileLedger::check_path() of the data folder, for the main loop. It also closes an output file that was removed.
     std::function<Result<void>()> check_path;
-    std::shared_ptr<Troubles> troubles = std::make_shared<Troubles>();
+    std::shared_ptr<Warnings> warnings = std::make_shared<Warnings>();
     NodeId self{};  ///< the id that this node has taken
 
     // The others are empty on one folder.
     std::shared_ptr<void> watch{};
     AskCopies ask_copies{};
     std::unique_ptr<SharedValue> key_value{};
-    std::unique_ptr<KeyFollower> key_follower{};
+    std::unique_ptr<KeySync> key_sync{};
 
     /// The keys of a ring on several machines. A living node that serves nobody cannot be asked why, so this also notes
     /// the troubles that other nodes have with their keys.
@@ -43,7 +43,7 @@ struct Shared {
 
 /// On several machines the register is not in the folder. So the node notes there where `anel doctor` finds it, for as
 /// long as the result lives.
-[[nodiscard]] Result<RegisterFiles> note_in_folder(const Settings& settings, const std::string& bind_host,
-                                                   Registration at);
+[[nodiscard]] Result<RegisterFiles> register_in_folder(const Settings& settings, const std::string& bind_host,
+                                                       Registration at);
 
 }  // namespace anel

@@ -50,7 +50,7 @@ public class Push {
         String[] nodes = arguments[0].split(",");
         String id = arguments[1];
         long instance = new SecureRandom().nextLong();
-        long birth = 0; // of the session, as the first node told it
+        long session_epoch = 0; // of the session, as the first node told it
         long sent = 0;  // the last client sequence that any node was sent
         long acked = 0; // the last one that is durable
         List<Object> batch = nextBatch();
@@ -62,11 +62,11 @@ public class Push {
             socket.setReceiveTimeOut(2000);
             socket.connect("tcp://" + nodes[turn % nodes.length]);
             try {
-                ask(socket, "hello", id, instance, sent, birth);
+                ask(socket, "hello", id, instance, sent, session_epoch);
                 JsonNode welcome = answer(socket, "welcome");
                 if (sent == 0) {
                     acked = welcome.get(3).asLong();
-                    birth = welcome.get(5).get("birth").asLong();
+                    session_epoch = welcome.get(5).get("session_epoch").asLong();
                 }
                 while (!batch.isEmpty()) {
                     sent = acked + batch.size();

@@ -23,5 +23,5 @@ int main(int argc, char** argv) {
         const auto now = duration_cast<microseconds>(system_clock::now().time_since_epoch());
         if (!client.post(line, now.count())) return 1;  // refused: too large, say
     }
-    return client.close(hours{1}, Farewell::bye) && all_durable ? 0 : 1;
+    return client.close(hours{1}, OnClose::end_session) && all_durable ? 0 : 1;
 }

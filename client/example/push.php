@@ -37,7 +37,7 @@ function answer(ZMQSocket $socket, string $wanted): array
 [, $nodes, $id] = $argv;
 $nodes = explode(',', $nodes);
 $instance = random_int(PHP_INT_MIN, PHP_INT_MAX);
-$birth = 0; // of the session, as the first node told it
+$session_epoch = 0; // of the session, as the first node told it
 $sent = 0;  // the last client sequence that any node was sent
 $acked = 0; // the last one that is durable
 $batch = next_batch();
@@ -48,9 +48,9 @@ for ($turn = 0; ; $turn++) {
     $socket->setSockOpt(ZMQ::SOCKOPT_RCVTIMEO, 2000);
     $socket->connect('tcp://' . $nodes[$turn % count($nodes)]);
     try {
-        ask($socket, 'hello', $id, $instance, $sent, $birth);
+        ask($socket, 'hello', $id, $instance, $sent, $session_epoch);
         [$last, , $facts] = answer($socket, 'welcome');
-        if ($sent === 0) [$acked, $birth] = [$last, $facts['birth']];
+        if ($sent === 0) [$acked, $session_epoch] = [$last, $facts['session_epoch']];
         while ($batch) {
             $sent = $acked + count($batch);
             ask($socket, 'push', $id, $instance, $acked + 1, $batch);

@@ -12,7 +12,7 @@ my $id    = $ARGV[1];
 open my $random, '<:raw', '/dev/urandom' or die "/dev/urandom: $!";
 read $random, my $bytes, 8;
 my $instance = unpack 'Q', $bytes;
-my $birth    = 0;    # of the session, as the first node told it
+my $session_epoch    = 0;    # of the session, as the first node told it
 my $sent     = 0;    # the last client sequence that any node was sent
 my $acked    = 0;    # the last one that is durable
 my $context  = ZMQ::FFI->new;
@@ -50,9 +50,9 @@ while (1) {
         $socket->set_linger(0);
         $socket->set(ZMQ_RCVTIMEO, 'int', 2000);
         $socket->connect("tcp://$nodes[0]");
-        ask('hello', $id, $instance, $sent, $birth);
+        ask('hello', $id, $instance, $sent, $session_epoch);
         my ($last, undef, $facts) = answer('welcome');
-        ($acked, $birth) = ($last, $facts->{birth}) if $sent == 0;
+        ($acked, $session_epoch) = ($last, $facts->{session_epoch}) if $sent == 0;
         while (@batch) {
             $sent = $acked + @batch;
             ask('push', $id, $instance, $acked + 1, \@batch);

@@ -28,7 +28,7 @@ end
 
 nodes, id = ARGV[0].split(','), ARGV[1]
 instance = SecureRandom.random_number(1...2**64)
-birth = 0 # of the session, as the first node told it
+session_epoch = 0 # of the session, as the first node told it
 sent = 0  # the last client sequence that any node was sent
 acked = 0 # the last one that is durable
 context = ZMQ::Context.new
@@ -39,9 +39,9 @@ nodes.cycle do |node|
   socket.setsockopt(ZMQ::LINGER, 0)
   socket.setsockopt(ZMQ::RCVTIMEO, 2000)
   socket.connect("tcp://#{node}")
-  ask(socket, 'hello', id, instance, sent, birth)
+  ask(socket, 'hello', id, instance, sent, session_epoch)
   last, _, facts = answer(socket, 'welcome')
-  acked, birth = last, facts['birth'] if sent.zero?
+  acked, session_epoch = last, facts['session_epoch'] if sent.zero?
   until batch.empty?
     sent = acked + batch.size
     ask(socket, 'push', id, instance, acked + 1, batch)

@@ -7,13 +7,13 @@ use std::{env, error::Error, fs::File, process::exit, thread::sleep};
 
 const FINAL: [&str; 4] = ["too_large", "malformed", "conflict", "session_retired"]; // any other node would say the same
 
-/// A field of an answer. Of the facts in a `welcome` this program needs the birth alone.
+/// A field of an answer. Of the facts in a `welcome` this program needs the session_epoch alone.
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
 enum Field {
     Number(u64),
     Text(String),
-    Facts { birth: u64 },
+    Facts { session_epoch: u64 },
     Other(IgnoredAny),
 }
 use Field::*;
@@ -50,7 +50,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut random = [0; 8];
     File::open("/dev/urandom")?.read_exact(&mut random)?;
     let instance = u64::from_ne_bytes(random);
-    let mut birth = 0; // of the session, as the first node told it
+    let mut session_epoch = 0; // of the session, as the first node told it
     let mut sent = 0; // the last client sequence that any node was sent
     let mut acked = 0; // the last one that is durable
     let mut batch = next_batch();
@@ -62,9 +62,9 @@ fn main() -> Result<(), Box<dyn Error>> {
             socket.set_linger(0)?;
             socket.set_rcvtimeo(2000)?;
             socket.connect(&format!("tcp://{node}"))?;
-            ask(&socket, (1, "hello", id, instance, sent, birth))?;
+            ask(&socket, (1, "hello", id, instance, sent, session_epoch))?;
             match answer(&socket, "welcome")?[3..] {
-                [Number(last), _, Facts { birth: told }] if sent == 0 => (acked, birth) = (last, told),
+                [Number(last), _, Facts { session_epoch: told }] if sent == 0 => (acked, session_epoch) = (last, told),
                 _ => {}
             }
             while !batch.is_empty() {

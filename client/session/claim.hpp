@@ -20,14 +20,14 @@ struct Claim {
     };
     Purpose purpose = Purpose::probe;
     Instance instance{};
-    Round birth{};  ///< of the session that is probed; 0: any
+    Round session_epoch{};  ///< of the session that is probed; 0: any
     Cursor cursor{};
     std::set<LedgerId> former_ledgers{};
 };
 
 struct SessionState {
     bool welcomed = false;  ///< until then, the three numbers are not those of the ledger
-    Round birth{};
+    Round session_epoch{};
     ClientSequence durable{};       ///< the `last` of the first welcome, or of the last ack
     std::size_t message_bytes = 0;  ///< the largest message that the client and its node take
     Cursor cursor{};

@@ -46,15 +46,15 @@ Session::Session(Options options, std::function<Instance()> fresh_instance, cons
     instance_ = claim ? claim->instance : fresh_instance_();
     if (!claim) return;
     claim_ = claim->purpose;
-    place_ = claim->cursor;
-    ledger_ = place_.ledger;
+    cursor_ = claim->cursor;
+    ledger_ = cursor_.ledger;
     former_ledgers_ = claim->former_ledgers;
-    birth_ = claim->birth;
+    session_epoch_ = claim->session_epoch;
     // No node creates a session, or takes one over, for a hello that says it has pushed something.
     if (claim_ == Claim::Purpose::probe) sent_ = {1};
 }
 
-bool Session::has_room() const {
+bool Session::has_capacity() const {
     return unsettled_messages_ < options_.window_messages && unsettled_bytes_ < options_.window_bytes;
 }
 
@@ -66,7 +66,7 @@ std::optional<Refused> Session::refusal(std::string_view payload) const {
     }
     if (state_ == LinkState::ended && last_error_) return Refused{*last_error_};
     if (leave_requested_) return Refused{Code::closed, "the client was closed"};
-    if (!has_room()) return Refused{Code::would_block, "the window is full"};
+    if (!has_capacity()) return Refused{Code::would_block, "the window is full"};
     return std::nullopt;
 }
 
@@ -131,7 +131,7 @@ void Session::settle_acked(const Ack& ack, Actions& actions) {
         backlog_.pop_front();
     }
     acked_ = last;
-    place_ = {ledger_, ack.sequence, ack.hash};
+    cursor_ = {ledger_, ack.sequence, ack.hash};
 }
 
 /// The index of the batch that has this client sequence.
@@ -228,10 +228,10 @@ void Session::give_up(Actions& actions) {
 
 SessionState Session::snapshot() const {
     return {.welcomed = was_welcomed_,
-            .birth = birth_,
+            .session_epoch = session_epoch_,
             .durable = acked_,
             .message_bytes = message_bytes(),
-            .cursor = place_,
+            .cursor = cursor_,
             .former_ledgers = former_ledgers_,
             .ended = state_ == LinkState::ended ? last_error_ : std::nullopt};
 }

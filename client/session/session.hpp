@@ -15,7 +15,7 @@
 #include "client/options.hpp"
 #include "client/session/batch.hpp"
 #include "client/session/claim.hpp"
-#include "client/session/following.hpp"
+#include "client/session/holder_redirect.hpp"
 #include "common/client_protocol.hpp"
 #include "common/instant.hpp"
 
@@ -115,7 +115,7 @@ public:
     [[nodiscard]] const std::string& node() const { return nodes_[node_]; }
     [[nodiscard]] std::size_t unsettled_messages() const { return unsettled_messages_; }
     [[nodiscard]] std::size_t unsettled_bytes() const { return unsettled_bytes_; }
-    [[nodiscard]] bool has_room() const;
+    [[nodiscard]] bool has_capacity() const;
     /// The last ordinal that was given to a message.
     [[nodiscard]] Ordinal last_ordinal() const { return last_ordinal_; }
     /// Why there is no progress, or why the session has ended; none if all is well.
@@ -135,7 +135,7 @@ private:
     };
 
     /// A node has said that it lacks `place_`, and the others are being asked.
-    struct Doubt {
+    struct SuspectedLoss {
         Instant since;
         std::size_t at;  ///< what failures_in_row_ was then
     };
@@ -169,16 +169,16 @@ private:
     void on(const LeaveRequested&, Instant now, Actions& actions);
     void open_link(Instant now, Actions& actions);
     void close_link(Actions& actions);
-    void note_error(const ClientError& error);
+    void record_error(const ClientError& error);
     void fail_over(const ClientError& error, Instant now, Actions& actions);
     [[nodiscard]] bool go_to(const std::string& address);
-    [[nodiscard]] bool follow_holder(Instant now, Actions& actions);
+    [[nodiscard]] bool redirect_to_holder(Instant now, Actions& actions);
     void lose_link(const std::string& why, Instant now, Actions& actions);
     [[nodiscard]] bool has_more_time() const { return link_timing_.answer_timeout > options_.timing.answer_timeout; }
     [[nodiscard]] bool proves_fast(Instant now);
     void greet(Instant now, Actions& actions);
     /// The birth that a hello has to name, because something was pushed in that session; otherwise 0.
-    [[nodiscard]] Round birth_to_name() const { return sent_.value == 0 ? Round{} : birth_; }
+    [[nodiscard]] Round session_epoch_to_name() const { return sent_.value == 0 ? Round{} : session_epoch_; }
     [[nodiscard]] bool may_send(const Entry& entry) const;
     void send_pending(Instant now, Actions& actions);
     void send_next(Actions& actions);
@@ -197,10 +197,10 @@ private:
     template <class Other>
     void on_reply(const Other&, Instant, Actions&) {}  // a status, for example, which nobody asked for here
     void learn_nodes(const std::vector<std::string>& living);
-    void follow_ledger();
+    void switch_ledger();
     void finish_leaving(Actions& actions);
     void pass_over(const ClientError& error, Instant now, Actions& actions);
-    void forget_doubt();
+    void forget_suspected_loss();
     void lose_session(const Reject& reject, Instant now, Actions& actions);
     void leave_session(const ClientError& error, Instant now, Actions& actions);
     void lose_history(const Lost& lost, Instant now, Actions& actions);
@@ -215,11 +215,11 @@ private:
     std::vector<std::string> nodes_;     ///< configured and learned nodes, in the order in which they are tried
     std::size_t node_ = 0;               ///< index in `nodes_`
     LedgerId ledger_{};                  ///< the ledger of the last node of this ring; 0 until one is known
-    Cursor place_;                       ///< after the last message that was acked; each hello shows it
+    Cursor cursor_;                      ///< after the last message that was acked; each hello shows it
     std::vector<std::string> living_;    ///< the nodes that the last node of this ring has reported
     std::set<LedgerId> former_ledgers_;  ///< it never goes back to these
-    Following following_{options_.nodes};
-    std::optional<Doubt> doubt_;
+    HolderRedirect redirect_{options_.nodes};
+    std::optional<SuspectedLoss> suspected_loss_;
     std::set<std::string> lacking_;  ///< the nodes that have said that they lack `place_`, or are of another ring
     /// How many links in a row have failed. An ack resets it, and so does a welcome while no message is waiting.
     std::size_t failures_in_row_ = 0;
@@ -247,7 +247,7 @@ private:
     Batch open_;               ///< the batch that new messages go to. It comes after all of backlog_
     Ordinal last_ordinal_{0};
     ClientSequence sent_{0};  ///< the highest one that may have been pushed
-    Round birth_{0};          ///< of the session in which they were pushed; 0 until the first welcome
+    Round session_epoch_{0};  ///< of the session in which they were pushed; 0 until the first welcome
     ClientSequence acked_{0};
     ClientSequence assigned_{0};       ///< the last one that was given to a message
     std::size_t in_flight_bytes_ = 0;  ///< size of the frames of the batches from skipped_ to next_

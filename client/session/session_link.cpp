@@ -34,7 +34,7 @@ void Session::step(const Input& input, Instant now, Actions& actions) {
 
 /// New messages wait for a move to the holder, because a message that is sent again may not learn its ledger sequence.
 bool Session::may_send(const Entry& entry) const {
-    if (!entry.numbered() && following_.target() && next_ > 0) return false;
+    if (!entry.numbered() && redirect_.target() && next_ > 0) return false;
     return in_flight_bytes_ == 0 || in_flight_bytes_ + entry.batch.frame_bytes() <= node_limits_.window_bytes;
 }
 
@@ -46,7 +46,7 @@ bool Session::wants_step() const {
 
 bool Session::sends_alone() const {
     if (has_more_time()) return false;  // the ack may lead to a new link
-    if (following_.target()) return false;
+    if (redirect_.target()) return false;
     return state_ == LinkState::pushing && backlog_.empty() && !open_.empty() && !why_too_large(open_, node_limits_) &&
            !leave_requested_;
 }
@@ -72,7 +72,7 @@ void Session::open_link(Instant now, Actions& actions) {
     state_ = LinkState::connecting;
     hellos_in_row_ = 0;
     resolving_.clear();
-    following_.start_over();
+    redirect_.start_over();
     answer_deadline_ = now + options_.timing.connect_timeout();
     timed_ = {};
     link_timing_ = options_.timing;
@@ -90,7 +90,7 @@ void Session::close_link(Actions& actions) {
 }
 
 /// A node's refusal says more than a failure to reach the other nodes, so it stays until it is that node's turn again.
-void Session::note_error(const ClientError& error) {
+void Session::record_error(const ClientError& error) {
     const bool has_refusal = last_error_ && last_error_->code != Code::unreachable;
     if (error.code == Code::unreachable && has_refusal && failures_in_row_ < last_error_at_ + nodes_.size()) return;
     last_error_ = error;
@@ -103,9 +103,9 @@ void Session::note_error(const ClientError& error) {
 /// For example, with three nodes and the default times: nodes 0, 1 and 2 are tried one after the other. In the second
 /// lap there are 100 ms before each attempt, in the third 200 ms, and 400 ms from the fourth on.
 void Session::fail_over(const ClientError& error, Instant now, Actions& actions) {
-    note_error(error);
+    record_error(error);
     close_link(actions);
-    if (const auto back = following_.way_back(node()); !back || !go_to(*back)) node_ = (node_ + 1) % nodes_.size();
+    if (const auto back = redirect_.way_back(node()); !back || !go_to(*back)) node_ = (node_ + 1) % nodes_.size();
     ++failures_in_row_;
     state_ = LinkState::waiting;
     pause_until_ = now;
@@ -122,12 +122,12 @@ bool Session::go_to(const std::string& address) {
 }
 
 /// Opens a link to the holder if that is due, there is a message to send, and none is in flight. @return whether it did.
-bool Session::follow_holder(Instant now, Actions& actions) {
+bool Session::redirect_to_holder(Instant now, Actions& actions) {
     if (unsettled_messages_ == 0) return false;
-    following_.works(now);
-    if (!following_.target() || has_numbered()) return false;
-    following_.leaves(node(), now);
-    const bool is_known = go_to(*following_.target());
+    redirect_.works(now);
+    if (!redirect_.target() || has_numbered()) return false;
+    redirect_.leaves(node(), now);
+    const bool is_known = go_to(*redirect_.target());
     ANEL_ASSERT(is_known);
     close_link(actions);
     open_link(now, actions);
@@ -155,7 +155,7 @@ void Session::greet(Instant now, Actions& actions) {
     state_ = LinkState::greeting;
     ++hellos_in_row_;
     expect_answer(now);
-    const HelloRequest hello{options_.client_id, instance_, sent_, birth_to_name(), place_};
+    const HelloRequest hello{options_.client_id, instance_, sent_, session_epoch_to_name(), cursor_};
     actions.emplace_back(SendFrame{Blob::of(encode(hello))});
 }
 
@@ -171,7 +171,7 @@ void Session::send_next(Actions& actions) {
 }
 
 void Session::send_pending(Instant now, Actions& actions) {
-    if (state_ != LinkState::pushing || follow_holder(now, actions)) return;
+    if (state_ != LinkState::pushing || redirect_to_holder(now, actions)) return;
     // Resending is not progress, so the progress time-out restarts here only if no message was sent before.
     if (!has_numbered()) expect_progress(now);
     if (next_ == 0) expect_answer(now);
@@ -227,7 +227,7 @@ void Session::on(const Connected&, Instant now, Actions& actions) {
 
 void Session::on(const Disconnected& input, Instant now, Actions& actions) {
     if (state_ == LinkState::waiting) return;
-    if (input.code == Code::unsupported) forget_doubt();  // like any other refusal that is not final
+    if (input.code == Code::unsupported) forget_suspected_loss();  // like any other refusal that is not final
     if (input.code == Code::unreachable) lose_link(input.why, now, actions);
     else fail_over({input.code, input.why}, now, actions);
 }

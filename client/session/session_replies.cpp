@@ -63,7 +63,7 @@ void Session::on(const Replied& input, Instant now, Actions& actions) {
 /// Learned nodes are tried after the named ones, and may be unreachable from this client. So a named node gets another
 /// turn between any two of them. With node a named, and b, c and d learned, the order is a, b, a, c, a, d.
 void Session::learn_nodes(const std::vector<std::string>& living) {
-    following_.nodes_are(living);
+    redirect_.nodes_are(living);
     const auto present = node();
     const auto& named = options_.nodes;
     nodes_ = named;
@@ -83,12 +83,12 @@ void Session::learn_nodes(const std::vector<std::string>& living) {
 /// of ours has stopped, and a stranger has taken its port. Or the client reaches its node through a tunnel, and that
 /// node calls itself 127.0.0.1:5000, which on the client's machine is a ring of its own.
 void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
-    if (place_.ledger == LedgerId{}) place_.ledger = ring.ledger;
+    if (cursor_.ledger == LedgerId{}) cursor_.ledger = ring.ledger;
     const auto other_ledger = [&](std::string_view what) {
         return ClientError{Code::other_ledger, fmt::format("{} {}: it has ledger {:016x}, and this client {:016x}",
-                                                           node(), what, ring.ledger.value, place_.ledger.value)};
+                                                           node(), what, ring.ledger.value, cursor_.ledger.value)};
     };
-    if (!are_related(ring.ledger, place_.ledger)) {
+    if (!are_related(ring.ledger, cursor_.ledger)) {
         pass_over(other_ledger("is a node of another ring"), now, actions);
     } else if (former_ledgers_.contains(ring.ledger)) {
         pass_over(other_ledger("runs on a folder from before a restore"), now, actions);
@@ -96,14 +96,14 @@ void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
         ledger_ = ring.ledger;
         living_ = ring.nodes;
         // An adopted copy beside the true ring must not make the client forget the nodes of that ring.
-        if (ledger_ == place_.ledger) learn_nodes(living_);
+        if (ledger_ == cursor_.ledger) learn_nodes(living_);
     }
 }
 
 /// Makes the ledger of this node the client's own, if `anel repair --adopt` has begun it. There is no way back.
-void Session::follow_ledger() {
-    if (ledger_ == place_.ledger) return;
-    former_ledgers_.insert(std::exchange(place_.ledger, ledger_));
+void Session::switch_ledger() {
+    if (ledger_ == cursor_.ledger) return;
+    former_ledgers_.insert(std::exchange(cursor_.ledger, ledger_));
     learn_nodes(living_);
 }
 
@@ -114,23 +114,23 @@ void Session::pass_over(const ClientError& error, Instant now, Actions& actions)
 }
 
 /// A node has the place, or may have it. So what the others have said before counts no longer.
-void Session::forget_doubt() {
-    doubt_.reset();
+void Session::forget_suspected_loss() {
+    suspected_loss_.reset();
     lacking_.clear();
 }
 
 void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     if (state_ != LinkState::greeting) return;
-    following_.arrived();
+    redirect_.arrived();
     node_limits_ = welcome.limits;
     // What was pushed in one session must not continue in another, which does not know what the first one wrote. (No
     // node welcomes a client to a session other than the one that it names. But this process may have been restored
     // from an earlier time.)
-    if (birth_to_name().value != 0 && welcome.birth != birth_) {
+    if (session_epoch_to_name().value != 0 && welcome.session_epoch != session_epoch_) {
         leave_session({Code::session_retired, "what was sent belongs to a session that has ended"}, now, actions);
         return;
     }
-    birth_ = welcome.birth;
+    session_epoch_ = welcome.session_epoch;
     if (sent_.value == 0 || (claim_ && !was_welcomed_)) {
         // The session is new, or an earlier instance has written to it. Our numbers follow those that it has.
         acked_ = welcome.last;
@@ -142,11 +142,11 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         // The node could not check the place, because its index is damaged there.
         const auto text = fmt::format("the last {} messages that were acked to this client are no longer in the ledger",
                                       acked_.value - welcome.last.value);
-        lose_history({std::nullopt, place_.sequence, text}, now, actions);
+        lose_history({std::nullopt, cursor_.sequence, text}, now, actions);
         return;
     }
-    follow_ledger();
-    forget_doubt();
+    switch_ledger();
+    forget_suspected_loss();
     if (claim_ && !std::exchange(was_welcomed_, true)) {
         // Every later hello names the birth, even if nothing was pushed. Otherwise the client could take the session
         // back from a stranger, and its numbers would begin elsewhere.
@@ -187,8 +187,8 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     hellos_in_row_ = 0;
     stalls_ = 0;
     final_refusals_ = 0;
-    if (!options_.stay) following_.acked(ack.holder, node(), now);
-    if (unsettled_messages_ == 0) following_.pauses(now);
+    if (!options_.stay) redirect_.acked(ack.holder, node(), now);
+    if (unsettled_messages_ == 0) redirect_.pauses(now);
     if (proves_fast(now)) {  // only a new socket can have another time for heartbeats
         close_link(actions);
         open_link(now, actions);
@@ -201,7 +201,7 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
 
 void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
     if (state_ == LinkState::greeting || state_ == LinkState::leaving) {
-        forget_doubt();
+        forget_suspected_loss();
         fail_over({Code::busy, busy_text}, now, actions);
         return;
     }
@@ -210,7 +210,7 @@ void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
     const std::chrono::milliseconds asked{std::clamp<std::uint64_t>(busy.retry_after_ms, 1, 60'000)};
     pause_until_ = now + std::min<Duration>(asked, options_.timing.answer_timeout);
     state_ = LinkState::paused;
-    note_error({Code::busy, busy_text});
+    record_error({Code::busy, busy_text});
 }
 
 /// The session is over: the ledger has forgotten it, or another instance has the client id. If this answers a push, it
@@ -242,11 +242,11 @@ void Session::leave_session(const ClientError& error, Instant now, Actions& acti
 /// message can be taken for a repeat of a lost one.
 void Session::lose_history(const Lost& lost, Instant now, Actions& actions) {
     const ClientError error{Code::other_history, lost.text};
-    if (!doubt_) doubt_ = Doubt{now, failures_in_row_};
+    if (!suspected_loss_) suspected_loss_ = SuspectedLoss{now, failures_in_row_};
     lacking_.insert(node());
-    const bool all_tried = failures_in_row_ + 1 >= doubt_->at + nodes_.size();
+    const bool all_tried = failures_in_row_ + 1 >= suspected_loss_->at + nodes_.size();
     const bool all_lack = std::ranges::all_of(options_.nodes, [&](const auto& one) { return lacking_.contains(one); });
-    if (!all_tried || (!all_lack && now < doubt_->since + options_.timing.loss_timeout())) {
+    if (!all_tried || (!all_lack && now < suspected_loss_->since + options_.timing.loss_timeout())) {
         fail_over(error, now, actions);
         return;
     }
@@ -255,10 +255,10 @@ void Session::lose_history(const Lost& lost, Instant now, Actions& actions) {
         return;
     }
     actions.emplace_back(lost);
-    follow_ledger();
+    switch_ledger();
     // What is left of its messages is still shown, if only without a hash, because an older backup may come next.
-    place_ = {.ledger = ledger_, .sequence = Sequence{lost.first ? lost.first->value - 1 : 0}};
-    forget_doubt();
+    cursor_ = {.ledger = ledger_, .sequence = Sequence{lost.first ? lost.first->value - 1 : 0}};
+    forget_suspected_loss();
     last_error_.reset();
     settle_unknown(error, actions);
     renew_instance(now, actions);
@@ -270,7 +270,7 @@ void Session::renew_instance(Instant now, Actions& actions) {
     ANEL_ASSERT(!has_numbered());
     instance_ = fresh_instance_();
     sent_ = {};
-    birth_ = {};
+    session_epoch_ = {};
     acked_ = {};
     assigned_ = {};
     final_refusals_ = 0;
@@ -292,7 +292,7 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
         case RejectCode::other_history: {
             const auto first =
                 reject.sequence.value == 0 ? std::nullopt : std::optional{Sequence{reject.sequence.value}};
-            lose_history({first, place_.sequence, reject.text}, now, actions);
+            lose_history({first, cursor_.sequence, reject.text}, now, actions);
             return;
         }
         case RejectCode::gap:
@@ -310,7 +310,7 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
         case RejectCode::shutting_down:
         case RejectCode::disk_full:
         case RejectCode::ledger_away:
-            forget_doubt();
+            forget_suspected_loss();
             fail_over(error_of(reject), now, actions);
             return;
     }

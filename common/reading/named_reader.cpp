@@ -14,14 +14,14 @@ Result<void> check_reader_name(std::string_view name) {
                    "letter or a digit");
 }
 
-ReadResult<bool> NamedReader::look(std::chrono::milliseconds wait) {
-    if (!has_looked_) has_looked_ = ANEL_TRY(ask({.name = name_}, wait));
-    return has_looked_;
+ReadResult<bool> NamedReader::fetch(std::chrono::milliseconds wait) {
+    if (!has_fetched_) has_fetched_ = ANEL_TRY(ask({.name = name_}, wait));
+    return has_fetched_;
 }
 
-ReadResult<bool> NamedReader::keep(const Cursor& done, std::chrono::milliseconds wait) {
-    if (!ANEL_TRY(look(wait))) return false;
-    return ask({name_, done, !place_}, wait);
+ReadResult<bool> NamedReader::commit_cursor(const Cursor& done, std::chrono::milliseconds wait) {
+    if (!ANEL_TRY(fetch(wait))) return false;
+    return ask({name_, done, !committed_}, wait);
 }
 
 ReadResult<void> NamedReader::pass(const Cursor& done, Instant now) {
@@ -29,23 +29,23 @@ ReadResult<void> NamedReader::pass(const Cursor& done, Instant now) {
     if (now < pass_at_) return {};
     pass_at_ = now + pass_every;
     // Another request would drop the connection on which the answer to the last one is coming.
-    auto told = asked_ && asked_->done ? ask(Keep{*asked_}, {}) : ReadResult<bool>{true};
-    if (told && *told && (!place_ || place_->sequence < done.sequence)) told = keep(done, {});
+    auto told = asked_ && asked_->done ? ask(CommitCursor{*asked_}, {}) : ReadResult<bool>{true};
+    if (told && *told && (!committed_ || committed_->sequence < done.sequence)) told = commit_cursor(done, {});
     if (told) return {};
     if (is_final(told.error().fault)) return tl::unexpected{std::move(told.error())};
-    trouble_ = fmt::format("the place of the reader {} is not kept: {}", name_, told.error().text);
+    last_error_ = fmt::format("the place of the reader {} is not kept: {}", name_, told.error().text);
     return {};
 }
 
-ReadResult<bool> NamedReader::ask(const Keep& request, std::chrono::milliseconds wait) {
+ReadResult<bool> NamedReader::ask(const CommitCursor& request, std::chrono::milliseconds wait) {
     asked_.reset();
-    const auto kept = ANEL_TRY(source_.keep(request, wait));
-    if (!kept) {
+    const auto committed = ANEL_TRY(source_.commit_cursor(request, wait));
+    if (!committed) {
         asked_ = request;
         return false;
     }
-    place_ = kept->place;
-    trouble_.clear();
+    committed_ = committed->cursor;
+    last_error_.clear();
     return true;
 }
 

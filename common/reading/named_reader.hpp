@@ -1,5 +1,5 @@
 // A reader with a name. The data folder keeps its place, and retention removes nothing after that place
-// (docs/KEEPING.md). This is the reader's side, for a folder and for feeds alike. A Tailer reads the messages:
+// (docs/RETENTION.md). This is the reader's side, for a folder and for feeds alike. A Tailer reads the messages:
 //
 //     NamedReader named{source, "billing"};
 //     named.look(wait);                            // until it returns true. Leave it out if you keep your own cursor
@@ -31,30 +31,30 @@ public:
 
     [[nodiscard]] const std::string& name() const { return name_; }
     /// The place that the folder has told last; none: it has no such name, or was not asked yet.
-    [[nodiscard]] const std::optional<Cursor>& place() const { return place_; }
+    [[nodiscard]] const std::optional<Cursor>& committed() const { return committed_; }
 
     /// Asks for the place, once. @return false: no answer within `wait`
-    [[nodiscard]] ReadResult<bool> look(std::chrono::milliseconds wait);
+    [[nodiscard]] ReadResult<bool> fetch(std::chrono::milliseconds wait);
     /// Tells the folder that all up to `done` is handled for good. The first call makes the name if there is none; after
     /// that, a name that was removed is `name_refused`. A place never goes back.
     /// @return false: no answer within `wait`. After that, or after an error that is not final, call it again
-    [[nodiscard]] ReadResult<bool> keep(const Cursor& done, std::chrono::milliseconds wait);
+    [[nodiscard]] ReadResult<bool> commit_cursor(const Cursor& done, std::chrono::milliseconds wait);
     /// The same for a reader that goes on: it never waits, asks only five times a second, and returns only final
     /// errors. Call it after each step, also when no messages came.
     [[nodiscard]] ReadResult<void> pass(const Cursor& done, Instant now);
     /// Why pass() could not tell the folder lately; empty: all is well.
-    [[nodiscard]] const std::string& trouble() const { return trouble_; }
+    [[nodiscard]] const std::string& last_error() const { return last_error_; }
 
 private:
-    [[nodiscard]] ReadResult<bool> ask(const Keep& request, std::chrono::milliseconds wait);
+    [[nodiscard]] ReadResult<bool> ask(const CommitCursor& request, std::chrono::milliseconds wait);
 
     MessageSource& source_;
     std::string name_;
-    bool has_looked_ = false;
-    std::optional<Cursor> place_;
-    std::optional<Keep> asked_;  ///< and not answered yet
+    bool has_fetched_ = false;
+    std::optional<Cursor> committed_;
+    std::optional<CommitCursor> asked_;  ///< and not answered yet
     Instant pass_at_{};
-    std::string trouble_;
+    std::string last_error_;
 };
 
 }  // namespace anel

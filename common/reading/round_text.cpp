@@ -106,23 +106,23 @@ const ParsedMessage* MessageParser::next() {
 bool MessageParser::is_whole() const { return left_ == 0 && (rest_.empty() || rest_ == classic_separator); }
 
 bool MessageParser::parse_classic(std::string_view& text) {
-    message_.sender.reset();
-    return take_word(text, "Container ") && take_number(text, message_.container.value) &&
+    message_.client.reset();
+    return take_word(text, "Container ") && take_number(text, message_.node.value) &&
            take_word(text, " \nMensagem: ") && text.ends_with('\n') &&
            unescape(take_until('\n', text), payload_, message_.payload);
 }
 
 bool MessageParser::parse_jsonl(std::string_view& text) {
-    auto& sender = message_.sender.emplace(ParsedMessage::Sender{});
+    auto& client = message_.client.emplace(ParsedMessage::ClientFields{});
     std::uint64_t sequence = 0;
     std::uint64_t round = 0;
     return take_word(text, R"({"sequence":)") && take_number(text, sequence) && sequence == next_.value &&
            take_word(text, R"(,"round":)") && take_number(text, round) &&                            //
            take_word(text, R"(,"time":")") && !take_until('"', text).empty() &&                      //
-           take_word(text, R"(,"container":)") && take_number(text, message_.container.value) &&     //
-           take_word(text, R"(,"client)") && take_json_value(text, client_id_, sender.client_id) &&  //
-           take_word(text, R"(,"client_sequence":)") && take_number(text, sender.client_sequence.value) &&
-           take_word(text, R"(,"timestamp":)") && take_number(text, sender.timestamp) &&            //
+           take_word(text, R"(,"node":)") && take_number(text, message_.node.value) &&               //
+           take_word(text, R"(,"client)") && take_json_value(text, client_id_, client.client_id) &&  //
+           take_word(text, R"(,"client_sequence":)") && take_number(text, client.client_sequence.value) &&
+           take_word(text, R"(,"timestamp":)") && take_number(text, client.timestamp) &&            //
            take_word(text, R"(,"message)") && take_json_value(text, payload_, message_.payload) &&  //
            take_word(text, "}\n");
 }

@@ -31,15 +31,15 @@ struct RoundText {
 /// A message as it was pushed. Its views are valid until the parser is asked again.
 struct ParsedMessage {
     /// What only the format `jsonl` has.
-    struct Sender {
+    struct ClientFields {
         std::string_view client_id;
         ClientSequence client_sequence;
         Timestamp timestamp = 0;
     };
     Sequence sequence;
-    NodeId container;
+    NodeId node;
     std::string_view payload;
-    std::optional<Sender> sender;
+    std::optional<ClientFields> client;
     std::string_view text;  ///< its one or two lines in the output
 };
 

@@ -26,7 +26,7 @@ struct Search {
 };
 
 /// Which messages a ledger has.
-struct Extent {
+struct Bounds {
     LedgerId ledger;
     OutputFormat format = OutputFormat::classic;
     Sequence oldest;  ///< the first message of the oldest file that is there
@@ -38,31 +38,31 @@ struct Extent {
     Sequence last;
     std::uint64_t unnumbered_bytes = 0;  ///< text that `anel repair --adopt` accepted, and that has no sequences
     bool is_copy = false;                ///< one machine's copy of a replicated ledger: others may have more
-    friend bool operator==(const Extent&, const Extent&) = default;
+    friend bool operator==(const Bounds&, const Bounds&) = default;
 };
 
 /// The messages after a cursor, without a gap.
-struct Portion {
+struct ReadBatch {
     std::vector<RoundText> rounds;  ///< their text is valid until the source is asked again
     Cursor next;                    ///< after them
     Sequence end;                   ///< the last durable message
     /// Whether its first message is the first one of a file of the output; no other one is. None: it does not say.
     std::optional<bool> begins_file{};
-    friend bool operator==(const Portion&, const Portion&) = default;
+    friend bool operator==(const ReadBatch&, const ReadBatch&) = default;
 };
 
 /// What a named reader asks about its name (named_reader.hpp).
-struct Keep {
+struct CommitCursor {
     std::string name;
     std::optional<Cursor> done{};  ///< the reader has handled all up to here; none: it only asks for its place
     bool may_make = false;         ///< with `done`: if there is no such name, it is made
-    friend bool operator==(const Keep&, const Keep&) = default;
+    friend bool operator==(const CommitCursor&, const CommitCursor&) = default;
 };
 /// Where the name is now.
-struct Kept {
-    std::optional<Cursor> place;  ///< without a hash; none: there is no such name
-    bool is_copy = false;         ///< as in Extent: the other machines do not know this name
-    friend bool operator==(const Kept&, const Kept&) = default;
+struct CommittedCursor {
+    std::optional<Cursor> cursor;  ///< without a hash; none: there is no such name
+    bool is_copy = false;          ///< as in Extent: the other machines do not know this name
+    friend bool operator==(const CommittedCursor&, const CommittedCursor&) = default;
 };
 
 enum class ReadFault {
@@ -118,15 +118,16 @@ public:
     MessageSource& operator=(const MessageSource&) = delete;
     virtual ~MessageSource() = default;
 
-    [[nodiscard]] virtual ReadResult<std::optional<Extent>> find(const Search& search,
+    [[nodiscard]] virtual ReadResult<std::optional<Bounds>> find(const Search& search,
                                                                  std::chrono::milliseconds wait) = 0;
     /// Checks that the ledger contains the cursor, and gives durable messages after it: about `bytes` of their text,
     /// and at least one message. If there is none, it waits for one, and may return an empty portion. With `bytes` 0 it
     /// only checks the cursor, and completes it.
-    [[nodiscard]] virtual ReadResult<std::optional<Portion>> read(const Cursor& cursor, std::size_t bytes,
-                                                                  std::chrono::milliseconds wait) = 0;
+    [[nodiscard]] virtual ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
+                                                                    std::chrono::milliseconds wait) = 0;
     /// Moves a name forward, never back, and tells its place. It does not disturb a read() that has no answer yet.
-    [[nodiscard]] virtual ReadResult<std::optional<Kept>> keep(const Keep& request, std::chrono::milliseconds wait) = 0;
+    [[nodiscard]] virtual ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
+                                                                                   std::chrono::milliseconds wait) = 0;
 };
 
 }  // namespace anel

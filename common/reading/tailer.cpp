@@ -9,19 +9,19 @@ namespace anel {
 namespace {
 
 /// Small enough to stay in the processor's cache between the check of its text and its use.
-constexpr std::size_t portion_bytes = 256 * 1024;
+constexpr std::size_t batch_bytes = 256 * 1024;
 
 }  // namespace
 
 ReadResult<bool> Tailer::start(std::chrono::milliseconds wait) {
     // The check of a cursor leads past the feeds of other rings. So it comes first, or one of those would name the end.
-    if (const auto* given = std::get_if<Cursor>(&selection_.start); given != nullptr && !extent_) {
+    if (const auto* given = std::get_if<Cursor>(&selection_.start); given != nullptr && !bounds_) {
         if (!ANEL_TRY(check(*given, wait))) return false;
     }
-    if (!extent_) {
-        extent_ = ANEL_TRY(source_.find(selection_.search, wait));
-        if (!extent_) return false;
-        place_in(*extent_);
+    if (!bounds_) {
+        bounds_ = ANEL_TRY(source_.find(selection_.search, wait));
+        if (!bounds_) return false;
+        seek_in(*bounds_);
         is_started_ = false;  // the source has looked at its ledger anew, which may have gone back
     }
     return check(cursor_, wait);
@@ -34,21 +34,21 @@ ReadResult<bool> Tailer::check(const Cursor& cursor, std::chrono::milliseconds w
     return is_started_ = checked.has_value();
 }
 
-void Tailer::place_in(const Extent& extent) {
+void Tailer::seek_in(const Bounds& bounds) {
     const auto& search = selection_.search;
     last_ = selection_.last;
-    if (!selection_.follow) last_ = std::min(last_.value_or(extent.last), extent.last);
+    if (!selection_.follow) last_ = std::min(last_.value_or(bounds.last), bounds.last);
     const bool names_start = search.since != 0 || search.offset != 0;
     const auto before = [&](Sequence first) {
-        return Cursor{extent.ledger, {(names_start ? std::max(first, extent.first) : first).value - 1}, 0};
+        return Cursor{bounds.ledger, {(names_start ? std::max(first, bounds.first) : first).value - 1}, 0};
     };
     cursor_ = std::visit(Overloaded{[&](Selection::Oldest) {
                                         // If all that is asked for was removed, the reader has to be told.
-                                        const bool is_past = search.until != 0 && extent.last < extent.oldest;
+                                        const bool is_past = search.until != 0 && bounds.last < bounds.oldest;
                                         wants_oldest_ = !names_start && !is_past;
-                                        return before(wants_oldest_ ? extent.oldest : extent.first);
+                                        return before(wants_oldest_ ? bounds.oldest : bounds.first);
                                     },
-                                    [&](Selection::End) { return before(extent.end.next()); },
+                                    [&](Selection::End) { return before(bounds.end.next()); },
                                     [&](Sequence first) { return before(first); },  //
                                     [&](const Cursor&) { return cursor_; }},
                          selection_.start);
@@ -59,12 +59,12 @@ ReadResult<std::span<const RoundText>> Tailer::next(std::chrono::milliseconds wa
     has_caught_up_ = false;
     if (!ANEL_TRY(start(wait)) || is_done()) return rounds_;
     if (!removed_) {
-        auto portion = source_.read(cursor_, portion_bytes, wait);
-        if (portion || portion.error().fault != ReadFault::removed || !wants_oldest_) {
-            if (const auto answer = ANEL_TRY(std::move(portion))) take(*answer);
+        auto batch = source_.read(cursor_, batch_bytes, wait);
+        if (batch || batch.error().fault != ReadFault::removed || !wants_oldest_) {
+            if (const auto answer = ANEL_TRY(std::move(batch))) take(*answer);
             return rounds_;
         }
-        removed_ = portion.error();
+        removed_ = batch.error();
     }
     // Either the oldest file was removed since the start, or the next messages lie in a hole that has to be told.
     const auto now = ANEL_TRY(source_.find({}, wait));
@@ -75,16 +75,16 @@ ReadResult<std::span<const RoundText>> Tailer::next(std::chrono::milliseconds wa
     return rounds_;
 }
 
-void Tailer::take(const Portion& portion) {
-    has_caught_up_ = portion.next.sequence >= portion.end;
-    if (portion.rounds.empty()) cursor_ = portion.next;
-    for (const auto& whole : portion.rounds) {
+void Tailer::take(const ReadBatch& batch) {
+    has_caught_up_ = batch.next.sequence >= batch.end;
+    if (batch.rounds.empty()) cursor_ = batch.next;
+    for (const auto& whole : batch.rounds) {
         const bool is_late = selection_.search.is_late(whole.wall_us);
         // Before the last message that the search found, a late round comes from a wrong clock.
-        if (is_late && whole.first > extent_->last) last_ = cursor_.sequence;
+        if (is_late && whole.first > bounds_->last) last_ = cursor_.sequence;
         if (is_done()) return;
         const auto round = last_ ? whole.front(last_->value - cursor_.sequence.value) : whole;
-        cursor_ = {portion.next.ledger, round.last(), round.hash};
+        cursor_ = {batch.next.ledger, round.last(), round.hash};
         wants_oldest_ = false;
         if (selection_.without_gaps || (!is_late && !selection_.search.is_early(round.wall_us)))
             rounds_.push_back(round);

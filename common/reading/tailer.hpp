@@ -24,10 +24,10 @@ struct Selection {
     /// For a reader that keeps its place. It goes on there, unless it was given a cursor. The other limits said where
     /// its first run began, and now they would make it leave messages out.
     /// @param place  none: this is the first run
-    void resume(const std::optional<Cursor>& place) {
+    void resume(const std::optional<Cursor>& cursor) {
         without_gaps = true;
-        if (!place || std::holds_alternative<Cursor>(start)) return;
-        start = *place;
+        if (!cursor || std::holds_alternative<Cursor>(start)) return;
+        start = *cursor;
         search = {.until = search.until};
     }
 };
@@ -47,7 +47,7 @@ public:
 
     // After the start:
     /// What the ledger had then.
-    [[nodiscard]] const Extent& extent() const { return *extent_; }
+    [[nodiscard]] const Bounds& bounds() const { return *bounds_; }
     /// The place after the messages that were given or passed over.
     [[nodiscard]] const Cursor& cursor() const { return cursor_; }
     /// Whether the source has answered the last call, and had nothing more.
@@ -56,13 +56,13 @@ public:
 private:
     /// Asks the source, once, whether its ledger has this place, and begins there. @return false: not within `wait`.
     [[nodiscard]] ReadResult<bool> check(const Cursor& cursor, std::chrono::milliseconds wait);
-    void place_in(const Extent& extent);
+    void seek_in(const Bounds& bounds);
     /// Moves the cursor over a portion, and keeps what belongs to the selection.
-    void take(const Portion& portion);
+    void take(const ReadBatch& batch);
 
     MessageSource& source_;
     Selection selection_;
-    std::optional<Extent> extent_;
+    std::optional<Bounds> bounds_;
     bool is_started_ = false;
     bool wants_oldest_ = false;  ///< whichever that is, and it has not been given yet
     bool has_caught_up_ = false;

@@ -15,7 +15,7 @@ groups:
         for: 1m
         annotations: {summary: "{{ $labels.instance }} does not see all copies of the log up to date"}
       - alert: AnelTrouble
-        expr: anel_troubles > 0
+        expr: anel_warnings > 0
         for: 1m
         annotations: {summary: "{{ $labels.instance }} has a trouble, which anel status names"}
       - alert: AnelNotAnswering

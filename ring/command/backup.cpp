@@ -34,8 +34,8 @@ void print_report(const BackupReport& report, const BackupFlags& flags) {
     if (report.sound()) {
         const auto* state = report.check.has(FindingKind::file_missing) ? "has all that is left" : "is whole";
         if (was_moved(flags.folder)) return fmt::print("read back: the copy {}\n", state);
-        const auto* use = report.is_of_follower ? "A node with ANEL_LEDGER starts on it as it is. For a ring of its own"
-                                                : "To use it";
+        const auto* use =
+            report.is_of_replica ? "A node with ANEL_LEDGER starts on it as it is. For a ring of its own" : "To use it";
         fmt::print("read back: the copy {}. {}: anel repair --adopt {}, then start the ring on it\n", state, use,
                    flags.target);
     }

@@ -41,6 +41,19 @@ void add_key_option(Command& command, std::string& key_file) {
     command.add("--key", &key_file, "This client's key file from anel key new", "FILE").variable = "ANEL_KEY";
 }
 
+void add_folder_argument(Command& command, std::string& folder) {
+    command.add("folder", &folder, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
+}
+
+void add_timeout_option(Command& command, double& seconds, const std::string& help) {
+    command.add("--timeout", &seconds, help, "SECONDS").show_default = true;
+}
+
+Result<int> timeout_ms_of(double seconds) {
+    if (seconds >= 0.001 && seconds <= 86400) return static_cast<int>(seconds * 1000);
+    return failure(ErrorCode::bad_configuration, fmt::format("--timeout {}: allowed: 0.001 to 86400 seconds", seconds));
+}
+
 std::string default_data_folder() {
     if (auto folder = variable("ANEL_DATA"); !folder.empty()) return folder;
     std::error_code ignored;

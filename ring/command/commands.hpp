@@ -43,6 +43,12 @@ Command reader_command();
 void add_nodes_option(Command& command, std::string& nodes);
 /// Adds `--key`. Its default is ANEL_KEY.
 void add_key_option(Command& command, std::string& key_file);
+/// Adds the data folder as an argument that may be left out. No command takes it as an option.
+void add_folder_argument(Command& command, std::string& folder);
+/// Adds `--timeout`, in seconds. Its default is what `seconds` has now.
+void add_timeout_option(Command& command, double& seconds, const std::string& help);
+/// Such a timeout in whole milliseconds. `bad_configuration`: it is not from 0.001 to 86400 seconds.
+[[nodiscard]] Result<int> timeout_ms_of(double seconds);
 /// The value of a variable of the environment; empty if it is not set.
 [[nodiscard]] std::string variable(const char* name);
 /// The folder of output.txt if none is named: ANEL_DATA, else ./shared_data, else the current folder.

@@ -66,7 +66,7 @@ Result<void> write_for_client(FileSystem& files, const std::string& path, const 
 /// The keys of the folder's ring, if that is on several machines.
 Result<std::optional<KeySet>> ring_keys_of(const Folders& folders) {
     if (auto shared = ANEL_TRY(read_shared_keys(folders))) return std::move(shared->set);
-    if (!ANEL_TRY(follows_log(folders))) return std::nullopt;
+    if (!ANEL_TRY(is_replica(folders))) return std::nullopt;
     return refusal(
         fmt::format("{} belongs to a ring on several machines, whose keys it has not got yet", folders.path.string()),
         "start its node");
@@ -75,9 +75,9 @@ Result<std::optional<KeySet>> ring_keys_of(const Folders& folders) {
 /// @param to  where the command tells what it has done
 void tell_holders(std::FILE* to, const SharedKeys& keys) {
     std::set<std::uint64_t> nodes;
-    for (const auto& [place, holder] : keys.nodes) {
+    for (const auto& [index, holder] : keys.nodes) {
         nodes.insert(holder.node);
-        if (!holder.trouble.empty()) fmt::print(stderr, "warning: {}\n", trouble_of(holder));
+        if (!holder.warning.empty()) fmt::print(stderr, "warning: {}\n", warning_of(holder));
     }
     fmt::print(to, "Done on all machines: nodes {} have it, and any other gets it before it serves.\n",
                fmt::join(nodes, ", "));
@@ -234,11 +234,13 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptio
 /// @return the exit code
 Result<int> do_action(KeyOptions options) {
     FileSystem files;
+    if (options.action == "list" && options.data.empty()) std::swap(options.name, options.data);  // list has no name
     if (options.data.empty()) {
         options.data = default_data_folder();
         // A key that was made in the wrong folder would seem to close a ring that stays open.
         if (std::error_code ignored; options.data == "." && !std::filesystem::exists(ledger_folder, ignored))
-            return refusal("this folder has no ledger", "name the ring's data folder with --data or ANEL_DATA");
+            return refusal("this folder has no ledger",
+                           "name the ring's data folder after the other arguments, or in ANEL_DATA");
     }
     if ((options.action == "list") != options.name.empty()) {
         return refusal("new and remove take the NAME of a client, and list takes none");
@@ -272,8 +274,8 @@ Command key_command() {
     auto& action = command.add("action", &options->action, "What to do");
     action.required = true;
     action.one_of = {"new", "list", "remove"};
-    command.add("name", &options->name, "The client: letters, digits, '.', '_' and '-'", "NAME");
-    command.add("--data", &options->data, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
+    command.add("name", &options->name, "new, remove: the client: letters, digits, '.', '_' and '-'", "NAME");
+    add_folder_argument(command, options->data);
     command.add("--ids", &options->ids,
                 "new: comma-separated client ids that it may use; a * may end one after a / (default: NAME, NAME/*)",
                 "LIST");
@@ -290,7 +292,7 @@ Command key_command() {
         "On several machines, run it on any one whose node runs. It waits until no node serves by older keys.\n"
         "Exit code: 0 done, 1 not done yet, a file cannot be used or a removed key has a copy,\n"
         "2 usage (nothing was done).\n\n"
-        "Example:\n  anel key new alice --data shared_data\n"
+        "Example:\n  anel key new alice shared_data\n"
         "  anel send --key alice.key_secret \"hello, ring\"";
     return command;
 }

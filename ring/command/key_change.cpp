@@ -16,18 +16,18 @@ namespace anel::command {
 namespace {
 
 /// Servers may need 19 s to elect a leader.
-constexpr std::chrono::seconds servers_patience{25};
+constexpr std::chrono::seconds servers_timeout{25};
 constexpr std::chrono::seconds key_waits_quietly{3};
-constexpr std::chrono::milliseconds key_looks_every{20};
+constexpr std::chrono::milliseconds key_poll_interval{20};
 
 /// Calls `awaited` until it returns an empty text, and says once what takes long. @return what is still awaited
 template <class Awaited>
-Result<std::string> wait_for_keys(std::chrono::seconds patience, Awaited awaited) {
+Result<std::string> wait_for_keys(std::chrono::seconds timeout, Awaited awaited) {
     const auto begun = std::chrono::steady_clock::now();
-    for (bool told = false;; std::this_thread::sleep_for(key_looks_every)) {
+    for (bool told = false;; std::this_thread::sleep_for(key_poll_interval)) {
         auto what = ANEL_TRY(awaited());
         const auto waited = std::chrono::steady_clock::now() - begun;
-        if (what.empty() || waited > patience) return what;
+        if (what.empty() || waited > timeout) return what;
         if (waited > key_waits_quietly && !std::exchange(told, true))
             fmt::print(stderr, "anel key: waiting for {}\n", what);
     }
@@ -41,7 +41,7 @@ Result<void> wait_until_passed_on(const Folders& folders, const std::string& nam
                                    "run the command on a machine whose node runs",
                                    folder));
     }
-    const auto left = ANEL_TRY(wait_for_keys(servers_patience, [&] {
+    const auto left = ANEL_TRY(wait_for_keys(servers_timeout, [&] {
         return key_changes(folders).map(
             [&](const auto& changes) { return std::string{changes.contains(name) ? "the servers" : ""}; });
     }));
@@ -59,17 +59,17 @@ Result<SharedKeys> wait_for_all_nodes(const Folders& folders) {
     auto keys = ANEL_TRY(read());
     const auto version = keys.version;
     std::set<std::uint64_t> behind;
-    const auto look = [&]() -> Result<std::string> {
+    const auto refresh = [&]() -> Result<std::string> {
         keys = ANEL_TRY(read());
         behind.clear();
-        for (const auto& [place, holder] : keys.nodes) {
+        for (const auto& [index, holder] : keys.nodes) {
             if (holder.version < version) behind.insert(holder.node);
         }
         if (behind.empty()) return "";
         return fmt::format("node {}; a node that is dead or cut off serves nobody after {} s", fmt::join(behind, ", "),
                            keys_hold_for.count());
     };
-    if (ANEL_TRY(wait_for_keys(keys_hold_for + servers_patience, look)).empty()) return keys;
+    if (ANEL_TRY(wait_for_keys(keys_hold_for + servers_timeout, refresh)).empty()) return keys;
     return failure(ErrorCode::unreachable,
                    fmt::format("the servers have the change, but this machine has not heard that node {} has it, too",
                                fmt::join(behind, ", ")),

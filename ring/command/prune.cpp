@@ -1,5 +1,5 @@
 // `anel prune`: retention by hand.
-#include "ring/keeping/prune.hpp"
+#include "ring/retention/prune.hpp"
 
 #include <fmt/format.h>
 
@@ -25,22 +25,22 @@ struct PruneFlags {
 
 /// They are written as for a node. The environment counts only without flags: its other limit would remove more than the
 /// flag asks for.
-Result<KeepLimits> keep_limits_of(PruneFlags flags) {
+Result<RetentionLimits> retention_limits_of(PruneFlags flags) {
     if (flags.bytes.empty() && flags.days.empty()) {
-        flags.bytes = variable("ANEL_KEEP_BYTES");
-        flags.days = variable("ANEL_KEEP_DAYS");
+        flags.bytes = variable("ANEL_RETENTION_BYTES");
+        flags.days = variable("ANEL_RETENTION_DAYS");
     }
     Values given;
-    if (!flags.bytes.empty()) given["keep_bytes"] = flags.bytes;
-    if (!flags.days.empty()) given["keep_days"] = flags.days;
+    if (!flags.bytes.empty()) given["retention_bytes"] = flags.bytes;
+    if (!flags.days.empty()) given["retention_days"] = flags.days;
     const auto settings = ANEL_TRY(resolve_settings({{"flag or environment", given}}));
-    if (settings.keep.any()) return settings.keep;
-    return failure(ErrorCode::bad_configuration, "no limit is set", "give --keep-bytes or --keep-days");
+    if (settings.retention.any()) return settings.retention;
+    return failure(ErrorCode::bad_configuration, "no limit is set", "give --retention-bytes or --retention-days");
 }
 
 Result<PruneReport> prune_by_hand(const PruneFlags& flags) {
     using namespace std::chrono_literals;
-    const PruneOptions options{.limits = ANEL_TRY(keep_limits_of(flags)),
+    const PruneOptions options{.limits = ANEL_TRY(retention_limits_of(flags)),
                                .now_us = moment_now().wall_us,
                                .dry_run = flags.dry_run,
                                .pause = [] {
@@ -67,7 +67,7 @@ std::string obstacle_text(const PruneReport& report) {
             return fmt::format(
                 "{} stays until a checkpoint has passed it: run this again when the ring has finished "
                 "the next file",
-                finished_name(report.oldest));
+                rotated_name(report.oldest));
         case PruneReport::Obstacle::unfinished:
             return "output.txt alone is beyond the limit, and only finished files are removed: run anel rotate, and "
                    "then this again";
@@ -81,16 +81,18 @@ int run_prune(const PruneFlags& flags) {
     const auto obstacle = obstacle_text(*report);
     auto removed = nlohmann::json::array();
     for (const auto& [number, bytes, first, last] : report->removed) {
-        const auto name = finished_name(number);
-        removed.push_back({{"file", name}, {"bytes", bytes}, {"first", first.value}, {"last", last.value}});
+        const auto name = rotated_name(number);
+        removed.push_back(
+            {{"file", name}, {"bytes", bytes}, {"first_sequence", first.value}, {"last_sequence", last.value}});
         if (flags.json) continue;
         fmt::print("{} {}: {} bytes, {}\n", flags.dry_run ? "would remove" : "removed", name, bytes,
                    first <= last ? sequences_text(first, last) : "no messages");
     }
     if (flags.json) {
-        print_json({{"removed", removed}, {"kept_bytes", report->kept_bytes}, {"within_limits", obstacle.empty()}});
+        print_json(
+            {{"removed", removed}, {"retained_bytes", report->retained_bytes}, {"within_limits", obstacle.empty()}});
     } else {
-        fmt::print("{} bytes {} kept\n", report->kept_bytes, flags.dry_run ? "would be" : "are");
+        fmt::print("{} bytes {} kept\n", report->retained_bytes, flags.dry_run ? "would be" : "are");
     }
     return obstacle.empty() ? exit_success : fail("prune", obstacle, exit_incomplete);
 }
@@ -100,17 +102,17 @@ int run_prune(const PruneFlags& flags) {
 Command prune_command() {
     auto flags = std::make_shared<PruneFlags>();
     Command command{"prune", "Remove the oldest finished files of the output", [flags] { return run_prune(*flags); }};
-    command.add("folder", &flags->folder, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
-    command.add("--keep-bytes", &flags->bytes, "Keep at most this much output and index, such as 20GiB", "BYTES");
-    command.add("--keep-days", &flags->days, "Keep the files of the last N days that have messages", "N");
+    add_folder_argument(command, flags->folder);
+    command.add("--retention-bytes", &flags->bytes, "Keep at most this much output and index, such as 20GiB", "BYTES");
+    command.add("--retention-days", &flags->days, "Keep the files of the last N days that have messages", "N");
     command.add("--dry-run", &flags->dry_run, "Only say what would be removed");
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
         "The ring may be running. Only whole finished files go, and none that a named reader has not read.\n"
-        "If neither limit is given, those of ANEL_KEEP_BYTES and ANEL_KEEP_DAYS count.\n"
+        "If neither limit is given, those of ANEL_RETENTION_BYTES and ANEL_RETENTION_DAYS count.\n"
         "Exit code: 0 the folder is within the limits, 1 it is not, because of a reader for example, or a file cannot\n"
         "be removed, 2 usage, or there is no ledger.\n\n"
-        "Example:\n  anel prune shared_data --keep-days 30 --dry-run";
+        "Example:\n  anel prune shared_data --retention-days 30 --dry-run";
     return command;
 }
 

@@ -16,35 +16,37 @@ namespace {
 struct ReaderFlags {
     std::string action;
     std::string name;
-    std::string data = default_data_folder();
+    std::string data;
     bool json = false;
 };
 
 Result<void> print_readers(FileSystem& files, OpenedLedger opened, const ReaderFlags& flags) {
     const auto readers = ANEL_TRY(list_readers(files, opened.folders));
     DurableRounds rounds{files, std::move(opened)};
-    ANEL_TRY(rounds.look());
+    ANEL_TRY(rounds.refresh());
     auto list = nlohmann::json::array();
     std::size_t width = 6;
     for (const auto& reader : readers) width = std::max(width, reader.name.size());
     constexpr std::string_view row = "{:<{}}  {:>12}  {:>12}  {}\n";
     if (!flags.json) fmt::print(row, "READER", width, "SEQUENCE", "BEHIND", "KEY");
     for (const auto& reader : readers) {
-        const auto& [name, place, key] = reader;
+        const auto& [name, committed_to, key] = reader;
         const auto behind = reader.behind(rounds.last_sequence());
-        list.push_back({{"name", name}, {"sequence", place.value}, {"behind", behind}, {"key", key}});
-        if (!flags.json) fmt::print(row, name, width, place.value, behind, key.empty() ? "-" : key);
+        list.push_back({{"name", name}, {"sequence", committed_to.value}, {"behind", behind}, {"key", key}});
+        if (!flags.json) fmt::print(row, name, width, committed_to.value, behind, key.empty() ? "-" : key);
     }
     if (flags.json) print_json({{"readers", list}});
     return {};
 }
 
-Result<void> do_reader_action(const ReaderFlags& flags) {
+Result<void> do_reader_action(ReaderFlags flags) {
+    if (flags.action == "list" && flags.data.empty()) std::swap(flags.name, flags.data);  // list has no name
+    if (flags.data.empty()) flags.data = default_data_folder();
     if ((flags.action == "list") != flags.name.empty()) {
         return failure(ErrorCode::bad_configuration, "remove takes the NAME of a reader, and list takes none");
     }
     FileSystem files;
-    auto opened = ANEL_TRY(open_to_look(files, flags.data));
+    auto opened = ANEL_TRY(open_to_read(files, flags.data));
     if (flags.action == "list") return print_readers(files, std::move(opened), flags);
     if (check_reader_name(flags.name) && ANEL_TRY(remove_reader(files, opened.folders, flags.name))) return {};
     return failure(
@@ -64,13 +66,13 @@ Command reader_command() {
     action.required = true;
     action.one_of = {"list", "remove"};
     command.add("name", &flags->name, "remove: the reader", "NAME");
-    command.add("--data", &flags->data, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
+    add_folder_argument(command, flags->data);
     command.add("--json", &flags->json, "list: print JSON");
     command.footer =
         "anel read and anel watch make a name with --reader. SEQUENCE is the last message that it has handled, and\n"
         "retention removes no later one. After remove it may; a reader that still runs under that name is refused.\n"
         "Exit code: 0 done, 1 a file cannot be read or removed, 2 usage, or there is no such reader or ledger.\n\n"
-        "Example:\n  anel reader list --data shared_data";
+        "Example:\n  anel reader list shared_data";
     return command;
 }
 

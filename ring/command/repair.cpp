@@ -67,7 +67,7 @@ Command repair_command() {
     auto flags = std::make_shared<RepairFlags>();
     Command command{"repair", "Repair a data folder that was changed by something other than the ring",
                     [flags] { return run(*flags); }};
-    command.add("folder", &flags->folder, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
+    add_folder_argument(command, flags->folder);
     command.add("--adopt", &flags->adopt,
                 "Accept what the journal cannot restore, a copied folder, or text without a ledger");
     command.add("--dry-run", &flags->dry_run, "Only print what would be done; the nodes may be running");

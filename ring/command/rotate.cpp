@@ -14,7 +14,7 @@ namespace {
 struct RotateOptions {
     std::string nodes;
     std::string key_file;
-    double retry_for_s = 30;
+    double timeout_s = 30;
 };
 
 int run(const RotateOptions& options) {
@@ -26,8 +26,8 @@ int run(const RotateOptions& options) {
     const auto started = client::Client::start(std::move(wanted));
     if (!started) return fail("rotate", started.error().text, exit_usage);
     // A client says bye only after its welcome, and that comes when the round of its hello is durable.
-    const std::chrono::duration<double> patience{std::clamp(options.retry_for_s, 0.0, 1e9)};
-    if ((*started)->close(std::chrono::ceil<std::chrono::milliseconds>(patience), client::Farewell::bye)) {
+    const std::chrono::duration<double> timeout{std::clamp(options.timeout_s, 0.0, 1e9)};
+    if ((*started)->close(std::chrono::ceil<std::chrono::milliseconds>(timeout), client::OnClose::end_session)) {
         return exit_success;
     }
     const auto error =
@@ -50,8 +50,7 @@ Command rotate_command() {
     Command command{"rotate", "Finish output.txt now, and continue in a new file", [options] { return run(*options); }};
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
-    command.add("--retry-for", &options->retry_for_s, "Give up after waiting this long for the ring", "SECONDS")
-        .show_default = true;
+    add_timeout_option(command, options->timeout_s, "Give up after waiting this long for the ring");
     command.footer =
         "Afterwards every message that was acked before is in a finished file, such as output.000001.txt.\n"
         "An empty output.txt stays as it is. If clients need keys, use the one from: anel key new rotate\n\n"

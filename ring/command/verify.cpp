@@ -103,7 +103,7 @@ int run(const VerifyFlags& flags) {
 Command verify_command() {
     auto flags = std::make_shared<VerifyFlags>();
     Command command{"verify", "Audit the whole ledger against the output", [flags] { return run(*flags); }};
-    command.add("folder", &flags->folder, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
+    add_folder_argument(command, flags->folder);
     command.add("--journal", &flags->journal, "Check only the part of the output that the journal still has");
     command.add("--quiet", &flags->quiet, "Print only differences");
     command.add("--json", &flags->json, "Print the report as JSON").excludes = {"--quiet"};

@@ -22,55 +22,55 @@ struct Timing {
     Duration token_timeout;  ///< the token is overdue when neither it nor its holder gave a sign of life for this long
     Duration silence;        ///< if this is longer, a ring that works waits this long instead (Context::overdue_after)
     Duration hop_resend;     ///< how long a hop may go without an ack before it is sent again
-    Duration keep_token;     ///< a holder that keeps the token sends it round after this long without work
+    Duration hold_token;     ///< a holder that keeps the token sends it round after this long without work
     Duration wake_resend;    ///< how long a wake may go unanswered before it is sent to all members
-    Duration wake_patience;  ///< a member that knows that the token is on its way waits this long before it wakes
+    Duration wake_delay;     ///< a member that knows that the token is on its way waits this long before it wakes
     Duration link_hello_resend;  ///< while a view is entered: how often link hello, view and ready are repeated
     Duration call_stagger;       ///< the k-th node in line to call waits k times this long
     Duration late_answers;       ///< after most living nodes have answered a call: the wait for the others
     Duration call_again;         ///< how long until a call that too few have answered is repeated
-    Duration answer_patience;    ///< a node that answered a call does not call itself for this long
+    Duration answer_backoff;     ///< a node that answered a call does not call itself for this long
     Duration admit_after;        ///< a ring admits a node when its epoch is this old, so that others can join with it
     Duration ring_beat;          ///< how often a ring that lacks some living nodes signals that it works
-    Duration ring_silent;      ///< if no ring has signalled for this long, a few nodes may form one without the others
-    Duration no_ring_after;    ///< after this time without a ring, clients are refused
-    Duration durable_recheck;  ///< how long acks may be late before a node reads from the ledger what is durable
-    Duration ledger_patience;  ///< a sync or a remote ledger that takes longer counts as hung
-    Duration look_for_room;    ///< how often a full disk is checked for free space
-    Duration bids_travel;      ///< after a bid was lost on the volume, bids stay on the token for this long
-    Duration asleep;           ///< if a step comes this much later than it was due, this process was not running
-    Duration heartbeat;        ///< between two heartbeats on a connection to a node
+    Duration ring_silent;       ///< if no ring has signalled for this long, a few nodes may form one without the others
+    Duration no_ring_after;     ///< after this time without a ring, clients are refused
+    Duration durable_recheck;   ///< how long acks may be late before a node reads from the ledger what is durable
+    Duration ledger_timeout;    ///< a sync or a remote ledger that takes longer counts as hung
+    Duration check_free_space;  ///< how often a full disk is checked for free space
+    Duration bids_travel;       ///< after a bid was lost on the volume, bids stay on the token for this long
+    Duration asleep;            ///< if a step comes this much later than it was due, this process was not running
+    Duration heartbeat;         ///< between two heartbeats on a connection to a node
     Duration heartbeat_timeout;  ///< a connection that is silent for this long is closed
-    Duration leave_patience;     ///< how long a leaving node tries to finish the requests that it accepted
+    Duration leave_timeout;      ///< how long a leaving node tries to finish the requests that it accepted
 
     [[nodiscard]] static constexpr Timing from(Duration token_timeout, Duration silence = {}) {
         return Timing{
             .token_timeout = token_timeout,
             .silence = silence,
             .hop_resend = token_timeout / 6,
-            .keep_token = token_timeout / 100,
+            .hold_token = token_timeout / 100,
             .wake_resend = token_timeout / 15,
-            .wake_patience = token_timeout / 3,
+            .wake_delay = token_timeout / 3,
             .link_hello_resend = token_timeout / 15,
             .call_stagger = token_timeout / 15,
             .late_answers = token_timeout / 15,
             .call_again = token_timeout / 2,
-            .answer_patience = token_timeout / 2,
+            .answer_backoff = token_timeout / 2,
             .admit_after = token_timeout / 3,
             .ring_beat = token_timeout / 3,
             .ring_silent = token_timeout * 2,
             .no_ring_after = token_timeout * 3,
             .durable_recheck = token_timeout / 3,
-            .ledger_patience = token_timeout * 30,
-            .look_for_room = token_timeout * 3,
+            .ledger_timeout = token_timeout * 30,
+            .check_free_space = token_timeout * 3,
             .bids_travel = token_timeout * 200,
             .asleep = token_timeout / 2,
             .heartbeat = token_timeout * 10 / 3,
             .heartbeat_timeout = std::max(token_timeout * 10, silence),
-            .leave_patience = std::min<Duration>(token_timeout * 10, leave_patience_max),
+            .leave_timeout = std::min<Duration>(token_timeout * 10, leave_timeout_max),
         };
     }
-    static constexpr std::chrono::seconds leave_patience_max{60};
+    static constexpr std::chrono::seconds leave_timeout_max{60};
 };
 
 struct NodeConfig {
@@ -88,7 +88,7 @@ struct NodeConfig {
     /// holder that waits for it tells the others that the token is here.
     bool remote_ledger = false;
     /// Bids of this size and above are left on the volume and not sent with the token; 0: none.
-    std::size_t place_bids_from = 16 * 1024;
+    std::size_t spill_bids_from = 16 * 1024;
     /// Limit of the messages that this node has accepted from all its clients and that are not written yet.
     std::size_t pending_bytes = 64 * 1024 * 1024;
     std::size_t clients = 65'536;    ///< how many clients this node remembers

@@ -10,7 +10,7 @@
 #include "ring/core/config.hpp"
 #include "ring/core/io.hpp"
 #include "ring/core/ledger_wait.hpp"
-#include "ring/core/membership/patience.hpp"
+#include "ring/core/membership/timeout_factor.hpp"
 #include "ring/core/sessions.hpp"
 
 namespace anel {
@@ -29,16 +29,16 @@ struct Context {
     Round durable{};  ///< this node knows that every round up to here is durable
 
     /// A bid that was left on the volume could not be read there. For a while bids travel on the token.
-    void bid_was_lost() { place_bids_after = now.steady + config.timing.bids_travel; }
-    Instant place_bids_after{};
+    void bid_was_lost() { spill_bids_after = now.steady + config.timing.bids_travel; }
+    Instant spill_bids_after{};
 
     /// A round found no space. From now on this node says that it takes no messages, but it still tries to write them.
     /// That ends only when a check finds space: a small round may fit into space that was reserved before.
     ///
     /// For example, the disk fills up, and the only client is told `disk_full` and gives up. No round would ever
     /// show that an operator has made room. So this node looks for room itself, every 900 ms.
-    void found_no_room() { look_for_room_at = now.steady + config.timing.look_for_room; }
-    std::optional<Instant> look_for_room_at{};  ///< when to check next; none: there is room, as far as is known
+    void found_no_space() { check_free_space_at = now.steady + config.timing.check_free_space; }
+    std::optional<Instant> check_free_space_at{};  ///< when to check next; none: there is room, as far as is known
 
     /// The period of the output in which the tip lies has text, so its file has to be finished when the period is over.
     /// If in doubt this is true. That costs one round with nothing in it, and no file.
@@ -46,13 +46,13 @@ struct Context {
     /// That period is over, and no round has finished its file yet. This is work for the holder of the token, except
     /// while the disk is full.
     [[nodiscard]] bool file_is_due() const {
-        return period_has_text && !look_for_room_at &&
+        return period_has_text && !check_free_space_at &&
                !config.rotation.same_period(tip.wall_us, time_of_round(now.wall_us, tip.wall_us));
     }
     /// When to ask file_is_due() again; none: time alone does not change the answer. It is at most a minute ahead,
     /// because somebody may set the wall clock.
     [[nodiscard]] std::optional<Instant> check_file_at() const {
-        if (config.rotation.seconds == 0 || !period_has_text || look_for_room_at) return std::nullopt;
+        if (config.rotation.seconds == 0 || !period_has_text || check_free_space_at) return std::nullopt;
         if (file_is_due()) return now.steady;
         const std::chrono::microseconds left{config.rotation.end_of_period(tip.wall_us) - now.wall_us};
         return now.steady + std::min<Duration>(left, std::chrono::minutes{1});
@@ -61,20 +61,20 @@ struct Context {
     /// As in History. A checkpoint is named after its round, so on a quiet ring it needs a round with nothing in it.
     bool has_many_segments = false;
     /// A round has to be decided even if no client has anything for it.
-    [[nodiscard]] bool round_is_due() const { return file_is_due() || (has_many_segments && !look_for_room_at); }
+    [[nodiscard]] bool round_is_due() const { return file_is_due() || (has_many_segments && !check_free_space_at); }
 
     LedgerWait ledger_wait{};
     /// This node has waited for a remote ledger for longer than an engine needs to elect a leader. So it may be cut off
     /// from the ledger alone, or the disk of its folder hangs, and the others should continue without it.
     [[nodiscard]] bool may_be_cut_off() const {
         const auto since = ledger_wait.since();
-        return since && now.steady >= *since + config.timing.ledger_patience;
+        return since && now.steady >= *since + config.timing.ledger_timeout;
     }
 
-    Patience patience{};
+    TimeoutFactor timeout_factor{};
     /// The token time-out, or more for a while after it has proved too short.
     [[nodiscard]] Duration adapted_timeout() const {
-        return config.timing.token_timeout * patience.times(now.steady, config.timing.token_timeout);
+        return config.timing.token_timeout * timeout_factor.times(now.steady, config.timing.token_timeout);
     }
     /// How long a silence may last before it ends an epoch that has its token.
     [[nodiscard]] Duration overdue_after() const { return std::max(adapted_timeout(), config.timing.silence); }

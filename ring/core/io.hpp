@@ -83,9 +83,9 @@ struct LeaveAsked {};
 struct BecameDurable {
     Round round;
 };
-/// The ledger has room again. Comes some time after LookForRoom, if it does.
-struct RoomFound {};
-/// The living nodes, according to the ledger's register. Comes soon after LookWhoLives, and by itself when another node
+/// The ledger has room again. Comes some time after CheckFreeSpace, if it does.
+struct FreeSpaceFound {};
+/// The living nodes, according to the ledger's register. Comes soon after ReadRegister, and by itself when another node
 /// signs on.
 struct LivingNodes {
     std::set<NodeId> nodes;   ///< includes frozen nodes, but not those that are still reading the ledger
@@ -127,7 +127,7 @@ struct SegmentStateRead {
 };
 
 using Input = std::variant<Ticked, ControlArrived, LinkBound, LinkArrived, LinkDropped, ClientArrived, LeaveAsked,
-                           BecameDurable, RoomFound, LivingNodes, Granted, GrantRefused, CaughtUp, RoundWritten,
+                           BecameDurable, FreeSpaceFound, LivingNodes, Granted, GrantRefused, CaughtUp, RoundWritten,
                            RoundRefused, OutputFull, Rotated, SegmentStateRead>;
 
 // --- actions -------------------------------------------------------------------------------------
@@ -150,8 +150,8 @@ struct CloseLink {
 struct SendLink {
     LinkId link;
     LinkMessage message;
-    /// For a token: leave this node's bid on the volume, if that is possible (placed_bids.hpp).
-    bool place_bid = false;
+    /// For a token: leave this node's bid on the volume, if that is possible (spilled_bids.hpp).
+    bool spill_bid = false;
 };
 struct ReplyClient {
     Connection connection;
@@ -159,7 +159,7 @@ struct ReplyClient {
     friend bool operator==(const ReplyClient&, const ReplyClient&) = default;
 };
 /// Looks into the ledger's register. LivingNodes follows.
-struct LookWhoLives {};
+struct ReadRegister {};
 /// Says in the register that there is a ring that works, for living nodes that cannot reach it.
 struct Beat {};
 /// Takes this node off the register, so that nobody waits for it any more.
@@ -193,8 +193,8 @@ struct RotateSegment {
 };
 /// Ledger::checkpoint with Node::snapshot().
 struct WriteCheckpoint {};
-/// Ledger::has_room. If there is room, RoomFound follows, else nothing.
-struct LookForRoom {
+/// Ledger::has_room. If there is room, FreeSpaceFound follows, else nothing.
+struct CheckFreeSpace {
     std::size_t bytes = 0;
 };
 /// Ledger::segment_state. Outcome: SegmentStateRead.
@@ -205,9 +205,9 @@ struct ReadSegmentState {
 struct Stop {};
 
 /// At most one action of a step has an outcome. That one is the last, unless the ledger is remote.
-using Action = std::variant<SendControl, BindLink, ConnectLink, CloseLink, SendLink, ReplyClient, LookWhoLives, Beat,
+using Action = std::variant<SendControl, BindLink, ConnectLink, CloseLink, SendLink, ReplyClient, ReadRegister, Beat,
                             SignOff, AskGrant, CatchUp, DecideRound, MakeDurable, RotateSegment, WriteCheckpoint,
-                            LookForRoom, ReadSegmentState, Stop>;
+                            CheckFreeSpace, ReadSegmentState, Stop>;
 using Actions = std::vector<Action>;
 
 template <class... Kinds>

@@ -27,20 +27,20 @@ inline constexpr WallTime clock_wrong_from_us = std::int64_t{5} * 60 * 1'000'000
 }
 
 /// What the ledger knows of one client id.
-struct Session {
+struct SessionEntry {
     Instance instance;
-    Round birth;               ///< the round that created the session or gave it this instance
+    Round session_epoch;       ///< the round that created the session or gave it this instance
     ClientSequence last;       ///< the last client sequence that was written; 0: none
     Sequence sequence;         ///< ledger sequence of `last`
     Round round;               ///< the last round that changed it
     WallTime wall_us = 0;      ///< of that round; says how long the session was idle
     ClientSequence inherited;  ///< client sequences up to here belong to messages of earlier instances
-    /// Of the record of `round`. No record can contain its own hash, so note_hash() fills this in once the record is made,
+    /// Of the record of `round`. No record can contain its own hash, so set_hash() fills this in once the record is made,
     /// and it does not count when sessions are compared.
     std::uint64_t hash = 0;
-    friend bool operator==(const Session& one, const Session& other) {
-        const auto recorded = [](const Session& of) {
-            return std::tie(of.instance, of.birth, of.last, of.sequence, of.round, of.wall_us, of.inherited);
+    friend bool operator==(const SessionEntry& one, const SessionEntry& other) {
+        const auto recorded = [](const SessionEntry& of) {
+            return std::tie(of.instance, of.session_epoch, of.last, of.sequence, of.round, of.wall_us, of.inherited);
         };
         return recorded(one) == recorded(other);
     }
@@ -49,13 +49,13 @@ struct Session {
 /// How a round changed one session. Applying it twice is the same as applying it once.
 struct SessionChange {
     std::string client_id;
-    std::optional<Session> session;  ///< none: it has ended
+    std::optional<SessionEntry> session;  ///< none: it has ended
     SequenceRuns runs;  ///< the ledger sequences of its messages in the round, which end with `session->last`
     friend bool operator==(const SessionChange&, const SessionChange&) = default;
 };
 
 /// Tells the sessions that a round has changed the hash of its record. Their acks pass it on.
-inline void note_hash(std::vector<SessionChange>& changes, std::uint64_t hash) {
+inline void set_hash(std::vector<SessionChange>& changes, std::uint64_t hash) {
     for (auto& change : changes) {
         if (change.session) change.session->hash = hash;
     }
@@ -106,7 +106,7 @@ struct Snapshot {
     Round round;
     Sequence sequence;
     WallTime wall_us = 0;
-    std::vector<std::pair<std::string, Session>> sessions;
+    std::vector<std::pair<std::string, SessionEntry>> sessions;
     friend bool operator==(const Snapshot&, const Snapshot&) = default;
 };
 
@@ -182,7 +182,7 @@ public:
     virtual void checkpoint(Snapshot snapshot) = 0;
 
     /// Whether there is room for a file of this size beside the journal.
-    [[nodiscard]] virtual bool has_room(std::size_t bytes) = 0;
+    [[nodiscard]] virtual bool has_free_space(std::size_t bytes) = 0;
 
     [[nodiscard]] virtual Result<SegmentState> segment_state(SegmentNumber segment) = 0;
 

@@ -54,7 +54,8 @@ private:
 
 /// One client's frame in a bid.
 struct BidEntry {
-    Round birth;  ///< of the session under which it was accepted; for a hello, of the session by which it was judged
+    Round
+        session_epoch;  ///< of the session under which it was accepted; for a hello, of the session by which it was judged
     std::uint32_t bytes = 0;  ///< length of the frame
     friend bool operator==(const BidEntry&, const BidEntry&) = default;
 };
@@ -158,24 +159,24 @@ struct HopAck {
 };
 
 /// Identifies a bid that was left on the volume: what its bidder wrote last into its own file there.
-struct PlacedBytes {
+struct SpilledBytes {
     std::uint64_t bytes = 0;
     std::uint64_t hash = 0;  ///< XXH3 of those bytes
-    friend bool operator==(const PlacedBytes&, const PlacedBytes&) = default;
+    friend bool operator==(const SpilledBytes&, const SpilledBytes&) = default;
 };
 
 /// What a node puts into the open round: the requests of its clients. They follow each other in `chunks`; no frame is
 /// empty, and none crosses from one chunk into the next. If they were left on the volume, the token carries no chunks,
-/// and the member that closes the round reads them there (placed_bids.hpp).
+/// and the member that closes the round reads them there (spilled_bids.hpp).
 struct Bid {
     NodeId node;
     std::vector<BidEntry> entries;
     std::vector<Blob> chunks;
-    std::optional<PlacedBytes> placed = std::nullopt;
+    std::optional<SpilledBytes> spilled = std::nullopt;
     /// Its frames are on the volume, and were not read from there, or could not be.
-    [[nodiscard]] bool is_away() const { return placed && chunks.empty(); }
+    [[nodiscard]] bool is_away() const { return spilled && chunks.empty(); }
     [[nodiscard]] std::size_t bytes() const {
-        if (is_away()) return placed->bytes;
+        if (is_away()) return spilled->bytes;
         std::size_t sum = 0;
         for (const auto& chunk : chunks) sum += chunk.size();
         return sum;

@@ -70,8 +70,8 @@ public:
         auto soonest = membership_.next_wakeup();
         if (operational()) {
             sooner(soonest, token_handler_.next_wakeup());
-            if (!looks_) sooner(soonest, clients_.next_wakeup());
-            sooner(soonest, context_.look_for_room_at);
+            if (!polls_) sooner(soonest, clients_.next_wakeup());
+            sooner(soonest, context_.check_free_space_at);
         } else if (!clients_.refusing()) {
             sooner(soonest, refuses_at());
         }
@@ -103,7 +103,7 @@ public:
     [[nodiscard]] std::optional<TokenSeen> held_token() const {
         if (!token_handler_.holds()) return std::nullopt;
         TokenSeen seen;
-        seen.look_at(*token_handler_.held());
+        seen.observe(*token_handler_.held());
         return seen;
     }
 
@@ -120,7 +120,8 @@ private:
     [[nodiscard]] bool operational() const { return membership_.phase() == Phase::operational; }
     [[nodiscard]] Readiness readiness() const {
         if (leave_until_) return Readiness::leaving;
-        if (operational() ? context_.look_for_room_at.has_value() : membership_.disk_full()) return Readiness::no_room;
+        if (operational() ? context_.check_free_space_at.has_value() : membership_.disk_full())
+            return Readiness::no_space;
         if (clients_.refusing_with() == RejectCode::ledger_away) return Readiness::no_ledger;
         if (!operational() || clients_.refusing()) return Readiness::no_ring;
         return clients_.without_sync() ? Readiness::no_sync : Readiness::ready;
@@ -208,14 +209,14 @@ private:
             leave_until_ = context_.now.steady;
             return;
         }
-        leave_until_ = context_.now.steady + context_.config.linger + context_.config.timing.leave_patience;
+        leave_until_ = context_.now.steady + context_.config.linger + context_.config.timing.leave_timeout;
         clients_.refuse_new(RejectCode::shutting_down, leaving_text);
     }
     void handle(const BecameDurable& durable) {
         raise_durable(durable.round);
         token_handler_.became_durable(durable.round);
     }
-    void handle(const RoomFound&) { context_.look_for_room_at.reset(); }
+    void handle(const FreeSpaceFound&) { context_.check_free_space_at.reset(); }
     void handle(const LivingNodes& found) { membership_.living_nodes(found); }
     void handle(const Granted& granted) {
         apply_history(granted.history);
@@ -237,7 +238,7 @@ private:
     /// This is also how a node learns at the start of an epoch what is durable. The grant has synced all earlier
     /// rounds, and the new segment says so. Then the acks go out that a dead holder had left open.
     void handle(const SegmentStateRead& read) {
-        looks_ = false;
+        polls_ = false;
         if (!operational()) return;
         work_waits_ = clients_.has_work();
         if (read.segment != token_handler_.segment()) {
@@ -289,12 +290,12 @@ private:
         if (!awaits_outcome()) clients_.judge_if_caught_up();
         if (operational()) {
             if (!work_waits_) token_handler_.act_on_work();
-            if (const auto trouble = token_handler_.take_trouble()) membership_.suspect(*trouble);
+            if (const auto suspicion = token_handler_.take_suspicion()) membership_.suspect(*suspicion);
         }
         if (!awaits_outcome()) {
             serve_or_refuse();
             if (leave_until_) leave_if_done();
-            look_for_room();
+            check_free_space();
             read_segment_state_if_needed();
         }
         // The outcome of an action is the next input, so no action may follow one that has an outcome.
@@ -306,10 +307,10 @@ private:
     }
 
     void read_segment_state_if_needed() {
-        const bool may_be_over = membership_.take_doubt();
-        if (!operational() || looks_) return;
+        const bool may_be_over = membership_.take_seal_check();
+        if (!operational() || polls_) return;
         if (!clients_.wants_segment_state() && !may_be_over && !holder_is_slow()) return;
-        looks_ = true;
+        polls_ = true;
         clients_.segment_state_asked();
         context_.act(ReadSegmentState{token_handler_.segment()});
     }
@@ -323,11 +324,12 @@ private:
         return context_.now.steady >= due && context_.ledger_wait.answered_at() < due;
     }
 
-    void look_for_room() {
-        if (!operational() || !context_.look_for_room_at || context_.now.steady < *context_.look_for_room_at) return;
-        context_.found_no_room();  // sets the time of the next look
+    void check_free_space() {
+        if (!operational() || !context_.check_free_space_at || context_.now.steady < *context_.check_free_space_at)
+            return;
+        context_.found_no_space();  // sets the time of the next look
         // Room for the largest batch, once in the journal and once in output.txt.
-        context_.act(LookForRoom{2 * context_.config.client_limits.batch_bytes});
+        context_.act(CheckFreeSpace{2 * context_.config.client_limits.batch_bytes});
     }
 
     [[nodiscard]] std::optional<Instant> ledger_is_away_at() const {
@@ -388,7 +390,7 @@ private:
     /// such a step comes. For example, 50 pushes wait where the token rests: 50 steps queue them, and step 51 closes
     /// one round.
     bool work_waits_ = false;
-    bool looks_ = false;  ///< it has asked for the state of the segment, and has no answer yet
+    bool polls_ = false;  ///< it has asked for the state of the segment, and has no answer yet
     std::optional<Instant> leave_until_;
     std::optional<Instant> due_;  ///< what next_wakeup() returned after the last step
 };

@@ -26,7 +26,7 @@ enum class Phase {
 enum class Readiness {
     ready,      ///< it takes messages
     no_ring,    ///< it is in no ring
-    no_room,    ///< a round found no space and none was found since, or a try to form a ring did
+    no_space,   ///< a round found no space and none was found since, or a try to form a ring did
     no_sync,    ///< nothing becomes durable, and clients wait for it
     no_ledger,  ///< the servers that keep the ledger of a ring on several machines do not answer
     no_keys,    ///< the port for clients is closed, or no key can be used; only the daemon knows that

@@ -34,7 +34,7 @@ public:
     virtual void sign_off() = 0;
 
     /// Reads the living nodes again, this one included.
-    virtual const Registrations& look() = 0;
+    virtual const Registrations& refresh() = 0;
     [[nodiscard]] virtual const Registrations& known() const = 0;
 
     /// Becomes readable when another node may have signed on, or a part of the register was removed. Negative if the

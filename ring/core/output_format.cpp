@@ -30,14 +30,14 @@ void append(std::string& text, auto format, std::integral auto... numbers) {
 
 void append_message(std::string& text, OutputFormat format, const OutputLine& line) {
     if (format == OutputFormat::classic) {
-        text += classic_heads.at(line.container.value);
+        text += classic_heads.at(line.node.value);
         append_escaped(text, line.message.payload);
         text += '\n';
         return;
     }
     append(text, FMT_COMPILE(R"({{"sequence":{},"round":{},"time":")"), line.sequence.value, line.round.value);
     text += line.time;
-    append(text, FMT_COMPILE(R"(","container":{},)"), line.container.value);
+    append(text, FMT_COMPILE(R"(","node":{},)"), line.node.value);
     append_json_member(text, "client", line.client_id);
     append(text, FMT_COMPILE(R"(,"client_sequence":{},"timestamp":{},)"), line.client_sequence.value,
            line.message.timestamp);

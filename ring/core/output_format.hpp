@@ -11,7 +11,7 @@
 namespace anel {
 
 struct OutputLine {
-    NodeId container;  ///< the node that took the message
+    NodeId node;  ///< the node that took the message
     std::string_view client_id;
     ClientSequence client_sequence;
     Sequence sequence;

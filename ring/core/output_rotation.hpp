@@ -46,7 +46,7 @@ private:
     /// Whether the round has the hello of an `anel rotate`.
     [[nodiscard]] static bool is_asked_for(const RoundRecord& round) {
         return std::ranges::any_of(round.changes, [&](const SessionChange& change) {
-            return change.session && change.session->birth == round.round &&
+            return change.session && change.session->session_epoch == round.round &&
                    change.client_id.starts_with(rotate_prefix);
         });
     }

@@ -4,7 +4,7 @@
 
 namespace anel {
 
-const Session* SessionTable::find(std::string_view client_id) const {
+const SessionEntry* SessionTable::find(std::string_view client_id) const {
     const auto found = by_id_.find(client_id);
     return found == by_id_.end() ? nullptr : &found->second->second;
 }
@@ -26,7 +26,7 @@ void SessionTable::change(const SessionChange& change) {
         return;
     }
     const auto entry = found->second;
-    if (!change.session || change.session->birth != entry->second.birth) end(*entry, change.session);
+    if (!change.session || change.session->session_epoch != entry->second.session_epoch) end(*entry, change.session);
     if (!change.session) {
         anonymous_.erase(change.client_id);
         if (const auto counted = families_.find(family); counted != families_.end() && --counted->second == 0) {
@@ -41,7 +41,7 @@ void SessionTable::change(const SessionChange& change) {
 }
 
 /// @param heir  the session that took its place; none: it retired, or its client said `bye`.
-void SessionTable::end(Entry entry, const std::optional<Session>& heir) {
+void SessionTable::end(Entry entry, const std::optional<SessionEntry>& heir) {
     // The round first wrote messages of the old instance, and then took the new one's hello.
     if (heir && heir->inherited > entry.second.last) {
         entry.second.last = heir->inherited;

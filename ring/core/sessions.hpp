@@ -32,9 +32,9 @@ namespace anel {
 /// 2. The list is in the order of last changes. The session that was idle for longest comes first.
 class SessionTable {
 public:
-    using Entry = std::pair<std::string, Session>;
+    using Entry = std::pair<std::string, SessionEntry>;
 
-    [[nodiscard]] const Session* find(std::string_view client_id) const;
+    [[nodiscard]] const SessionEntry* find(std::string_view client_id) const;
     [[nodiscard]] std::size_t size() const { return by_id_.size(); }
     /// How many sessions a family has (family_of()); 0 for the empty one.
     [[nodiscard]] std::size_t size_of(std::string_view family) const;
@@ -51,7 +51,7 @@ public:
     void forget_ended() { ended_.clear(); }
 
 private:
-    void end(Entry entry, const std::optional<Session>& heir);
+    void end(Entry entry, const std::optional<SessionEntry>& heir);
 
     std::list<Entry> entries_;
     std::set<std::string> anonymous_;

@@ -19,7 +19,7 @@ struct TokenSeen {
     std::uint64_t votes = 0;
     std::vector<Bidder> bids;
 
-    void look_at(const Token& token) {
+    void observe(const Token& token) {
         epoch = token.epoch;
         hop = token.hop;
         open = token.open.has_value();

@@ -35,10 +35,10 @@ Ending Daemon::run() {
 void Daemon::run_cycle() {
     auto until = std::min(parts_.node.next_wakeup().value_or(check_path_at_), check_path_at_);
     if (reload_keys_at_) until = std::min(until, *reload_keys_at_);
-    if (pause_) until = std::min(until, pause_->look_at);
+    if (pause_) until = std::min(until, pause_->poll_at);
     parts_.transport.wait(until - steady_now(), {{parts_.signals.descriptor(), &ready_.signals},
                                                  {parts_.answers.descriptor(), &ready_.answers},
-                                                 {parts_.places.verdicts().descriptor(), &ready_.places},
+                                                 {parts_.cursor_checks.verdicts().descriptor(), &ready_.cursor_checks},
                                                  {parts_.report_requests.descriptor(), &ready_.report_requests},
                                                  {parts_.nodes.descriptor(), &ready_.nodes},
                                                  {parts_.keys_descriptor, &ready_.keys},
@@ -48,7 +48,7 @@ void Daemon::run_cycle() {
     if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
     if (const auto signal = ready_.signals ? parts_.signals.take() : ""; !signal.empty()) stop_asked(signal);
     if (ready_.answers) take_answers();
-    if (pause_) look_for_room();
+    if (pause_) check_free_space();
     if (ending_) return;
     if (ready_.nodes && parts_.nodes.take_changes()) step(sign_on_and_read());
     arrived_.clear();
@@ -57,7 +57,7 @@ void Daemon::run_cycle() {
     for (auto& input : arrived_) {
         if (!is_from_stranger(input)) step(std::move(input));
     }
-    if (ready_.places) take_verdicts();
+    if (ready_.cursor_checks) take_verdicts();
     take_clients();
     // Only now, because one of the inputs above may be what the time-out waited for.
     if (const auto wakeup = parts_.node.next_wakeup(); wakeup && *wakeup <= steady_now()) step(Ticked{});
@@ -70,7 +70,7 @@ void Daemon::run_cycle() {
     if (ready_.refusals) {
         for (const auto& line : parts_.transport.refusals().take_lines()) spdlog::warn("{}", line);
     }
-    if (parts_.transport.figures_asked()) parts_.transport.tell_figures(texts_.figures(report()));
+    if (parts_.transport.metrics_asked()) parts_.transport.tell_metrics(texts_.metrics(report()));
     if (ready_.report_requests) {
         if (parts_.ledger_thread != nullptr) read_register();  // nothing announces that a machine has fallen silent
         const auto for_all = report();
@@ -88,9 +88,9 @@ void Daemon::reload_keys() {
     const auto for_clients = parts_.transport.clients_are(keys);
     parts_.tell_feed(keys);
     serves_keys_ = for_clients && (!keys.needed || !keys.clients.empty());
-    const auto trouble = for_clients ? "" : for_clients.error().message();
-    if (!trouble.empty() && trouble != keys_trouble_) spdlog::error("clients cannot be served here: {}", trouble);
-    keys_trouble_ = trouble;
+    const auto warning = for_clients ? "" : for_clients.error().message();
+    if (!warning.empty() && warning != keys_error_) spdlog::error("clients cannot be served here: {}", warning);
+    keys_error_ = warning;
     const bool is_open = parts_.transport.is_open();
     if (is_open && !was_open_) {
         spdlog::warn("anyone who can reach {} may push, because no client has a key (anel key new)",
@@ -98,12 +98,12 @@ void Daemon::reload_keys() {
     }
     was_open_ = is_open;
     reload_keys_at_.reset();
-    if (!keys.certain || !trouble.empty()) reload_keys_at_ = steady_now() + std::chrono::seconds{1};
+    if (!keys.certain || !warning.empty()) reload_keys_at_ = steady_now() + std::chrono::seconds{1};
 }
 
 void Daemon::read_register() {
     const auto before = parts_.nodes.known();
-    parts_.transport.nodes_are(parts_.nodes.look());
+    parts_.transport.nodes_are(parts_.nodes.refresh());
     if (parts_.nodes.known() != before) tell_clients();
 }
 
@@ -156,7 +156,7 @@ void Daemon::take_clients() {
         bytes += arrived->frame.size();
         if (answer_question(*arrived)) continue;
         if (pause_) refuse_while_paused(*arrived);
-        else if (!parts_.places.takes(*arrived)) step(std::move(*arrived));
+        else if (!parts_.cursor_checks.takes(*arrived)) step(std::move(*arrived));
     }
     // All clients that asked in this cycle get one text: writing it takes as long as accepting a batch of messages.
     if (status_asked_.empty()) return;
@@ -167,7 +167,7 @@ void Daemon::take_clients() {
 }
 
 void Daemon::take_verdicts() {
-    for (auto& verdict : parts_.places.verdicts().take()) {
+    for (auto& verdict : parts_.cursor_checks.verdicts().take()) {
         auto* hello = std::get_if<ClientArrived>(&verdict);
         if (hello == nullptr) parts_.transport.perform(std::get<ReplyClient>(verdict));
         else if (pause_) refuse_while_paused(*hello);
@@ -196,13 +196,13 @@ Report Daemon::report() const {
     auto node = parts_.node.status();
     if (node.readiness == Readiness::ready && !serves_keys_) node.readiness = Readiness::no_keys;
     if (node.readiness == Readiness::ready && parts_.transport.has_stale_keys()) node.readiness = Readiness::no_ledger;
-    std::vector<std::string> troubles;
+    std::vector<std::string> warnings;
     if (pause_) {
         node.leaving = false;
-        node.readiness = Readiness::no_room;
-        troubles.push_back(pause_->why);
+        node.readiness = Readiness::no_space;
+        warnings.push_back(pause_->why);
     }
-    if (!keys_trouble_.empty()) troubles.push_back("clients cannot be served here: " + keys_trouble_);
+    if (!keys_error_.empty()) warnings.push_back("clients cannot be served here: " + keys_error_);
     return {std::move(node),
             parts_.ledger.id(),
             observer_.counters(),
@@ -214,7 +214,7 @@ Report Daemon::report() const {
             parts_.nodes.known(),
             parts_.transport.keys_needed(),
             parts_.transport.is_open(),
-            std::move(troubles)};
+            std::move(warnings)};
 }
 
 void Daemon::step(Input input) {
@@ -227,20 +227,20 @@ void Daemon::step(Input input) {
         }
         const auto now = moment_now();
         observer_.saw(next, now);
-        const bool look = observer_.may_change_view(next);
+        const bool refresh = observer_.may_change_view(next);
         auto actions = parts_.node.step(next, now);
         for (auto& action : actions) {
             observer_.saw(action, now);
             std::visit([this](auto& one) { perform(one); }, action);
             if (ending_) break;
         }
-        if (look && !pause_) observer_.after(parts_.node.status(), now);
+        if (refresh && !pause_) observer_.after(parts_.node.status(), now);
     }
 }
 
 void Daemon::end(const Error& error) {
     if (ending_ || pause_) return;
-    if (error.code == ErrorCode::disk_full && parts_.room && !told_to_stop_) return pause(error);
+    if (error.code == ErrorCode::disk_full && parts_.space_check && !told_to_stop_) return pause(error);
     ending_ = ending_of(error);
     if (error.code == ErrorCode::id_taken && parts_.may_change_id && !told_to_stop_) {
         spdlog::warn("another node has this id, too, so this one takes another id");
@@ -255,7 +255,7 @@ void Daemon::stop_asked(const std::string& signal) {
 }
 
 void Daemon::pause(const Error& cause) {
-    pause_ = Pause{parts_.room->trouble(cause), steady_now() + Room::look_every};
+    pause_ = Pause{parts_.space_check->warning(cause), steady_now() + SpaceCheck::poll_interval};
     spdlog::error("{}", pause_->why);
     parts_.tell_paused();
     // Without its ledger the core cannot finish what it has accepted. Asked twice, it does not wait for that.
@@ -263,10 +263,10 @@ void Daemon::pause(const Error& cause) {
     step(LeaveAsked{});
 }
 
-void Daemon::look_for_room() {
-    if (ending_ || steady_now() < pause_->look_at) return;
-    pause_->look_at = steady_now() + Room::look_every;
-    if (!parts_.room->is_there()) return;
+void Daemon::check_free_space() {
+    if (ending_ || steady_now() < pause_->poll_at) return;
+    pause_->poll_at = steady_now() + SpaceCheck::poll_interval;
+    if (!parts_.space_check->is_there()) return;
     spdlog::info("there is room again");
     ending_ = Ending{begin_again, {}};
 }
@@ -296,7 +296,7 @@ void Daemon::sync(bool is_idle) {
 
 void Daemon::perform(SendLink& action) {
     sync(false);  // runs on another thread while the token makes its lap
-    if (action.place_bid) place_bid(std::get<Token>(action.message), self_, parts_.bids);
+    if (action.spill_bid) spill_bid(std::get<Token>(action.message), self_, parts_.bids);
     parts_.transport.perform(action);
 }
 /// Only a client that listens for the living nodes is told of the holder, which is named as in that list.
@@ -316,11 +316,11 @@ void Daemon::perform(ReplyClient& action) {
     parts_.transport.perform(action);
 }
 std::string Daemon::with_slow_reader(std::string text) const {
-    const auto held = parts_.room_held();
+    const auto held = parts_.space_held();
     return held.empty() ? text : text + "; " + held;
 }
 void Daemon::perform(const BindLink& action) { pending_.emplace_back(parts_.transport.perform(action, steady_now())); }
-void Daemon::perform(const LookWhoLives&) { pending_.emplace_back(sign_on_and_read()); }
+void Daemon::perform(const ReadRegister&) { pending_.emplace_back(sign_on_and_read()); }
 void Daemon::perform(const Beat&) { parts_.nodes.beat(); }
 void Daemon::perform(const SignOff&) { parts_.nodes.sign_off(); }
 

@@ -11,12 +11,12 @@
 #include "common/ending.hpp"
 #include "ring/core/node.hpp"
 #include "ring/core/node_register.hpp"
-#include "ring/core/token/placed_bids.hpp"
+#include "ring/core/token/spilled_bids.hpp"
+#include "ring/daemon/cursor_checks.hpp"
 #include "ring/daemon/ledger_calls.hpp"
 #include "ring/daemon/observer.hpp"
-#include "ring/daemon/place_checks.hpp"
-#include "ring/daemon/room.hpp"
 #include "ring/daemon/signals.hpp"
+#include "ring/daemon/space_check.hpp"
 #include "ring/transport/mailbox.hpp"
 #include "ring/transport/transport.hpp"
 
@@ -35,7 +35,7 @@ struct Report {
     Registrations living;                 ///< this node included
     bool keys_needed = false;             ///< clients without a key are refused
     bool open = false;                    ///< see Transport::is_open()
-    std::vector<std::string> troubles{};  ///< that the loop knows of, each with its cure
+    std::vector<std::string> warnings{};  ///< that the loop knows of, each with its cure
 };
 /// Another thread waits for a report.
 using ReportRequest = std::promise<Report>;
@@ -50,7 +50,7 @@ public:
         Ledger& ledger;
         LedgerThread* ledger_thread;               ///< none: the ledger answers at once
         std::function<Result<void>()> check_path;  ///< whether the data folder is still where the node found it
-        PlaceChecks& places;
+        CursorChecks& cursor_checks;
         NodeRegister& nodes;
         Transport& transport;
         int keys_descriptor;                    ///< readable when the keys of clients may have changed
@@ -60,15 +60,16 @@ public:
         Signals& signals;
         Mailbox<Result<Input>>& answers;  ///< of the ledger that come later, for example that rounds are durable
         Mailbox<ReportRequest>& report_requests;
-        std::optional<Room> room;  ///< that this node pauses for; none: the ring shares the disk, and waits as a whole
-        bool may_change_id;        ///< nobody has asked for this one
+        std::optional<SpaceCheck>
+            space_check;     ///< that this node pauses for; none: the ring shares the disk, and waits as a whole
+        bool may_change_id;  ///< nobody has asked for this one
         std::function<void()> tell_paused;
-        std::function<std::string()> room_held;  ///< names the reader for which old files are kept; empty: none
+        std::function<std::string()> space_held;  ///< names the reader for which old files are kept; empty: none
     };
     /// How a report is written, for each audience.
     struct Texts {
         std::function<std::string(const Report&)> status;   ///< for a client's `status`
-        std::function<std::string(const Report&)> figures;  ///< for another node that shows the ring on its status page
+        std::function<std::string(const Report&)> metrics;  ///< for another node that shows the ring on its status page
     };
     Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts texts);
 
@@ -79,7 +80,7 @@ private:
     struct Ready {
         bool signals = false;
         bool answers = false;
-        bool places = false;
+        bool cursor_checks = false;
         bool report_requests = false;
         bool nodes = false;
         bool keys = false;
@@ -111,7 +112,7 @@ private:
 
     /// Gives one input to the core, and then the outcomes of the actions that follow from it, before any other input.
     void step(Input input);
-    void perform(const LookWhoLives& action);
+    void perform(const ReadRegister& action);
     void perform(const Beat& action);
     void perform(const SignOff& action);
     void perform(const AskGrant& action) { ask_ledger(action); }
@@ -120,7 +121,7 @@ private:
     void perform(const MakeDurable& action);
     void perform(const RotateSegment& action) { ask_ledger(action); }
     void perform(const WriteCheckpoint& action);
-    void perform(const LookForRoom& action) { ask_ledger(action); }
+    void perform(const CheckFreeSpace& action) { ask_ledger(action); }
     void perform(const ReadSegmentState& action) { ask_ledger(action); }
     void perform(const Stop& action);
     void perform(const BindLink& action);
@@ -137,7 +138,7 @@ private:
     void stop_asked(const std::string& signal);
     /// Leaves the ring at once. The ports stay open, so that clients, readers and operators are told why.
     void pause(const Error& cause);
-    void look_for_room();
+    void check_free_space();
     void refuse_while_paused(const ClientArrived& arrived);
 
     Parts parts_;
@@ -147,7 +148,7 @@ private:
     Texts texts_;
     Observer observer_;
     std::optional<Instant> reload_keys_at_;  ///< when to read the keys again, after an error or without a watch
-    std::string keys_trouble_;               ///< why the port for clients is closed; empty: it is open
+    std::string keys_error_;                 ///< why the port for clients is closed; empty: it is open
     bool serves_keys_ = true;                ///< that port is open, and some client may use it
     bool was_open_ = false;                  ///< when the keys were last read
     Instant check_path_at_{};
@@ -162,7 +163,7 @@ private:
     bool told_to_stop_ = false;
     struct Pause {
         std::string why;
-        Instant look_at;
+        Instant poll_at;
     };
     std::optional<Pause> pause_;
 };

@@ -24,8 +24,9 @@ LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
                               const auto state = ANEL_TRY(ledger_.segment_state(read.segment));
                               return SegmentStateRead{read.segment, state};
                           },
-                          [&](LookForRoom& look) -> Outcome {
-                              return ledger_.has_room(look.bytes) ? std::optional<Input>{RoomFound{}} : std::nullopt;
+                          [&](CheckFreeSpace& refresh) -> Outcome {
+                              return ledger_.has_free_space(refresh.bytes) ? std::optional<Input>{FreeSpaceFound{}}
+                                                                           : std::nullopt;
                           },
                           [&](SyncRounds& sync) -> Outcome {
                               ledger_.sync(sync.segment, sync.round, sync.is_idle);
@@ -48,7 +49,7 @@ LedgerCalls::Outcome LedgerCalls::grant(const AskGrant& action) {
     const auto granted = ledger_.grant(action.highest_named);
     const bool disk_full = !granted && granted.error().code == ErrorCode::disk_full;
     if (disk_full) {
-        log_no_room("no epoch can be granted", granted.error());
+        log_no_space("no epoch can be granted", granted.error());
     } else if (!granted && granted.error().code != ErrorCode::newer_epoch &&
                granted.error().code != ErrorCode::fenced) {
         return tl::unexpected{granted.error()};
@@ -69,12 +70,12 @@ LedgerCalls::Outcome LedgerCalls::decide(DecideRound& action) {
 LedgerCalls::Outcome LedgerCalls::refuse_round(std::string_view what, const Error& error) {
     if (error.code == ErrorCode::fenced) return RoundRefused{DecideRefusal::fenced};
     if (error.code != ErrorCode::disk_full) return tl::unexpected{error};
-    log_no_room(what, error);
+    log_no_space(what, error);
     return RoundRefused{DecideRefusal::disk_full};
 }
 
-void LedgerCalls::log_no_room(std::string_view what, const Error& error) {
-    if (no_room_log_.may_log(steady_now())) spdlog::warn("{}: {}", what, error.message());
+void LedgerCalls::log_no_space(std::string_view what, const Error& error) {
+    if (no_space_log_.may_log(steady_now())) spdlog::warn("{}: {}", what, error.message());
 }
 
 LedgerThread::LedgerThread(Ledger& ledger, Mailbox<Result<Input>>& answers)

@@ -124,7 +124,7 @@ void Observer::token_came(const Token& token, Instant now) {
         histograms_.lap_us.observe(static_cast<std::uint64_t>((now - *lap_began_).count()));
     }
     lap_began_.reset();
-    token_.look_at(token);
+    token_.observe(token);
 }
 
 void Observer::token_goes(const Token& token, Instant now) {
@@ -133,7 +133,7 @@ void Observer::token_goes(const Token& token, Instant now) {
     // A lap is timed only if the token is sure to return at once: this node opened the round and will close it, or the
     // round has a bid, so its result will go round. Any other token may be parked on its way.
     if (token.open && (token.open->opener == self_ || !token.open->bids.empty())) lap_began_ = now;
-    token_.look_at(token);
+    token_.observe(token);
 }
 
 void Observer::saw(const TransportCounters& counters, Instant now) {
@@ -173,7 +173,7 @@ bool Observer::may_change_view(const Input& input) const {
             },
             [](const ClientArrived&) { return false; },
             [](const BecameDurable&) { return false; },
-            [](const RoomFound&) { return false; },
+            [](const FreeSpaceFound&) { return false; },
             [](const OutputFull&) { return false; },
             [](const RoundWritten&) { return false; },
             [](const auto&) { return true; },

@@ -60,8 +60,8 @@ Setting number(Names names, Range range, Field field, std::string help) {
     return counted(
         names, range, "an integer", std::move(help),
         [field](Settings& settings, std::uint64_t value) {
-            auto& place = field(settings);
-            place = static_cast<std::remove_reference_t<decltype(place)>>(value);
+            auto& target = field(settings);
+            target = static_cast<std::remove_reference_t<decltype(target)>>(value);
         },
         [field, range](const Settings& settings) {
             return range.has(field(settings)) ? std::to_string(field(settings)) : "";
@@ -237,10 +237,11 @@ const std::vector<Setting>& setting_table() {
         number({"output_seconds_min", "ANEL_OUTPUT_SECONDS_MIN"}, {0, 3600},
                at(node, rotation, &OutputRotation::seconds_min),
                "minimum age of a full output.txt before a new one begins, so that readers see each file; 0 with "
-               "keep_bytes"),
-        or_off(bytes({"keep_bytes", "ANEL_KEEP_BYTES"}, {64 * kib, gib * gib}, at(&S::keep, &KeepLimits::bytes),
+               "retention_bytes"),
+        or_off(bytes({"retention_bytes", "ANEL_RETENTION_BYTES"}, {64 * kib, gib * gib},
+                     at(&S::retention, &RetentionLimits::bytes),
                      "most output that is kept, with its index; above it the oldest finished files are removed")),
-        number({"keep_days", "ANEL_KEEP_DAYS"}, {0, 36'500}, at(&S::keep, &KeepLimits::days),
+        number({"retention_days", "ANEL_RETENTION_DAYS"}, {0, 36'500}, at(&S::retention, &RetentionLimits::days),
                "days with messages whose files are kept; older ones are removed; 0: all"),
         word<Compress>({"compress", "ANEL_COMPRESS"}, {{"off", Compress::off}, {"zstd", Compress::zstd}},
                        at(&S::compress), "whether finished files become archives, such as output.000001.txt.zst"),

@@ -44,22 +44,22 @@ void compute(Settings& settings) {
 
     if (settings.ledger.empty()) return;
     node.remote_ledger = true;
-    node.place_bids_from = 0;  // the nodes share no folder
+    node.spill_bids_from = 0;  // the nodes share no folder
     if (settings.bind.empty()) settings.bind = "*";
 }
 
 /// Only finished files are removed, so a limit needs new files.
 Result<void> rotate_for_retention(Settings& settings) {
     auto& rotation = settings.node.rotation;
-    if (settings.keep.bytes != 0) {
+    if (settings.retention.bytes != 0) {
         constexpr std::uint64_t file_bytes_max = std::uint64_t{1} << 30U;
-        if (rotation.bytes == 0) rotation.bytes = std::min(settings.keep.bytes / 8, file_bytes_max);
+        if (rotation.bytes == 0) rotation.bytes = std::min(settings.retention.bytes / 8, file_bytes_max);
         rotation.seconds_min = 0;  // in some seconds one file could outgrow the limit and the disk
     }
-    if (settings.keep.days == 0) return {};
+    if (settings.retention.days == 0) return {};
     if (rotation.seconds == 0) rotation.seconds = seconds_of_day;
     if (rotation.seconds <= seconds_of_day) return {};
-    return wrong(fmt::format("output_seconds = {}: keep_days needs a new file each day; allowed: at most {}",
+    return wrong(fmt::format("output_seconds = {}: retention_days needs a new file each day; allowed: at most {}",
                              rotation.seconds, seconds_of_day));
 }
 

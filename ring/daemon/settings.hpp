@@ -11,7 +11,7 @@
 
 #include "common/result.hpp"
 #include "ring/core/config.hpp"
-#include "ring/keeping/keep_limits.hpp"
+#include "ring/retention/limits.hpp"
 #include "ring/transport/address.hpp"
 #include "ring/transport/links.hpp"
 
@@ -31,7 +31,7 @@ struct Settings {
     std::string ledger;  ///< of a ring that spans machines (engine_address.hpp); empty: it is in the data folder
     std::string bind;    ///< empty: localhost, or every address if `advertise` leads elsewhere
     PortRange link_ports;
-    KeepLimits keep;
+    RetentionLimits retention;
     Compress compress = Compress::off;
     std::string log_level = "info";
     std::uint64_t memory_bytes = std::uint64_t{2} << 30U;  ///< of this whole process, at most

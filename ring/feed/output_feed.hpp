@@ -14,7 +14,7 @@
 #include "common/instant.hpp"
 #include "common/result.hpp"
 #include "ring/feed/cursors_ahead.hpp"
-#include "ring/feed/feed_figures.hpp"
+#include "ring/feed/feed_metrics.hpp"
 #include "ring/keys/client_keys.hpp"
 #include "ring/transport/address.hpp"
 #include "ring/transport/guard/guard.hpp"
@@ -29,10 +29,10 @@ struct FeedOptions {
     std::size_t bytes_under_way;     ///< limit of the output in flight to all readers
     CursorsAhead::AskLog ask_log{};  ///< empty if the folder is the ledger itself
     ClientKeys keys;                 ///< until the first call of clients_are()
-    FeedFigures& figures;            ///< must outlive the feed
+    FeedMetrics& metrics;            ///< must outlive the feed
     Guard& guard;                    ///< the same
     /// Why the folder may lack messages for more than a moment; empty: it does not. Called on the feed's thread.
-    std::function<std::string_view()> doubt;
+    std::function<std::string_view()> why_stale;
 };
 
 class OutputFeed {

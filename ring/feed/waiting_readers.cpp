@@ -15,11 +15,11 @@ std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const
     std::erase_if(waiting_, [&](const Waiting& one) { return one.from == from; });
     waiting_.push_back({from, sender, *request, now + feed_heartbeat});
     if (waiting_.size() <= readers_max_) return std::nullopt;
-    std::map<Sender, std::size_t> places;
+    std::map<Sender, std::size_t> counts;
     std::size_t most = 0;
-    for (const auto& one : waiting_) most = std::max(most, ++places[one.sender]);
+    for (const auto& one : waiting_) most = std::max(most, ++counts[one.sender]);
     const auto newest =
-        std::find_if(waiting_.rbegin(), waiting_.rend(), [&](auto& one) { return places[one.sender] == most; });
+        std::find_if(waiting_.rbegin(), waiting_.rend(), [&](auto& one) { return counts[one.sender] == most; });
     Refusal refusal{
         std::move(newest->from),
         {ReadFault::too_many_readers,
@@ -28,20 +28,20 @@ std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const
     return refusal;
 }
 
-std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t room, BytesOf in_flight, Instant now,
+std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight, Instant now,
                                                const Serve& serve) {
     std::vector<Refusal> refused;
-    lack_room_ = false;
+    lack_capacity_ = false;
     for (auto& one : std::exchange(waiting_, {})) {
         auto* read = std::get_if<FeedRead>(&one.request);
         const bool wants_text = read != nullptr && read->bytes > 0;
         const bool has_news = wants_text && read->cursor.sequence < end;
-        if (!wants_text || (has_news && read->bytes + in_flight[one.sender] <= room)) {
+        if (!wants_text || (has_news && read->bytes + in_flight[one.sender] <= capacity)) {
             const std::uint64_t sent = serve(one);
-            room -= std::min(room, sent);
+            capacity -= std::min(capacity, sent);
             in_flight[one.sender] += sent;
         } else if (now < one.until) {
-            lack_room_ = lack_room_ || has_news;
+            lack_capacity_ = lack_capacity_ || has_news;
             waiting_.push_back(std::move(one));
         } else if (has_news) {
             refused.push_back({std::move(one.from),

@@ -47,20 +47,20 @@ public:
     /// @param end  the last durable message   @param room  how many bytes may be sent now
     /// @param in_flight  bytes that were sent before and are still in memory
     /// @return the readers that have waited for room in vain
-    [[nodiscard]] std::vector<Refusal> serve_due(Sequence end, std::uint64_t room, BytesOf in_flight, Instant now,
+    [[nodiscard]] std::vector<Refusal> serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight, Instant now,
                                                  const Serve& serve);
     /// Refuses all readers that wait, for this reason.
     [[nodiscard]] std::vector<Refusal> refuse_all(const ReadError& why);
 
     [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
     /// Whether a reader waits although there are messages for it, because the last serve_due() had no room.
-    [[nodiscard]] bool lack_room() const { return lack_room_; }
+    [[nodiscard]] bool lack_capacity() const { return lack_capacity_; }
     /// When the next reader has to be answered, even if no message has come.
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
 private:
     std::size_t readers_max_;
-    bool lack_room_ = false;
+    bool lack_capacity_ = false;
     std::deque<Waiting> waiting_;  ///< in the order in which they came, which is the order of `until`
 };
 

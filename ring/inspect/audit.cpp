@@ -22,22 +22,22 @@ public:
     /// `fenced`: the ring has moved on meanwhile, so start again. Any other error is damage that ends the pass.
     Result<void> run(const Progress& progress) {
         report_.adopted_bytes = at_.output_end = journal_begin_.offset = view_.file.identity().adopted_bytes;
-        kept_ = ANEL_TRY(find_kept_journal(view_));
-        ANEL_TRY(follow_output());
+        untrimmed_ = ANEL_TRY(find_untrimmed_journal(view_));
+        ANEL_TRY(tail_output());
         check_identities();
         ANEL_TRY(read_checkpoint());
-        if (scope_ != AuditScope::journal) ANEL_TRY(audit_series(view_.folders, output_, report_));
+        if (scope_ != AuditScope::journal) ANEL_TRY(audit_manifest(view_.folders, output_, report_));
         // The journal comes first, because a running ring trims it while the older text is read.
         ANEL_TRY(check_journal());
         if (scope_ == AuditScope::journal) return {};
-        return audit_older_text(view_, output_, kept_.mark, journal_begin_, progress, report_);
+        return audit_older_text(view_, output_, untrimmed_.mark, journal_begin_, progress, report_);
     }
 
 private:
     /// The output may have moved to new files since it was opened.
-    Result<void> follow_output() {
-        if (kept_.newest.value == 0 || !output_.has_newest()) return {};
-        auto segment = ANEL_TRY(view_.open_segment(kept_.newest, Access::read));
+    Result<void> tail_output() {
+        if (untrimmed_.newest.value == 0 || !output_.has_newest()) return {};
+        auto segment = ANEL_TRY(view_.open_segment(untrimmed_.newest, Access::read));
         if (!segment) return fenced("the newest segment was trimmed meanwhile");
         return output_.open_up_to(segment->header().output);
     }
@@ -62,34 +62,35 @@ private:
     Result<void> read_checkpoint() {
         checkpoint_ = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
         if (checkpoint_) report_.checkpoint = checkpoint_->mark.round;
-        if (checkpoint_ ? checkpoint_->mark == kept_.mark : !kept_.mark) return {};
-        if (ANEL_TRY(view_.newest_mark()) != kept_.mark) return fenced("another checkpoint was made meanwhile");
-        note_sessions(checkpoint_is_damaged(view_.folders).value().message());
+        if (checkpoint_ ? checkpoint_->mark == untrimmed_.mark : !untrimmed_.mark) return {};
+        if (ANEL_TRY(view_.newest_mark()) != untrimmed_.mark) return fenced("another checkpoint was made meanwhile");
+        report_sessions(checkpoint_is_damaged(view_.folders).value().message());
         return {};
     }
 
     Result<void> check_journal() {
-        kept_from_ = ANEL_TRY(output_.begin());
-        SessionAudit sessions{kept_.lowest.value == 1};
-        JournalWalk segments{view_, kept_.lowest};
+        journal_from_ = ANEL_TRY(output_.begin());
+        SessionAudit sessions{untrimmed_.lowest.value == 1};
+        JournalWalk segments{view_, untrimmed_.lowest};
         Segment* newest = nullptr;
-        while (kept_.newest.value != 0 && !segments.at_newest()) {
+        while (untrimmed_.newest.value != 0 && !segments.at_newest()) {
             newest = ANEL_TRY(segments.next());
-            if (newest->number() == kept_.lowest) ANEL_TRY(begin_with(*newest));
+            if (newest->number() == untrimmed_.lowest) ANEL_TRY(begin_with(*newest));
             ANEL_TRY(check_segment(*newest, segments.at_newest(), sessions));
         }
         report_.last_round = at_.round;
         report_.last_sequence = at_.sequence;
         report_.output_bytes = at_.output_end;
-        report_.checked_from = report_.exact_from = std::max(journal_begin_.offset, kept_from_);
+        report_.checked_from = report_.exact_from = std::max(journal_begin_.offset, journal_from_);
         report_.sessions = sessions.sessions();
         report_.counted_rounds = sessions.counted_rounds();
         report_.awaits_recovery = newest != nullptr && newest->from_earlier_boot();
-        if (kept_.mark && at_.round < kept_.mark->round) {
-            return ledger_damaged(fmt::format("the journal ends with round {}, and a checkpoint has round {}: the "
-                                              "files in {}/.anel are from different times",
-                                              at_.round.value, kept_.mark->round.value, view_.folders.path.string()),
-                                  hints::good_copy);
+        if (untrimmed_.mark && at_.round < untrimmed_.mark->round) {
+            return ledger_damaged(
+                fmt::format("the journal ends with round {}, and a checkpoint has round {}: the "
+                            "files in {}/.anel are from different times",
+                            at_.round.value, untrimmed_.mark->round.value, view_.folders.path.string()),
+                hints::good_copy);
         }
         // A single round may have been edited. But if several differ and none matches, a repair must overwrite nothing.
         if (!has_own_text_ && foreign_rounds_ > 1) {
@@ -125,7 +126,8 @@ private:
             return {};
         }
         if (newest != nullptr && ANEL_TRY(newest->slots()) > at_.slots) return {};
-        if (ANEL_TRY(find_kept_journal(view_)).newest != (newest != nullptr ? newest->number() : SegmentNumber{})) {
+        if (ANEL_TRY(find_untrimmed_journal(view_)).newest !=
+            (newest != nullptr ? newest->number() : SegmentNumber{})) {
             return {};
         }
         const auto& folder = view_.folders.path;
@@ -156,7 +158,7 @@ private:
         at_ = ANEL_TRY(segment.position_at(0));
         records_.forget();
         ANEL_TRY(compare_checkpoint(sessions));
-        const Round indexed = kept_.mark && scope_ != AuditScope::journal ? kept_.mark->round : Round{};
+        const Round indexed = untrimmed_.mark && scope_ != AuditScope::journal ? untrimmed_.mark->round : Round{};
         auto index = at_.round < indexed ? ANEL_TRY(IndexReader::open(view_.files, view_.folders, header.output))
                                          : IndexReader{};
         for (std::uint64_t slot = 1; slot <= slots; ++slot) {
@@ -167,7 +169,7 @@ private:
             report_.messages += record.header.count;
             if (const auto fault =
                     sessions.take(at_.round, {record.header.first}, record.header.count, record.changes)) {
-                note_sessions(fmt::format("round {}: {}", at_.round.value, *fault));
+                report_sessions(fmt::format("round {}: {}", at_.round.value, *fault));
             }
             ANEL_TRY(check_round(segment, record, newest && slot == slots));
             if (at_.round <= indexed) ANEL_TRY(check_entry(index, header.output, index_entry(record.header, {})));
@@ -186,7 +188,7 @@ private:
 
     Result<void> check_round(const Segment& segment, const Record& record, bool last) {
         const auto& header = record.header;
-        if (record.text.empty() || header.output_offset < kept_from_) return {};
+        if (record.text.empty() || header.output_offset < journal_from_) return {};
         auto found = ANEL_TRY(difference(record.text, header.output_offset));
         // The last round may have been decided just now. Its text gets 200 ms to appear.
         for (int attempt = 0; found && last && !report_.is_restored() && attempt < 20; ++attempt) {
@@ -213,7 +215,7 @@ private:
     }
 
     Result<void> check_filler(const SegmentHeader& header, bool perhaps_unwritten) {
-        if (header.gap_begin == header.base_offset || header.gap_begin < kept_from_) return {};
+        if (header.gap_begin == header.base_offset || header.gap_begin < journal_from_) return {};
         ++report_.filler_lines;
         report_.filler_bytes += header.base_offset - header.gap_begin;
         const auto compare = [&](std::string_view part, std::uint64_t offset) -> Result<void> {
@@ -245,12 +247,12 @@ private:
         if (mark.hash != at_.hash || mark.sequence != at_.sequence) {
             return modified_externally(fmt::format("checkpoint {} does not agree with the journal", mark.round.value));
         }
-        if (auto fault = sessions.compare(checkpoint_->snapshot)) note_sessions(std::move(*fault));
+        if (auto fault = sessions.compare(checkpoint_->snapshot)) report_sessions(std::move(*fault));
         return {};
     }
 
     /// Only the first fault is noted, because later ones mostly follow from it.
-    void note_sessions(std::string text) {
+    void report_sessions(std::string text) {
         if (!report_.has(FindingKind::sessions)) report_.add({.kind = FindingKind::sessions, .text = std::move(text)});
     }
 
@@ -285,14 +287,14 @@ private:
     LedgerView view_;
     OutputReader& output_;
     AuditReport& report_;
-    KeptJournal kept_;
+    UntrimmedJournal untrimmed_;
     std::optional<Checkpoint> checkpoint_;  ///< the newest whose sessions can be read
     bool compared_ = false;
     TextEnd journal_begin_;
     Position at_;
-    std::uint64_t kept_from_ = 0;  ///< the output before this offset was removed
-    bool has_own_text_ = false;    ///< the text of some round is where it belongs
-    unsigned foreign_rounds_ = 0;  ///< rounds in whose place the output has other text
+    std::uint64_t journal_from_ = 0;  ///< the output before this offset was removed
+    bool has_own_text_ = false;       ///< the text of some round is where it belongs
+    unsigned foreign_rounds_ = 0;     ///< rounds in whose place the output has other text
     ReadAhead records_;
     ReadAhead text_;
     ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read(into, at); };
@@ -312,7 +314,7 @@ AuditReport concluded(AuditReport report, const Result<void>& pass) {
 
 Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope, const Progress& progress) {
     FileSystem files;
-    auto opened = open_to_look(files, folder);
+    auto opened = open_to_read(files, folder);
     if (opened) return audit(opened->view(files), opened->output, scope, progress);
     if (opened.error().code == ErrorCode::folder_unusable) return forward_error(opened);
     return concluded({}, forward_error(opened));

@@ -66,7 +66,7 @@ void explain_finding(AuditFinding& finding, const OutputReader& output, const st
                                          : fmt::format("{}: byte {} of the output is not what round {} wrote there",
                                                        sequences, begin, finding.first_round.value);
     } else {
-        const auto& file = output.series().file(finding.file);
+        const auto& file = output.manifest().file(finding.file);
         const auto* what = finding.kind == changed ? "was changed in"
                            : finding.kind == lost  ? "lacks"
                                                    : "has no checksum that fits";
@@ -78,11 +78,11 @@ void explain_finding(AuditFinding& finding, const OutputReader& output, const st
 
 }  // namespace
 
-Result<void> audit_series(const Folders& folders, const OutputReader& output, AuditReport& report) {
-    const auto& series = output.series();
+Result<void> audit_manifest(const Folders& folders, const OutputReader& output, AuditReport& report) {
+    const auto& manifest = output.manifest();
     const auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
     for (const auto& name : names) {
-        if (const auto number = finished_number(name); number && series.is_trimmed(*number)) {
+        if (const auto number = rotated_number(name); number && manifest.is_trimmed(*number)) {
             report.add({.kind = FindingKind::file_extra,
                         .text = name + " was removed by retention, and the ledger no longer knows it",
                         .hint = "move it away"});
@@ -90,10 +90,10 @@ Result<void> audit_series(const Folders& folders, const OutputReader& output, Au
     }
     std::optional<std::uint64_t> gone;
     // The newest first: files that are being removed from the oldest on never look like a gap that way.
-    for (auto next = series.end() - 1; next != series.begin(); --next) {
+    for (auto next = manifest.end() - 1; next != manifest.begin(); --next) {
         const auto& file = *std::prev(next);
         const auto size = ANEL_TRY(output.size_of(file));
-        const auto name = finished_name(file.number);
+        const auto name = rotated_name(file.number);
         const std::uint64_t bytes = output.end_of(file.number) - file.base;
         if (!size) {
             gone = file.number;
@@ -104,7 +104,7 @@ Result<void> audit_series(const Folders& folders, const OutputReader& output, Au
         ++report.files;
         if (const auto missing = std::exchange(gone, std::nullopt)) {
             report.add({.kind = FindingKind::file_missing,
-                        .text = finished_name(*missing) + " is missing between others",
+                        .text = rotated_name(*missing) + " is missing between others",
                         .hint = "put it back, or remove those before it too"});
             report.removed_files = report.removed_bytes = 0;  // these count only the oldest ones
         }
@@ -131,13 +131,13 @@ Result<void> audit_series(const Folders& folders, const OutputReader& output, Au
 Result<void> audit_older_text(const LedgerView& view, const OutputReader& output,
                               const std::optional<CheckpointMark>& mark, const TextEnd& journal_begin,
                               const Progress& progress, AuditReport& report) {
-    const auto kept_from = ANEL_TRY(output.begin());
+    const auto journal_from = ANEL_TRY(output.begin());
     const auto gaps = mark.value_or(CheckpointMark{}).gaps;
-    for (const auto& file : output.series()) {
-        if (file.base < kept_from || file.base > journal_begin.offset) continue;
+    for (const auto& file : output.manifest()) {
+        if (file.base < journal_from || file.base > journal_begin.offset) continue;
         const bool is_newest = file.number == output.newest().number;
         const bool is_older = output.end_of(file.number) <= journal_begin.offset;
-        const auto end = is_older ? end_before(output.series().after(file.number)) : journal_begin;
+        const auto end = is_older ? end_before(output.manifest().after(file.number)) : journal_begin;
         // In this order, because retention removes the index after the text.
         auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, file));
         const auto size =
@@ -145,7 +145,7 @@ Result<void> audit_older_text(const LedgerView& view, const OutputReader& output
         if (!size) continue;
         FileAudit text{output, file, *size, report};
         const auto check = [&](const TextPart& part) {
-            progress("checking", part.bytes.end - kept_from, journal_begin.offset - kept_from);
+            progress("checking", part.bytes.end - journal_from, journal_begin.offset - journal_from);
             return text.check(part, mark.has_value());
         };
         const auto bad_entry = [&](Round round) {
@@ -156,7 +156,7 @@ Result<void> audit_older_text(const LedgerView& view, const OutputReader& output
         ANEL_TRY(walk_index(index, file, {std::min(end.round, journal_begin.round), end.sequence, end.offset}, gaps,
                             {check, bad_entry}));
     }
-    if (mark) report.checked_from = kept_from;
+    if (mark) report.checked_from = journal_from;
     return {};
 }
 

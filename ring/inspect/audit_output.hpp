@@ -6,7 +6,7 @@
 namespace anel {
 
 /// The oldest files may be missing, but none between others.
-[[nodiscard]] Result<void> audit_series(const Folders& folders, const OutputReader& output, AuditReport& report);
+[[nodiscard]] Result<void> audit_manifest(const Folders& folders, const OutputReader& output, AuditReport& report);
 
 /// Checks text and index up to where the journal begins, except for files that were removed.
 [[nodiscard]] Result<void> audit_older_text(const LedgerView& view, const OutputReader& output,

@@ -5,17 +5,18 @@
 namespace anel {
 namespace {
 
-std::optional<std::string> fault_of(const SessionChange& change, const Session& now, const Session* before, Round round,
-                                    Sequence last) {
+std::optional<std::string> fault_of(const SessionChange& change, const SessionEntry& now, const SessionEntry* before,
+                                    Round round, Sequence last) {
     const auto& client = change.client_id;
-    if (now.birth > round || now.sequence > last || now.round > round) {
+    if (now.session_epoch > round || now.sequence > last || now.round > round) {
         return fmt::format("client {} is recorded as being ahead of the round", client);
     }
     if (!change.runs.empty() && change.runs.back().end() != now.sequence.next()) {
         return fmt::format("the sequences of client {} do not end with that of its last message", client);
     }
     if (!before) return std::nullopt;
-    if (now.birth < before->birth || (now.birth == before->birth && now.instance != before->instance)) {
+    if (now.session_epoch < before->session_epoch ||
+        (now.session_epoch == before->session_epoch && now.instance != before->instance)) {
         return fmt::format("client {} has an older birth, or another instance of the same birth", client);
     }
     if (now.last < before->last || now.sequence < before->sequence) {
@@ -36,7 +37,7 @@ std::optional<std::string> SessionAudit::take(Round round, Sequence first, std::
     bool all_known = true;
     for (const auto& change : changes) {
         const auto known = table_.find(change.client_id);
-        const Session* before = known != table_.end() && known->second ? &*known->second : nullptr;
+        const SessionEntry* before = known != table_.end() && known->second ? &*known->second : nullptr;
         if (change.session) {
             if (auto fault = fault_of(change, *change.session, before, round, last)) return fault;
             const std::uint64_t from = before ? before->last.value : 0;
@@ -59,7 +60,7 @@ std::optional<std::string> SessionAudit::take(Round round, Sequence first, std::
 }
 
 std::optional<std::string> SessionAudit::compare(const Snapshot& snapshot) {
-    std::map<std::string_view, const Session*> theirs;
+    std::map<std::string_view, const SessionEntry*> theirs;
     for (const auto& [client, session] : snapshot.sessions) {
         theirs.emplace(client, &session);
     }

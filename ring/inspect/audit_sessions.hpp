@@ -25,7 +25,7 @@ public:
 
 private:
     bool complete_;
-    std::map<std::string, std::optional<Session>, std::less<>> table_;
+    std::map<std::string, std::optional<SessionEntry>, std::less<>> table_;
     std::uint64_t counted_rounds_ = 0;
 };
 

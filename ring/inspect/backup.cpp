@@ -18,7 +18,7 @@ namespace {
 
 /// A ledger at one moment. All its files are open, so they stay readable here when the ring removes them.
 struct Moment {
-    KeptJournal kept;
+    UntrimmedJournal untrimmed;
     Descriptor checkpoint;
     std::vector<std::unique_ptr<Segment>> segments;
     Descriptor index;  ///< of the file that is output.txt
@@ -33,21 +33,21 @@ Result<bool> hold_newest_file(const LedgerView& view, OutputReader& output, Mome
     const OutputFile held = output.newest();
     moment.index = ANEL_TRY(hold_index(view.files, view.folders, held));
     ANEL_TRY(output.open_up_to(file));
-    return output.newest() == held && ANEL_TRY(find_kept_journal(view)).newest == moment.segments.back()->number();
+    return output.newest() == held && ANEL_TRY(find_untrimmed_journal(view)).newest == moment.segments.back()->number();
 }
 
 Result<Moment> hold_moment(const LedgerView& view, OutputReader& output) {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        auto kept = ANEL_TRY(find_kept_journal(view));
-        Moment moment{.kept = kept, .checkpoint = {}, .segments = {}, .index = {}, .end = {}};
-        if (kept.mark) {
+        auto untrimmed = ANEL_TRY(find_untrimmed_journal(view));
+        Moment moment{.untrimmed = untrimmed, .checkpoint = {}, .segments = {}, .index = {}, .end = {}};
+        if (untrimmed.mark) {
             moment.checkpoint = ANEL_TRY(open_existing(view.files, view.folders.checkpoint.get(),
-                                                       std::to_string(kept.mark->round.value), O_RDONLY));
+                                                       std::to_string(untrimmed.mark->round.value), O_RDONLY));
             if (!moment.checkpoint.valid()) continue;
         }
         moment.end.output_end = view.file.identity().adopted_bytes;
-        if (kept.newest.value == 0) return moment;
-        JournalWalk walk{view, kept.lowest};
+        if (untrimmed.newest.value == 0) return moment;
+        JournalWalk walk{view, untrimmed.lowest};
         auto segment = walk.next();
         for (; segment && *segment != nullptr; segment = walk.next()) moment.segments.push_back(walk.take());
         if (!segment && segment.error().code != ErrorCode::fenced) return forward_error(segment);
@@ -66,8 +66,8 @@ Bytes page_of(std::initializer_list<std::pair<std::size_t, std::uint64_t>> words
 }
 
 Result<void> copy_journal(FileSystem& files, Moment& moment, const Folders& to) {
-    if (moment.kept.mark) {
-        const auto name = std::to_string(moment.kept.mark->round.value);
+    if (moment.untrimmed.mark) {
+        const auto name = std::to_string(moment.untrimmed.mark->round.value);
         ANEL_TRY(copy_whole(files, moment.checkpoint.get(), to.checkpoint.get(), name));
     }
     for (const auto& segment : moment.segments) {
@@ -86,18 +86,18 @@ Result<void> copy_journal(FileSystem& files, Moment& moment, const Folders& to) 
 Result<void> copy_output(FileSystem& files, const Moment& moment, const LedgerView& from, OutputReader& output,
                          const Folders& to, const Progress& progress) {
     const OutputFile newest = moment.segments.empty() ? OutputFile{} : moment.segments.back()->header().output;
-    auto series = output.series();
-    while (series.back().number > newest.number) series.pop_back();
+    auto manifest = output.manifest();
+    while (manifest.back().number > newest.number) manifest.pop_back();
     const std::uint64_t total = moment.end.output_end - std::min(ANEL_TRY(output.begin()), moment.end.output_end);
     std::uint64_t done = 0;
     progress("copying", done, total);
-    ANEL_TRY(copy_text_metadata(from, to, series, moment.index));
-    if (series.back().number < newest.number) {
-        series.push_back(newest);
-        ANEL_TRY(write_series_entry(files, to.anel.get(), newest));
+    ANEL_TRY(copy_text_metadata(from, to, manifest, moment.index));
+    if (manifest.back().number < newest.number) {
+        manifest.push_back(newest);
+        ANEL_TRY(write_manifest_entry(files, to.anel.get(), newest));
     }
     // The newest first: if the oldest files are removed meanwhile, the copy begins later, and has no gap.
-    for (auto next = series.end(); next != series.begin(); --next) {
+    for (auto next = manifest.end(); next != manifest.begin(); --next) {
         const auto& one = *std::prev(next);
         const bool last = one.number == newest.number;
         const auto read = [&](std::span<std::byte> into, std::uint64_t at) {
@@ -110,7 +110,7 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const LedgerVi
             ANEL_TRY(copy_whole(files, *archive, to.data.get(), archive_name(one.number)));
             progress("copying", done += bytes, total);
         } else if (is_there) {
-            ANEL_TRY(copy_bytes(files, read, bytes, {}, to.data.get(), last ? output_name : finished_name(one.number)));
+            ANEL_TRY(copy_bytes(files, read, bytes, {}, to.data.get(), last ? output_name : rotated_name(one.number)));
         }
     }
     return {};
@@ -120,7 +120,7 @@ Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView
                        const Folders& to, const Progress& progress) {
     ANEL_TRY(copy_output(files, moment, view, output, to, progress));
     ANEL_TRY(copy_side_files(view, to, CopyPurpose::backup, moment.end.sequence));
-    const Bytes words = page_of({{LedgerFile::named_segment_word, moment.kept.newest.value}});
+    const Bytes words = page_of({{LedgerFile::named_segment_word, moment.untrimmed.newest.value}});
     const auto read = reader_of(view.file.fd(), "ledger");
     return copy_bytes(files, read, 2 * MappedPage::bytes, words, to.anel.get(), "ledger");
 }
@@ -148,7 +148,7 @@ Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& t
 Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
                             const Progress& progress) {
     FileSystem files;
-    ANEL_TRY(open_to_look(files, folder));  // no target is made for a folder without a ledger
+    ANEL_TRY(open_to_read(files, folder));  // no target is made for a folder without a ledger
     ANEL_TRY(make_empty_folder(files, target));
     return copy_ledger(folder, target, progress);
 }
@@ -157,7 +157,7 @@ Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std:
                                  const Progress& progress) {
     allow_all_descriptors();  // a moment needs one for each segment
     FileSystem files;
-    auto from = ANEL_TRY(open_to_look(files, folder));
+    auto from = ANEL_TRY(open_to_read(files, folder));
     const LedgerView view = from.view(files);
     auto moment = ANEL_TRY(hold_moment(view, from.output));
     auto to = ANEL_TRY(open_folder_to_read(target));
@@ -166,14 +166,15 @@ Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std:
     ANEL_TRY(copy_rest(files, moment, view, from.output, to, progress));
     auto check = ANEL_TRY(audit(target, AuditScope::all_of_any_copy, progress));
     if (check.failure) return tl::unexpected{*check.failure};
-    const bool is_of_follower = ANEL_TRY(follows_log(from.folders));
-    return BackupReport{.checkpoint = moment.kept.mark ? std::optional{moment.kept.mark->round} : std::nullopt,
-                        .segments = moment.segments.size(),
-                        .last_round = moment.end.round,
-                        .last_sequence = moment.end.sequence,
-                        .output_bytes = moment.end.output_end,
-                        .is_of_follower = is_of_follower,
-                        .check = std::move(check)};
+    const bool is_of_replica = ANEL_TRY(is_replica(from.folders));
+    return BackupReport{
+        .checkpoint = moment.untrimmed.mark ? std::optional{moment.untrimmed.mark->round} : std::nullopt,
+        .segments = moment.segments.size(),
+        .last_round = moment.end.round,
+        .last_sequence = moment.end.sequence,
+        .output_bytes = moment.end.output_end,
+        .is_of_replica = is_of_replica,
+        .check = std::move(check)};
 }
 
 tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder) {

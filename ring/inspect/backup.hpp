@@ -13,8 +13,8 @@ struct BackupReport {
     Round last_round;
     Sequence last_sequence;
     std::uint64_t output_bytes = 0;
-    bool is_of_follower = false;  ///< the folder is one machine's copy of a replicated ledger
-    AuditReport check;            ///< of the copy
+    bool is_of_replica = false;  ///< the folder is one machine's copy of a replicated ledger
+    AuditReport check;           ///< of the copy
 
     /// Nothing is missing or changed in the copy.
     [[nodiscard]] bool sound() const { return check.has_all_text(); }

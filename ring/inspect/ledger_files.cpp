@@ -2,15 +2,15 @@
 
 #include "ring/keys/shared_key_files.hpp"
 #include "ring/ledger/check_start.hpp"
-#include "ring/ledger/folder_notes.hpp"
+#include "ring/ledger/markers.hpp"
 #include "ring/reading/reader_names.hpp"
 
 namespace anel {
 
-Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Series& series,
+Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Manifest& manifest,
                                 const Descriptor& newest_index) {
-    ANEL_TRY(write_series(from.files, to.anel.get(), series));
-    return copy_index(from.files, from.folders, to, series, newest_index);
+    ANEL_TRY(write_manifest(from.files, to.anel.get(), manifest));
+    return copy_index(from.files, from.folders, to, manifest, newest_index);
 }
 
 Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurpose purpose, Sequence end) {
@@ -18,10 +18,10 @@ Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurp
     ANEL_TRY(copy_keys(from.files, from.folders, to));
     if (purpose != CopyPurpose::adoption) ANEL_TRY(copy_shared_keys(from.files, from.folders, to));
     // The backup of a replica goes to another machine, where nobody would ever move the cursors of its readers.
-    if (purpose != CopyPurpose::backup || !ANEL_TRY(follows_log(from.folders))) {
+    if (purpose != CopyPurpose::backup || !ANEL_TRY(is_replica(from.folders))) {
         ANEL_TRY(copy_readers(from.files, from.folders, to, end));
     }
-    return purpose == CopyPurpose::take_over ? copy_notes(from.files, from.folders, to) : Result<void>{};
+    return purpose == CopyPurpose::take_over ? copy_markers(from.files, from.folders, to) : Result<void>{};
 }
 
 }  // namespace anel

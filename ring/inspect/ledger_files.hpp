@@ -1,7 +1,7 @@
 // What a copy of a ledger takes from `.anel`. A new kind of file there needs a line in this list, and in docs/DISK.md.
 //
 //                                     backup                   adoption       take-over by a replica
-//     series.*, index/                copied                   copied         copied
+//     manifest.*, index/                copied                   copied         copied
 //     clients/, server.*, page.token  copied                   copied         copied
 //     keys                            copied                   -              copied
 //     readers/                        unless of a replica      copied         copied
@@ -12,8 +12,8 @@
 // backup.cpp and new_ledger.cpp make the ledger, the journal and the checkpoint themselves.
 #pragma once
 
-#include "ring/ledger/journal/kept_journal.hpp"
-#include "ring/ledger/output/series_file.hpp"
+#include "ring/ledger/journal/untrimmed_journal.hpp"
+#include "ring/ledger/output/manifest_file.hpp"
 
 namespace anel {
 
@@ -26,7 +26,7 @@ enum class CopyPurpose {
 /// Copies the series and the index. Do this before the text: retention removes an index after its text, so any text
 /// that is still there afterwards has its index in the copy.
 /// @param newest_index  from hold_index(), for the last file of the series
-[[nodiscard]] Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Series& series,
+[[nodiscard]] Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Manifest& manifest,
                                               const Descriptor& newest_index);
 
 /// Copies keys, named readers and markers. Do this after the text, so that no reader is in a file that the copy lacks.

@@ -4,7 +4,7 @@
 
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
-#include "ring/ledger/folder_notes.hpp"
+#include "ring/ledger/markers.hpp"
 #include "ring/reading/opened_ledger.hpp"
 #include "ring/reading/reader_names.hpp"
 
@@ -16,17 +16,17 @@ Result<void> remove_unfinished_copy(FileSystem& files, const std::filesystem::pa
     const auto folders = open_folder_to_read(target);
     if (!folders) return {};
     remove_abandoned(files, folders->data.get(), "note");  // the last attempt may have ended before its note had a name
-    if (!ANEL_TRY(has_note(*folders, FolderNote::unfinished))) return {};
+    if (!ANEL_TRY(has_marker(*folders, Marker::unfinished))) return {};
     const auto names = ANEL_TRY(list_names(folders->data.get(), "the copy"));
     for (const auto& name : names) {
         const bool is_hidden = name.starts_with(ledger_folder) || is_hidden_name(name);
-        if (!is_hidden && name != output_name && !finished_number(name)) continue;
+        if (!is_hidden && name != output_name && !rotated_number(name)) continue;
         std::error_code problem;
         std::filesystem::remove_all(target / name, problem);
         if (problem) return io_failure(fmt::format("remove {}", (target / name).string()), problem.value());
     }
     ANEL_TRY(fsync_folder(files, folders->data.get(), "the copy"));
-    return remove_note(files, *folders, FolderNote::unfinished);
+    return remove_marker(files, *folders, Marker::unfinished);
 }
 
 /// Leaves each target empty, and closed to nodes.
@@ -38,11 +38,11 @@ Result<std::vector<Folders>> prepare_targets(FileSystem& files, const std::vecto
     std::vector<Folders> prepared;
     for (const auto& target : targets) {
         auto folders = ANEL_TRY(open_folder_to_read(target));
-        if (ANEL_TRY(has_note(folders, FolderNote::unfinished))) {
+        if (ANEL_TRY(has_marker(folders, Marker::unfinished))) {
             return failure(ErrorCode::bad_configuration,
                            fmt::format("{} is named twice: each machine needs a copy of its own", target.string()));
         }
-        ANEL_TRY(put_note(files, folders, FolderNote::unfinished));
+        ANEL_TRY(put_marker(files, folders, Marker::unfinished));
         prepared.push_back(std::move(folders));
     }
     return prepared;
@@ -64,8 +64,8 @@ Result<void> adopt_copy(const std::filesystem::path& copy, const Progress& progr
 Result<std::string> names_of_copies(FileSystem& files, const std::vector<std::filesystem::path>& targets) {
     std::string names;
     for (const auto& target : targets) {
-        const auto copy = ANEL_TRY(open_to_look(files, target));
-        names += fmt::format("{} {}\n", copy.file.present().inode, copy.file.present().born_ns);
+        const auto copy = ANEL_TRY(open_to_read(files, target));
+        names += fmt::format("{} {}\n", copy.file.present().inode, copy.file.present().created_ns);
     }
     return names;
 }
@@ -73,12 +73,12 @@ Result<std::string> names_of_copies(FileSystem& files, const std::vector<std::fi
 /// Opens the copies for which `source` was closed. @return false: these are others, or all were open
 Result<bool> open_copies(FileSystem& files, const Folders& source, const std::vector<std::filesystem::path>& targets) {
     const auto names = names_of_copies(files, targets);
-    if (!names || !ANEL_TRY(note_says(files, source, FolderNote::moved, *names))) return false;
+    if (!names || !ANEL_TRY(marker_says(files, source, Marker::moved, *names))) return false;
     bool was_unfinished = false;
     for (const auto& target : targets) {
         const auto copy = ANEL_TRY(open_folder_to_read(target));
-        if (ANEL_TRY(has_note(copy, FolderNote::unfinished))) was_unfinished = true;
-        ANEL_TRY(remove_note(files, copy, FolderNote::unfinished));
+        if (ANEL_TRY(has_marker(copy, Marker::unfinished))) was_unfinished = true;
+        ANEL_TRY(remove_marker(files, copy, Marker::unfinished));
     }
     return was_unfinished;
 }
@@ -91,13 +91,13 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
     const auto locked = ANEL_TRY(open_folder_to_read(folder));
     ANEL_TRY(take_folder_lock_alone(locked.data.get(), locked));
     ANEL_TRY(check_not_closed(locked));
-    const auto source = ANEL_TRY(open_to_look(files, folder));
+    const auto source = ANEL_TRY(open_to_read(files, folder));
     MigrationReport report;
     report.was_copied_before = ANEL_TRY(open_copies(files, source.folders, targets));
     if (report.was_copied_before) return report;
     ANEL_TRY(check_not_closed(source.folders));
-    const bool is_follower = ANEL_TRY(has_note(source.folders, FolderNote::follower));
-    report.is_adopted = is_follower || !same_file(source.file.present(), source.file.identity().file);
+    const bool was_replica = ANEL_TRY(has_marker(source.folders, Marker::replica));
+    report.is_adopted = was_replica || !same_file(source.file.present(), source.file.identity().file);
 
     auto copies = ANEL_TRY(prepare_targets(files, targets));
     for (auto& copy : copies) {
@@ -106,15 +106,15 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
         if (!report.copy.sound()) return unsound_copy_of(folder);
         if (is_first && report.is_adopted) ANEL_TRY(adopt_copy(copy.path, progress));
         ANEL_TRY(open_inner_folders(copy));
-        if (is_first && is_follower) ANEL_TRY(copy_readers(files, source.folders, copy, report.copy.last_sequence));
-        ANEL_TRY(put_note(files, copy, FolderNote::follower));
-        ANEL_TRY(put_note(files, copy, FolderNote::newcomer));
-        if (is_first) ANEL_TRY(put_note(files, copy, FolderNote::founder));
+        if (is_first && was_replica) ANEL_TRY(copy_readers(files, source.folders, copy, report.copy.last_sequence));
+        ANEL_TRY(put_marker(files, copy, Marker::replica));
+        ANEL_TRY(put_marker(files, copy, Marker::newcomer));
+        if (is_first) ANEL_TRY(put_marker(files, copy, Marker::founder));
     }
     // In this order, there is no moment at which both the source and a copy may continue.
     const auto names = ANEL_TRY(names_of_copies(files, targets));
-    ANEL_TRY(put_note(files, source.folders, FolderNote::moved, names));
-    for (const auto& copy : copies) ANEL_TRY(remove_note(files, copy, FolderNote::unfinished));
+    ANEL_TRY(put_marker(files, source.folders, Marker::moved, names));
+    for (const auto& copy : copies) ANEL_TRY(remove_marker(files, copy, Marker::unfinished));
     return report;
 }
 

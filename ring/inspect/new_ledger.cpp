@@ -53,18 +53,18 @@ Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputRe
 /// Gives the new ledger its series and its index. @return the checksums of its gaps
 Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders& fresh, const OutputReader& output,
                                            const LedgerEnd& end, std::uint64_t output_end) {
-    auto series = output.series();
-    auto newest = series.back();
+    auto manifest = output.manifest();
+    auto newest = manifest.back();
     newest.identity = output.identity();
-    series.pop_back();
-    series.push_back(newest);
+    manifest.pop_back();
+    manifest.push_back(newest);
     const auto index = ANEL_TRY(hold_index(old.files, old.folders, output.newest()));
-    ANEL_TRY(copy_text_metadata(old, fresh, series, index));
+    ANEL_TRY(copy_text_metadata(old, fresh, manifest, index));
     ANEL_TRY(end.index.write(old.files, fresh));
     std::vector<TextSum> gaps;
-    for (const auto& file : series) {
-        const auto file_end = file.number < series.back().number ? end_before(series.after(file.number))
-                                                                 : TextEnd{end.at.round, end.at.sequence, output_end};
+    for (const auto& file : manifest) {
+        const auto file_end = file.number < manifest.back().number ? end_before(manifest.after(file.number))
+                                                                   : TextEnd{end.at.round, end.at.sequence, output_end};
         if (!ANEL_TRY(output.is_removed(file))) {
             ANEL_TRY(accept_text(old.files, fresh, output, file, file_end, gaps));
             continue;

@@ -4,8 +4,8 @@
 // the last round and all sessions. So nodes that start on it need to know nothing about the repair.
 #pragma once
 
-#include "ring/ledger/journal/kept_journal.hpp"
 #include "ring/ledger/journal/round_index.hpp"
+#include "ring/ledger/journal/untrimmed_journal.hpp"
 #include "ring/ledger/output/output_reader.hpp"
 
 namespace anel {

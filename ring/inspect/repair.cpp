@@ -12,7 +12,7 @@
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/file_ledger.hpp"
-#include "ring/ledger/folder_notes.hpp"
+#include "ring/ledger/markers.hpp"
 
 namespace anel {
 namespace {
@@ -55,7 +55,7 @@ private:
 
     /// Writes the text of the journal to the output, durably, and gathers what a new ledger needs to know.
     Result<LedgerEnd> write_journal() {
-        const auto kept = ANEL_TRY(find_kept_journal(view_));
+        const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view_));
         const auto checkpoint = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
         SessionTable sessions;
         if (checkpoint) sessions.reset(checkpoint->snapshot);
@@ -64,13 +64,13 @@ private:
             return report_.adopted ? output_.write(text, offset) : output_.write_if_missing(text, offset);
         };
         LedgerEnd end;
-        end.segment = kept.newest;
-        end.gaps = kept.mark.value_or(CheckpointMark{}).gaps;
-        for (JournalWalk walk{view_, kept.lowest}; kept.newest.value != 0 && !walk.at_newest();) {
+        end.segment = untrimmed.newest;
+        end.gaps = untrimmed.mark.value_or(CheckpointMark{}).gaps;
+        for (JournalWalk walk{view_, untrimmed.lowest}; untrimmed.newest.value != 0 && !walk.at_newest();) {
             Segment& segment = *ANEL_TRY(walk.next());
             const auto& header = segment.header();
             // The time may have gone back before here. To assume so only costs a search by time one more step.
-            if (segment.number() == kept.lowest) end.entry.rising_from = segment.base_round().next();
+            if (segment.number() == untrimmed.lowest) end.entry.rising_from = segment.base_round().next();
             ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, put));
             const auto slots = std::min(ANEL_TRY(segment.slots()), report_.last_round.value - header.base_round);
             ReadAhead ahead;
@@ -112,10 +112,10 @@ private:
 
 /// A segment may name a new file that does not have output.txt's name yet. This gives it that name.
 Result<void> finish_rotation(const LedgerView& view, OutputWriter& output, RepairMode mode) {
-    const auto kept = ANEL_TRY(find_kept_journal(view));
-    if (kept.newest.value == 0) return {};
-    const auto newest = ANEL_TRY(view.open_segment(kept.newest, Access::read));
-    if (!newest) return missing_segment(view.folders, kept.newest);
+    const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view));
+    if (untrimmed.newest.value == 0) return {};
+    const auto newest = ANEL_TRY(view.open_segment(untrimmed.newest, Access::read));
+    if (!newest) return missing_segment(view.folders, untrimmed.newest);
     // After a restart of the machine the previous file may be torn. The ring writes it again and names the new one.
     if (newest->from_earlier_boot() && mode != RepairMode::adopt) return {};
     return output.rename_next(newest->header().output);
@@ -124,7 +124,7 @@ Result<void> finish_rotation(const LedgerView& view, OutputWriter& output, Repai
 Result<RepairReport> find_faults(const LedgerView& view, OutputReader& output, const RepairOptions& options) {
     RepairReport report{ANEL_TRY(audit(view, output, AuditScope::all, options.progress))};
     if (report.failure) return tl::unexpected{*report.failure};
-    const bool is_moved = ANEL_TRY(has_note(view.folders, FolderNote::moved));
+    const bool is_moved = ANEL_TRY(has_marker(view.folders, Marker::moved));
     report.adopted = options.mode == RepairMode::adopt && (report.needs_adoption() || is_moved);
     return report;
 }
@@ -157,7 +157,7 @@ Result<RepairReport> adopt_without_ledger(FileSystem& files, Folders& folders, c
         return unusable(fmt::format("there is no ledger in {}: nothing to repair{}", options.folder.string(),
                                     size == 0 ? "" : "; with --adopt a new one begins after the text of output.txt"));
     }
-    ANEL_TRY(check_no_finished_files(folders));
+    ANEL_TRY(check_no_rotated_files(folders));
     Bytes first(1);
     ANEL_TRY(output->read(first, 0));
     LedgerOptions ledger;

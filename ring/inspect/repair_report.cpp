@@ -2,7 +2,7 @@
 
 #include "common/reading/source.hpp"
 #include "ring/inspect/repair.hpp"
-#include "ring/ledger/folder_notes.hpp"
+#include "ring/ledger/markers.hpp"
 
 namespace anel {
 namespace {

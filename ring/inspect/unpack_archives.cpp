@@ -32,14 +32,14 @@ Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folder
                                                  const std::vector<ByteRange>& in_doubt) {
     const int data = folders.data.get();
     std::vector<std::string> kept;
-    for (const auto& file : output.series()) {
+    for (const auto& file : output.manifest()) {
         const ByteRange text{file.base, output.end_of(file.number)};
         const bool is_written = overlaps_any(text, to_write);
         if (!(is_written || overlaps_any(text, in_doubt)) || !output.archive_of(file)) continue;
         const auto only_read = [](BytesView, std::uint64_t) { return Result<void>{}; };
         if (!is_written && ANEL_TRY(for_each_frame(output, text, only_read))) continue;
 
-        const auto name = finished_name(file.number);
+        const auto name = rotated_name(file.number);
         auto plain = ANEL_TRY(NewFile::create(files, data, {.kind = "repair", .what = name}));
         const auto write_part = [&](BytesView part, std::uint64_t at) {
             return write_all(files, plain.fd(), {part}, at, "repair.write", name);
@@ -51,7 +51,7 @@ Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folder
             return io_failure("rename " + archive_name(file.number), errno);
         }
         ANEL_TRY(fsync_folder(files, data, "the data folder"));
-        output.forget_finished();
+        output.forget_rotated();
     }
     return kept;
 }

@@ -33,7 +33,7 @@ ClientFolder::ClientFolder(std::filesystem::path data) : data_{std::move(data)} 
 
 ClientKeys ClientFolder::read() {
     std::vector<std::string> problems;
-    auto keys = look(problems);
+    auto keys = scan(problems);
     if (problems != problems_) {
         for (const auto& problem : problems) spdlog::warn("{}", problem);
     }
@@ -45,7 +45,7 @@ ClientKeys ClientFolder::read() {
     return keys;
 }
 
-ClientKeys ClientFolder::look(std::vector<std::string>& problems) {
+ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     const auto anel = data_ / ledger_folder;
     watch_.clear();
     ClientKeys keys;

@@ -19,7 +19,7 @@ public:
     [[nodiscard]] ClientKeys read();
 
 private:
-    ClientKeys look(std::vector<std::string>& problems);
+    ClientKeys scan(std::vector<std::string>& problems);
 
     std::filesystem::path data_;
     std::vector<std::string> problems_;  ///< found by the last read, and already logged

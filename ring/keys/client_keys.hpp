@@ -29,7 +29,7 @@ struct ClientKeys {
     std::set<std::string> status_keys{};
     /// On several machines: from then on the ring may have other keys, so nobody is served by these.
     std::optional<std::chrono::steady_clock::time_point> until{};
-    std::map<std::uint64_t, std::string> troubles{};  ///< on several machines: why a node serves nobody, by its id
+    std::map<std::uint64_t, std::string> warnings{};  ///< on several machines: why a node serves nobody, by its id
 
     [[nodiscard]] bool are_stale() const { return until && std::chrono::steady_clock::now() >= *until; }
     /// Whose key this is; null: it is not let in at that port.

@@ -26,12 +26,12 @@ bool read_keys_line(std::string_view line, SharedKeys& keys) {
     }
     if (kind == "removed") return is_key(line) && keys.set.removed.emplace(line).second;
     if (kind == "node") {
-        const auto place = parse_number(field());
+        const auto index = parse_number(field());
         const auto node = parse_number(field());
         const auto version = parse_number(field());
         const auto status_key = field();
-        return place && node && version && (status_key.empty() || is_key(status_key)) &&
-               keys.nodes.emplace(*place, KeyHolder{*node, *version, status_key, std::string{line}}).second;
+        return index && node && version && (status_key.empty() || is_key(status_key)) &&
+               keys.nodes.emplace(*index, KeyHolder{*node, *version, status_key, std::string{line}}).second;
     }
     const auto key = field();
     KeyEntry entry{field(), field(), field(), field(), {}};  // braces are evaluated from the left
@@ -79,11 +79,11 @@ std::string to_text(const SharedKeys& keys) {
         text += fmt::format("key\t{}\t{}\t{}\t{}\t{}\t{}\n", key, one.name, one.server, one.rights, one.rate, one.ids);
     }
     for (const auto& key : keys.set.removed) text += fmt::format("removed\t{}\n", key);
-    for (const auto& [place, holder] : keys.nodes) {
-        auto trouble = holder.trouble;
-        std::ranges::replace(trouble, '\n', ' ');
+    for (const auto& [index, holder] : keys.nodes) {
+        auto warning = holder.warning;
+        std::ranges::replace(warning, '\n', ' ');
         text +=
-            fmt::format("node\t{}\t{}\t{}\t{}\t{}\n", place, holder.node, holder.version, holder.status_key, trouble);
+            fmt::format("node\t{}\t{}\t{}\t{}\t{}\n", index, holder.node, holder.version, holder.status_key, warning);
     }
     return text.append(last_line).append("\n");
 }
@@ -98,8 +98,8 @@ Result<SharedKeys> parse_shared_keys(std::string_view text) {
     }
 }
 
-std::string trouble_of(const KeyHolder& holder) {
-    return fmt::format("node {} serves nobody: {}", holder.node, holder.trouble);
+std::string warning_of(const KeyHolder& holder) {
+    return fmt::format("node {} serves nobody: {}", holder.node, holder.warning);
 }
 
 }  // namespace anel

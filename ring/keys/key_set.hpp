@@ -57,7 +57,7 @@ struct KeyHolder {
     std::uint64_t node = 0;     ///< its id, for people: a node that is cut off and a newcomer may have the same
     std::uint64_t version = 0;  ///< of the keys by which it serves
     std::string status_key{};   ///< the public half of its folder's key for the status; empty: it has none
-    std::string trouble{};      ///< why it serves nobody; empty: it serves
+    std::string warning{};      ///< why it serves nobody; empty: it serves
     friend bool operator==(const KeyHolder&, const KeyHolder&) = default;
 };
 
@@ -74,6 +74,6 @@ struct SharedKeys {
 [[nodiscard]] Result<SharedKeys> parse_shared_keys(std::string_view text);
 
 /// "node 2 serves nobody: ...", for a holder that has a trouble.
-[[nodiscard]] std::string trouble_of(const KeyHolder& holder);
+[[nodiscard]] std::string warning_of(const KeyHolder& holder);
 
 }  // namespace anel

@@ -94,28 +94,28 @@ Result<void> remove_key_change(FileSystem& files, const Folders& folders, const 
 
 Result<KeyPair> read_ring_pair(const Folders& folders, const std::string& server) {
     const auto path = server_secret_path(folders);
-    constexpr auto cure = "copy it there from a machine that serves, for the node's user alone; no restart is needed";
+    constexpr auto hint = "copy it there from a machine that serves, for the node's user alone; no restart is needed";
     const auto pair = read_certificate(path);
     if (!pair) {
         return failure(pair.error().code, fmt::format("it lacks the ring's secret key ({})", pair.error().message()),
-                       cure);
+                       hint);
     }
     std::array<char, 41> shown{};
     if (!pair->secret_key.empty() && zmq_curve_public(shown.data(), pair->secret_key.c_str()) == 0 &&
         shown.data() == server) {
         return KeyPair{server, pair->secret_key};
     }
-    return failure(ErrorCode::bad_configuration, fmt::format("{} is not the ring's secret key", path.string()), cure);
+    return failure(ErrorCode::bad_configuration, fmt::format("{} is not the ring's secret key", path.string()), hint);
 }
 
-std::vector<std::string> key_troubles_in(const std::filesystem::path& data) {
+std::vector<std::string> key_warnings_in(const std::filesystem::path& data) {
     const auto keys = open_key_folders(data).and_then(read_shared_keys);
-    std::vector<std::string> troubles;
-    if (!keys || !*keys) return troubles;
-    for (const auto& [place, holder] : (*keys)->nodes) {
-        if (!holder.trouble.empty()) troubles.push_back(trouble_of(holder));
+    std::vector<std::string> warnings;
+    if (!keys || !*keys) return warnings;
+    for (const auto& [index, holder] : (*keys)->nodes) {
+        if (!holder.warning.empty()) warnings.push_back(warning_of(holder));
     }
-    return troubles;
+    return warnings;
 }
 
 }  // namespace anel

@@ -40,6 +40,6 @@ inline constexpr const char* key_changes_folder = "key_changes";
 [[nodiscard]] Result<KeyPair> read_ring_pair(const Folders& folders, const std::string& server);
 
 /// What the nodes have said who serve nobody, as far as this data folder knows.
-[[nodiscard]] std::vector<std::string> key_troubles_in(const std::filesystem::path& data);
+[[nodiscard]] std::vector<std::string> key_warnings_in(const std::filesystem::path& data);
 
 }  // namespace anel

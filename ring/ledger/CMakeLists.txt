@@ -7,17 +7,17 @@ add_library(ring_ledger STATIC
   disk/files.cpp
   disk/folder.cpp
   disk/folder_lock.cpp
-  disk/folder_trouble.cpp
+  disk/folder_errors.cpp
   disk/mapped_page.cpp
   disk/power_cut_risk.cpp
   output/archive.cpp
-  output/output_finished.cpp
+  output/output_rotated.cpp
   output/output_next_file.cpp
   output/output_reader.cpp
   output/output_writer.cpp
-  output/series_file.cpp
+  output/manifest_file.cpp
   journal/checkpoint_file.cpp
-  journal/kept_journal.cpp
+  journal/untrimmed_journal.cpp
   journal/ledger_file.cpp
   journal/record.cpp
   journal/round_index.cpp
@@ -30,7 +30,7 @@ add_library(ring_ledger STATIC
   check_start.cpp
   checkpoint_thread.cpp
   file_ledger.cpp
-  folder_notes.cpp
+  markers.cpp
   newest_segment.cpp
   grant.cpp
   register_files.cpp

@@ -62,9 +62,9 @@ Blob BidFiles::get(NodeId node, std::size_t bytes) {
     const auto status = status_at(file.get(), "");
     if (!status) return {};
     bytes = std::min<std::size_t>(bytes, status->bytes);
-    const std::shared_ptr<std::byte[]> room{new std::byte[bytes]};  // not zeroed first
-    const auto read = read_at(file.get(), {room.get(), bytes}, 0, "a bid");
-    return {room, {room.get(), read.value_or(0)}};
+    const std::shared_ptr<std::byte[]> buffer{new std::byte[bytes]};  // not zeroed first
+    const auto read = read_at(file.get(), {buffer.get(), bytes}, 0, "a bid");
+    return {buffer, {buffer.get(), read.value_or(0)}};
 }
 
 }  // namespace anel

@@ -2,7 +2,7 @@
 // every bid over the one before.
 #pragma once
 
-#include "ring/core/token/placed_bids.hpp"
+#include "ring/core/token/spilled_bids.hpp"
 #include "ring/ledger/disk/folder.hpp"
 
 namespace anel {

@@ -9,15 +9,15 @@
 
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/file_ledger.hpp"
-#include "ring/ledger/output/series_file.hpp"
+#include "ring/ledger/output/manifest_file.hpp"
 
 namespace anel {
 namespace {
 
 /// For a round whose segment is trimmed. True also if the index cannot tell: old files must not stop a node.
 Result<bool> index_contains(const LedgerView& view, const Tip& known) {
-    const auto series = ANEL_TRY(read_series(view.files, view.folders.anel.get()));
-    auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, series.with_round(known.round)));
+    const auto manifest = ANEL_TRY(read_manifest(view.files, view.folders.anel.get()));
+    auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, manifest.with_round(known.round)));
     const auto entry = ANEL_TRY(index.first_intact(known.round, known.round));
     return !entry || (entry->last() == known.sequence && entry->wall_us == known.wall_us);
 }
@@ -29,7 +29,8 @@ Result<bool> FileLedger::contains(const Tip& known) {
     if (newest() == nullptr) return true;
     // A segment loses its name only after it was sealed. If the journal is whole without an open one, it is another.
     const bool has_name = newest()->status_in(folders_.journal.get()).has_value();
-    if (!has_name && !newest()->sealed() && !newest()->from_earlier_boot() && find_kept_journal(view())) return false;
+    if (!has_name && !newest()->sealed() && !newest()->from_earlier_boot() && find_untrimmed_journal(view()))
+        return false;
     if (known.round.value == 0) return true;
     std::unique_ptr<Segment> older;
     Segment* segment = nullptr;

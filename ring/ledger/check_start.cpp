@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/folder_notes.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
+#include "ring/ledger/markers.hpp"
 
 namespace anel {
 namespace {
@@ -49,10 +49,10 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
             fmt::format("{}/.anel was copied or restored (.anel/ledger is not the file that was made here)", where),
             hints::adopt(folders.path, "to continue with it, "));
     }
-    const bool finished = ANEL_TRY(is_named(folders.data.get(), finished_name(output.newest().number))) ||
-                          ANEL_TRY(is_named(folders.data.get(), archive_name(output.newest().number)));
+    const bool rotated = ANEL_TRY(is_named(folders.data.get(), rotated_name(output.newest().number))) ||
+                         ANEL_TRY(is_named(folders.data.get(), archive_name(output.newest().number)));
     if (!same_file(output.identity(), output_of(file.identity(), output.newest()))) {
-        if (finished) return series_is_cut(folders.path);
+        if (rotated) return manifest_is_cut(folders.path);
         return modified_externally(fmt::format("{}/output.txt was replaced by another file", where),
                                    hint_for(folders, hints::adopt(folders.path, "put the old file back, or ")));
     }
@@ -105,11 +105,11 @@ Result<void> check_start(const Folders& folders, const LedgerFile& file, const s
     return check_output(folders, file.identity(), mark, output);
 }
 
-Result<void> check_no_finished_files(const Folders& folders) {
+Result<void> check_no_rotated_files(const Folders& folders) {
     auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
     for (const auto& name : names) {
-        const auto number = finished_number(name);
-        if (!number || (name != finished_name(*number) && name != archive_name(*number))) continue;
+        const auto number = rotated_number(name);
+        if (!number || (name != rotated_name(*number) && name != archive_name(*number))) continue;
         return unusable(fmt::format("{} is a finished file of an earlier ledger", (folders.path / name).string()),
                         "move all of those to another folder");
     }
@@ -125,10 +125,10 @@ Result<void> check_format(const std::filesystem::path& folder, const LedgerIdent
     return {};
 }
 
-Result<bool> follows_log(const Folders& folders) { return has_note(folders, FolderNote::follower); }
+Result<bool> is_replica(const Folders& folders) { return has_marker(folders, Marker::replica); }
 
-Result<void> check_follows_no_log(const Folders& folders) {
-    if (!ANEL_TRY(follows_log(folders))) return {};
+Result<void> check_is_no_replica(const Folders& folders) {
+    if (!ANEL_TRY(is_replica(folders))) return {};
     ANEL_TRY(check_not_closed(folders));
     return unusable(
         fmt::format("{} belongs to a ring on several machines", folders.path.string()),

@@ -32,14 +32,14 @@ namespace anel {
                                         OutputFormat format);
 
 /// Whether the folder is a copy of a replicated log (ring/replicated). A backup of it is not.
-[[nodiscard]] Result<bool> follows_log(const Folders& folders);
+[[nodiscard]] Result<bool> is_replica(const Folders& folders);
 /// Checks that the folder is not such a copy. Without that log, a node would decide other rounds with the same numbers.
 /// `folder_unusable`.
-[[nodiscard]] Result<void> check_follows_no_log(const Folders& folders);
+[[nodiscard]] Result<void> check_is_no_replica(const Folders& folders);
 
 [[nodiscard]] tl::unexpected<Error> output_is_missing(const Folders& folders);
 
 /// Checks that there are no finished files of an earlier ledger: this ledger will need their names for its own files.
-[[nodiscard]] Result<void> check_no_finished_files(const Folders& folders);
+[[nodiscard]] Result<void> check_no_rotated_files(const Folders& folders);
 
 }  // namespace anel

@@ -44,8 +44,8 @@ Result<void> CheckpointThread::catch_up() {
     return {};
 }
 
-void CheckpointThread::close_finished() {
-    if (!output_.has_finished()) return;
+void CheckpointThread::close_rotated() {
+    if (!output_.has_rotated()) return;
     // If the checkpoint cannot be read, the next one reports why.
     if (auto mark = view_.newest_mark(); mark && *mark) {
         output_.forget_below((*mark)->output_end);
@@ -74,7 +74,7 @@ void CheckpointThread::run() {
     std::unique_lock lock{mutex_};
     while (true) {
         const auto is_asked = [this] { return stop_ || has_work(); };
-        if (output_.has_finished()) {
+        if (output_.has_rotated()) {
             changed_.wait_for(lock, check_interval, is_asked);
         } else {
             changed_.wait(lock, is_asked);
@@ -94,7 +94,7 @@ void CheckpointThread::run() {
         if (written && job) {
             written = write(*job);
         }
-        close_finished();
+        close_rotated();
         // A full disk only means that the journal stays longer; the next checkpoint tries again.
         if (!written && written.error().code == ErrorCode::disk_full) {
             limit_spares(view_.files, view_.folders, 0);
@@ -181,7 +181,7 @@ Result<void> CheckpointThread::check_tail(const Walk& walk, const std::optional<
     ahead_.forget();
     for (const auto& sum : walk.text) {
         const auto [begin, end] = sum.bytes;
-        if (output_.is_finished(begin) || end + checked_bytes <= walk.position.output_end) continue;
+        if (output_.is_rotated(begin) || end + checked_bytes <= walk.position.output_end) continue;
         if (ANEL_TRY(crc_of_output(sum.bytes)) != sum.crc) return changed(end - begin, end);
     }
     // If little was written since, the new tail hash covers older text, too.
@@ -201,9 +201,9 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
             return ledger_damaged(fmt::format("the journal does not continue checkpoint {}", previous->round.value));
         }
         walk.gaps = previous->gaps;
-        const auto& series = output_.series();
+        const auto& manifest = output_.manifest();
         std::erase_if(walk.gaps, [&](const TextSum& gap) {
-            return series.is_trimmed(series.with_offset(gap.bytes.begin).number);
+            return manifest.is_trimmed(manifest.with_offset(gap.bytes.begin).number);
         });
         walk.entry.wall_us = previous->wall_us;
         walk.entry.rising_from = previous->rising_from;

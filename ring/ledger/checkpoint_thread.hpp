@@ -6,9 +6,9 @@
 // remove what it makes obsolete.
 #pragma once
 
-#include "ring/ledger/journal/kept_journal.hpp"
 #include "ring/ledger/journal/round_index.hpp"
 #include "ring/ledger/journal/sync_thread.hpp"
+#include "ring/ledger/journal/untrimmed_journal.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 
 namespace anel {
@@ -57,7 +57,7 @@ private:
     }
     [[nodiscard]] Result<void> catch_up();
     /// Closes the files that a checkpoint covers, perhaps another node's, and those that were removed.
-    void close_finished();
+    void close_rotated();
     /// Checks that the folder of checkpoints was not moved or replaced. `modified_externally`.
     [[nodiscard]] Result<void> check_folder() const;
     /// Compares the end of output.txt with the records and with the previous checkpoint. A difference is

@@ -40,7 +40,7 @@ Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes
         if (view().is_trimmed(segment.number()).value_or(false)) {
             return fenced("the segment is sealed and trimmed");  // this node was paused
         }
-        if (find_kept_journal(view())) return was_put_back(name);  // the journal is whole without it
+        if (find_untrimmed_journal(view())) return was_put_back(name);  // the journal is whole without it
         return modified_externally(fmt::format("{} was removed while the ring ran", name),
                                    hints::put_back(folders_.path));
     }
@@ -182,9 +182,9 @@ void FileLedger::checkpoint(Snapshot snapshot) {
     checkpoints_->begin(newest()->number(), std::move(snapshot));
 }
 
-bool FileLedger::has_room(std::size_t bytes) {
+bool FileLedger::has_free_space(std::size_t bytes) {
     do {
-        if (try_room(files_, folders_.journal.get(), bytes) == 0) return true;
+        if (try_free_space(files_, folders_.journal.get(), bytes) == 0) return true;
     } while (remove_oldest_spare(files_, folders_));
     return false;
 }

@@ -12,9 +12,9 @@
 #include "ring/core/output_rotation.hpp"
 #include "ring/ledger/checkpoint_thread.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
-#include "ring/ledger/journal/kept_journal.hpp"
 #include "ring/ledger/journal/spares.hpp"
 #include "ring/ledger/journal/sync_thread.hpp"
+#include "ring/ledger/journal/untrimmed_journal.hpp"
 
 namespace anel {
 
@@ -57,7 +57,7 @@ public:
     [[nodiscard]] std::uint64_t committed_hash() const override { return position_after(written_.header, {}).hash; }
     void sync(SegmentNumber segment, Round round, bool is_idle) override;
     void checkpoint(Snapshot snapshot) override;
-    [[nodiscard]] bool has_room(std::size_t bytes) override;
+    [[nodiscard]] bool has_free_space(std::size_t bytes) override;
     [[nodiscard]] Result<SegmentState> segment_state(SegmentNumber segment) override;
 
     // --- the steps of commit() -------------------------------------------------------------------

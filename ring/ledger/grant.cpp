@@ -45,7 +45,7 @@ Result<Grant> FileLedger::grant(Epoch highest_named) {
     fail_points::pass("grant.sealed");
     const Epoch epoch = highest_named.next();
     auto number = make_next(std::move(prepared), epoch);
-    output_.forget_finished();  // recovery may have opened finished files of the output to write them again
+    output_.forget_rotated();  // recovery may have opened finished files of the output to write them again
     if (!number) return forward_error(number);
     return Grant{.epoch = epoch, .segment = *number};
 }
@@ -88,8 +88,8 @@ Result<FileLedger::PreparedSegment> FileLedger::prepare_segment() {
 Result<FileLedger::PreparedSegment> FileLedger::prepare_new_segment() {
     auto file = ANEL_TRY(NewFile::create(files_, folders_.journal.get(), {.kind = "segment", .what = "a segment"}));
     write_in_place(file.fd());
-    Reservation room;
-    ANEL_TRY(room.ensure(files_, file.fd(), 0, Segment::records_begin, "segment.reserve", "a segment"));
+    Reservation reservation;
+    ANEL_TRY(reservation.ensure(files_, file.fd(), 0, Segment::records_begin, "segment.reserve", "a segment"));
     return PreparedSegment{.file = std::move(file), .output = std::nullopt};
 }
 

@@ -27,7 +27,7 @@ Result<void> FileLedger::open_newest() {
 
 void FileLedger::leave_removed_output() {
     const bool has_name =
-        output_.check(0) || status_at(folders_.data.get(), finished_name(output_.newest().number).c_str());
+        output_.check(0) || status_at(folders_.data.get(), rotated_name(output_.newest().number).c_str());
     if (has_name || newest() == nullptr || !view().is_trimmed(newest()->number()).value_or(false)) return;
     // Not go_to_newest(): all idle nodes would write the same megabytes again, and the holder's syncs would wait.
     static_cast<void>(open_newest());  // the next call that needs the journal reports an error
@@ -52,11 +52,11 @@ Result<void> FileLedger::walk_segments() {
 
 Result<void> FileLedger::find_newest() {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        auto kept = ANEL_TRY(find_kept_journal(view()));
-        if (kept.newest.value == 0) {
+        auto untrimmed = ANEL_TRY(find_untrimmed_journal(view()));
+        if (untrimmed.newest.value == 0) {
             return newest() != nullptr ? missing_segment(folders_, newest()->number()) : Result<void>{};
         }
-        auto segment = ANEL_TRY(view().open_segment(kept.newest, Access::write));
+        auto segment = ANEL_TRY(view().open_segment(untrimmed.newest, Access::write));
         if (segment) return switch_to(std::move(segment), false);
     }
     return failure(ErrorCode::io_failed, "the journal changes faster than it can be listed");
@@ -66,7 +66,7 @@ Result<void> FileLedger::enter_output(const Segment& segment) {
     const auto& file = segment.header().output;
     if (file.number <= output_.newest().number) return output_.show_move();
     ANEL_TRY(output_.rename_next(file));
-    output_.forget_finished();
+    output_.forget_rotated();
     if (!checkpoints_) return output_.show_move();
     // Opened as soon as we know of the file, because a descriptor misses write errors from before it was opened.
     auto own = ANEL_TRY(OutputWriter::reopen(files_, folders_));

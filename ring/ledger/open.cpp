@@ -3,16 +3,16 @@
 
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/disk/folder_errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
-#include "ring/ledger/disk/folder_trouble.hpp"
 #include "ring/ledger/file_ledger.hpp"
-#include "ring/ledger/folder_notes.hpp"
+#include "ring/ledger/markers.hpp"
 
 namespace anel {
 namespace {
 
 /// Looks at the text that is in output.txt before the ledger is made. Without `adopt` there may be none.
-Result<void> look_at_output(FileSystem& files, const Folders& folders, bool adopt, LedgerIdentity& identity) {
+Result<void> inspect_output(FileSystem& files, const Folders& folders, bool adopt, LedgerIdentity& identity) {
     auto output = ANEL_TRY(OutputReader::open(files, folders));
     if (!output) return {};
     auto size = ANEL_TRY(output->size());
@@ -55,8 +55,8 @@ Error as_of_folder(const Folders& folders, Error error) {
 Result<void> FileLedger::make(FileSystem& files, Folders& folders, const LedgerOptions& options) {
     LedgerIdentity identity{.id = {}, .format = options.format, .output = {}, .file = {}};
     ANEL_TRY(check_no_remains(files, folders));
-    auto looked = check_no_finished_files(folders).and_then(
-        [&] { return look_at_output(files, folders, options.adopt, identity); });
+    auto looked = check_no_rotated_files(folders).and_then(
+        [&] { return inspect_output(files, folders, options.adopt, identity); });
     if (!looked) {
         // Another node may have made the ledger, and written text, since we looked.
         auto opened = open_inner_folders(folders);
@@ -84,7 +84,7 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     ANEL_TRY(share_folder_lock(file.fd(), folders));
     ANEL_TRY(check_format(options.folder, file.identity(), options.format));
     ANEL_TRY(check_inner_folders(folders));
-    if (!options.copy_of) ANEL_TRY(check_follows_no_log(folders));
+    if (!options.copy_of) ANEL_TRY(check_is_no_replica(folders));
     ANEL_TRY(void_unfinished_ledger(files, folders));
     // The node that made these entries may have died before its own fsync of the folders.
     for (const int folder : {folders.data.get(), folders.anel.get()}) {
@@ -118,7 +118,7 @@ Result<void> FileLedger::start(const LedgerOptions& options) {
         written = {newest()->base_round().value + ANEL_TRY(newest()->slots())};
     }
     own.opened_before(written);
-    output_.forget_finished();
+    output_.forget_rotated();
     checkpoints_ = std::make_unique<CheckpointThread>(view(), *sync_, std::move(own));
     return {};
 }

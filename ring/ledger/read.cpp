@@ -11,7 +11,7 @@ namespace anel {
 
 tl::unexpected<Error> FileLedger::lost_after(Round round) const {
     // If the folder still shows which part is missing, that is the better error.
-    ANEL_TRY(find_kept_journal(view()));
+    ANEL_TRY(find_untrimmed_journal(view()));
     return ledger_damaged(fmt::format("the journal in {} after round {} is missing, and no checkpoint covers it",
                                       folders_.path.string(), round.value),
                           hints::put_back(folders_.path));

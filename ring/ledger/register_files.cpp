@@ -65,7 +65,7 @@ Registrations RegisterFiles::living_in(const std::filesystem::path& folder) {
     std::error_code error;
     if (!std::filesystem::exists(folder / ".anel" / "nodes", error)) return {};
     auto nodes = open(folder);
-    return nodes ? nodes->look() : Registrations{};
+    return nodes ? nodes->refresh() : Registrations{};
 }
 
 bool RegisterFiles::has_node(const std::filesystem::path& folder) {
@@ -177,7 +177,7 @@ std::optional<Registration> RegisterFiles::read(NodeId node) {
     return end == "end" ? std::optional{found} : std::nullopt;
 }
 
-const Registrations& RegisterFiles::look() {
+const Registrations& RegisterFiles::refresh() {
     known_.clear();
     for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
         auto found = node == self_ ? own_ : read(node);

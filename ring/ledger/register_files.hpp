@@ -40,7 +40,7 @@ public:
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
     [[nodiscard]] Result<void> sign_on(const Registration& own) override;
     void sign_off() override;
-    const Registrations& look() override;
+    const Registrations& refresh() override;
     [[nodiscard]] const Registrations& known() const override { return known_; }
     [[nodiscard]] int descriptor() const override { return watch_.get(); }
     [[nodiscard]] bool take_changes() override;

@@ -12,7 +12,7 @@ install_for_debian(FILES ${debian}/aneld.env ${debian}/aneld-0.env ${debian}/ane
                    DESTINATION /etc/anel)
 install_for_debian(FILES ${debian}/copyright DESTINATION ${documents})
 install_for_debian(FILES ${CMAKE_SOURCE_DIR}/docs/OPERATIONS.md ${CMAKE_SOURCE_DIR}/docs/PROTOCOL.md
-                   ${CMAKE_SOURCE_DIR}/docs/KEEPING.md DESTINATION ${documents})
+                   ${CMAKE_SOURCE_DIR}/docs/RETENTION.md DESTINATION ${documents})
 add_custom_command(OUTPUT changelog.gz
                    COMMAND ${GZIP} -9nc ${CMAKE_SOURCE_DIR}/CHANGELOG.md > changelog.gz
                    DEPENDS ${CMAKE_SOURCE_DIR}/CHANGELOG.md VERBATIM)

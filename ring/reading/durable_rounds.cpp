@@ -9,9 +9,9 @@
 
 namespace anel {
 
-Result<void> DurableRounds::look() {
+Result<void> DurableRounds::refresh() {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        auto followed = follow_journal();
+        auto followed = tail_journal();
         if (followed) return forget_indexed();
         segments_.clear();
         if (followed.error().code != ErrorCode::fenced) return followed;
@@ -45,19 +45,19 @@ std::optional<std::uint64_t> DurableRounds::text_end() const {
 }
 
 Result<void> DurableRounds::begin_at_checkpoint() {
-    const auto kept = ANEL_TRY(find_kept_journal(view_));
-    if (kept.newest.value == 0) return {};  // nothing was ever decided
-    auto segment = ANEL_TRY(view_.open_segment(kept.lowest, Access::read));
-    if (!segment) return fenced("segment {} was trimmed meanwhile", kept.lowest.value);
+    const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view_));
+    if (untrimmed.newest.value == 0) return {};  // nothing was ever decided
+    auto segment = ANEL_TRY(view_.open_segment(untrimmed.lowest, Access::read));
+    if (!segment) return fenced("segment {} was trimmed meanwhile", untrimmed.lowest.value);
     segments_.push_back(std::move(segment));
-    const auto mark = kept.mark.value_or(CheckpointMark{});
+    const auto mark = untrimmed.mark.value_or(CheckpointMark{});
     recent_.clear();
     last_ = {
         .first = mark.sequence.next(), .wall_us = mark.wall_us, .rising_from = mark.rising_from, .round = mark.round};
     return {};
 }
 
-Result<void> DurableRounds::follow_journal() {
+Result<void> DurableRounds::tail_journal() {
     if (segments_.empty()) ANEL_TRY(begin_at_checkpoint());
     while (!segments_.empty()) {
         Segment& segment = *segments_.back();
@@ -113,9 +113,9 @@ Result<void> DurableRounds::forget_indexed() {
 }
 
 Round DurableRounds::last_round_of(const OutputFile& file) const {
-    const auto& series = output().series();
-    return file.number < series.back().number ? std::min(Round{series.after(file.number).base_round}, last_.round)
-                                              : last_.round;
+    const auto& manifest = output().manifest();
+    return file.number < manifest.back().number ? std::min(Round{manifest.after(file.number).base_round}, last_.round)
+                                                : last_.round;
 }
 
 Result<std::optional<IndexEntry>> DurableRounds::first_intact(Round from, Round to) {
@@ -146,7 +146,7 @@ Result<std::optional<std::string_view>> DurableRounds::unwritten_text(Round roun
 }
 
 void DurableRounds::close_files() {
-    opened_.output.forget_finished();
+    opened_.output.forget_rotated();
     index_.reset();
 }
 

@@ -29,7 +29,7 @@ public:
     ~DurableRounds() = default;
 
     /// Takes in the rounds that have become durable. `ledger_damaged`, `modified_externally`, `io_failed`.
-    [[nodiscard]] Result<void> look();
+    [[nodiscard]] Result<void> refresh();
     /// Whether what this object knows may be void, so that the folder has to be opened anew: it was restored or
     /// adopted, or the journal was trimmed beyond the last look.
     [[nodiscard]] bool is_stale();
@@ -48,7 +48,7 @@ public:
     [[nodiscard]] bool is_settled() const { return is_settled_; }
 
     /// The file of the output that has this round, and its last round so far.
-    [[nodiscard]] const OutputFile& file_of(Round round) const { return output().series().with_round(round); }
+    [[nodiscard]] const OutputFile& file_of(Round round) const { return output().manifest().with_round(round); }
     [[nodiscard]] Round last_round_of(const OutputFile& file) const;
     /// A round before that of this message, as late a one as is known without the index.
     [[nodiscard]] Round round_before(Sequence sequence) const {
@@ -65,7 +65,7 @@ public:
 private:
     [[nodiscard]] Result<void> begin_at_checkpoint();
     /// `fenced`: the journal was trimmed meanwhile.
-    [[nodiscard]] Result<void> follow_journal();
+    [[nodiscard]] Result<void> tail_journal();
     [[nodiscard]] Result<void> take_slots(Segment& segment, std::uint64_t slots);
     [[nodiscard]] Result<void> forget_indexed();
     /// The last round that has to be looked up in the index.

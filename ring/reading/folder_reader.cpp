@@ -21,19 +21,19 @@ ReadError ends_before(const Cursor& cursor, Sequence end) {
                         end.value, sequences_text(end.next(), cursor.sequence))};
 }
 
-ReadResult<void> FolderReader::look() {
+ReadResult<void> FolderReader::refresh() {
     const auto writer = rounds_ ? rounds_->remote_writer() : std::nullopt;
     if (writer) remote_boot_ = writer;
     if (!rounds_ || writer || rounds_->is_stale()) {
         rounds_.reset();
         loaded_.clear();
         latest_.reset();
-        auto opened = ANEL_TRY(open_to_look(files_, folder_));
+        auto opened = ANEL_TRY(open_to_read(files_, folder_));
         opened.boot = remote_boot_.value_or(opened.boot);
         opened.is_remote = is_remote();
         rounds_.emplace(files_, std::move(opened), reach_);
     }
-    auto looked = rounds_->look();
+    auto looked = rounds_->refresh();
     if (!looked) {
         rounds_.reset();
         return forward_error(looked);
@@ -42,8 +42,8 @@ ReadResult<void> FolderReader::look() {
     return {};
 }
 
-ReadResult<Extent> FolderReader::find(const Search& search) {
-    ANEL_TRY(look());
+ReadResult<Bounds> FolderReader::find(const Search& search) {
+    ANEL_TRY(refresh());
     const auto& identity = rounds_->ledger().file.identity();
     const Sequence oldest = std::min(ANEL_TRY(rounds_->output().oldest()).base_sequence, end()).next();
     auto found = std::optional{SequenceRange{{1}, end()}};
@@ -62,14 +62,14 @@ ReadResult<Extent> FolderReader::find(const Search& search) {
         }
     }
     rounds_->close_files();
-    return Extent{.ledger = identity.id,
+    return Bounds{.ledger = identity.id,
                   .format = identity.format,
                   .oldest = oldest,
                   .end = end(),
                   .first = found->first,
                   .last = found->last,
                   .unnumbered_bytes = identity.unnumbered_bytes,
-                  .is_copy = ANEL_TRY(follows_log(rounds_->ledger().folders))};
+                  .is_copy = ANEL_TRY(is_replica(rounds_->ledger().folders))};
 }
 
 Result<Sequence> FolderReader::find_by_offset(std::uint64_t offset) {
@@ -83,38 +83,38 @@ Result<Sequence> FolderReader::find_by_offset(std::uint64_t offset) {
     return Sequence{entry->first.value + loaded_.front().messages_before(offset - entry->output_offset)};
 }
 
-ReadResult<Portion> FolderReader::read(const Cursor& cursor, std::size_t bytes) {
+ReadResult<ReadBatch> FolderReader::read(const Cursor& cursor, std::size_t bytes) {
     // The cursor may come from another reader of this folder, which has looked later.
-    if (!rounds_ || cursor.sequence > end()) ANEL_TRY(look());
-    auto portion = read_after(cursor, bytes);
-    if (!portion && portion.error().fault == ReadFault::damaged) {
+    if (!rounds_ || cursor.sequence > end()) ANEL_TRY(refresh());
+    auto batch = read_after(cursor, bytes);
+    if (!batch && batch.error().fault == ReadFault::damaged) {
         // What was output.txt at the last look may have been finished since, and removed with its index.
-        const auto newest_before = series().back().number;
-        ANEL_TRY(look());
-        if (series().back().number > newest_before) portion = read_after(cursor, bytes);
+        const auto newest_before = manifest().back().number;
+        ANEL_TRY(refresh());
+        if (manifest().back().number > newest_before) batch = read_after(cursor, bytes);
     }
     rounds_->close_files();
-    return portion;
+    return batch;
 }
 
-ReadResult<Portion> FolderReader::read_after(const Cursor& cursor, std::size_t bytes) {
-    Portion portion{.rounds = {}, .next = ANEL_TRY(check(cursor)), .end = end()};
-    if (bytes == 0 || cursor.sequence >= end()) return portion;
+ReadResult<ReadBatch> FolderReader::read_after(const Cursor& cursor, std::size_t bytes) {
+    ReadBatch batch{.rounds = {}, .next = ANEL_TRY(check(cursor)), .end = end()};
+    if (bytes == 0 || cursor.sequence >= end()) return batch;
     const Sequence wanted = cursor.sequence.next();
     // A feed gives a large round in parts, and need not read it again for each.
     if (loaded_.empty() || wanted <= loaded_.back().first || wanted > loaded_.back().last()) {
         const auto entry = ANEL_TRY(round_of(wanted));
         if (entry) ANEL_TRY(load(*entry, bytes));
         if (!entry || loaded_.empty()) return explain(wanted, entry);
-        portion.rounds = loaded_;
+        batch.rounds = loaded_;
     } else {
-        portion.rounds = {loaded_.back()};
+        batch.rounds = {loaded_.back()};
     }
-    auto& first = portion.rounds.front();
+    auto& first = batch.rounds.front();
     first = first.without(wanted.value - first.first.value);
-    portion.next = {portion.next.ledger, portion.rounds.back().last(), portion.rounds.back().hash};
-    portion.begins_file = file_of(wanted).base_sequence == cursor.sequence;
-    return portion;
+    batch.next = {batch.next.ledger, batch.rounds.back().last(), batch.rounds.back().hash};
+    batch.begins_file = file_of(wanted).base_sequence == cursor.sequence;
+    return batch;
 }
 
 ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
@@ -149,7 +149,7 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
                                         at, index_name(file_of(cursor.sequence).number)),
                             cursor.sequence.next());
     }
-    if (ANEL_TRY(follows_log(rounds_->ledger().folders))) return found;  // the other machines may be ahead
+    if (ANEL_TRY(is_replica(rounds_->ledger().folders))) return found;  // the other machines may be ahead
     return tl::unexpected{ends_before(cursor, end())};
 }
 
@@ -188,7 +188,7 @@ Result<void> FolderReader::load(const IndexEntry& first, std::size_t bytes) {
     const auto into = std::as_writable_bytes(std::span{text_}).first(size);
     const auto read = rounds_->output().read(into, first.output_offset);
     // explain() says why a finished file cannot be read.
-    if (!read && !rounds_->output().is_finished(first.output_offset)) return tl::unexpected{read.error()};
+    if (!read && !rounds_->output().is_rotated(first.output_offset)) return tl::unexpected{read.error()};
     const std::size_t got = read.value_or(0);
     for (const auto& entry : entries_) {
         const std::size_t at = entry.output_offset - first.output_offset;
@@ -219,7 +219,7 @@ Result<Sequence> FolderReader::next_readable(Sequence after) {
     return end().next();
 }
 
-ReadResult<Portion> FolderReader::explain(Sequence sequence, const std::optional<IndexEntry>& entry) {
+ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::optional<IndexEntry>& entry) {
     const auto& output = rounds_->output();
     const auto& file = file_of(sequence);
     const auto name = output.name_of(file);
@@ -228,9 +228,9 @@ ReadResult<Portion> FolderReader::explain(Sequence sequence, const std::optional
             fault, fmt::format("{} cannot be read: {}", sequences_text(sequence, {resume.value - 1}), why), resume);
     };
     if (ANEL_TRY(output.is_removed(file))) {
-        const auto* kept = &series().after(file.number);
-        while (ANEL_TRY(output.is_removed(*kept))) kept = &series().after(kept->number);
-        const auto others = kept->number > file.number + 1 ? " to " + finished_name(kept->number - 1) : "";
+        const auto* kept = &manifest().after(file.number);
+        while (ANEL_TRY(output.is_removed(*kept))) kept = &manifest().after(kept->number);
+        const auto others = kept->number > file.number + 1 ? " to " + rotated_name(kept->number - 1) : "";
         const bool has_index = ANEL_TRY(is_named(rounds_->ledger().folders.data.get(), index_name(file.number)));
         return refuse(ReadFault::removed, kept->base_sequence.next(),
                       fmt::format("{}{} {} not there; {}", name, others, others.empty() ? "is" : "are",
@@ -238,7 +238,7 @@ ReadResult<Portion> FolderReader::explain(Sequence sequence, const std::optional
                                             : "what retention has removed can be read from a backup"));
     }
     if (const auto size = output.size_of(file); !size && file.number < output.newest().number) {
-        return refuse(ReadFault::damaged, series().after(file.number).base_sequence.next(), size.error().message());
+        return refuse(ReadFault::damaged, manifest().after(file.number).base_sequence.next(), size.error().message());
     }
     const Sequence resume = ANEL_TRY(next_readable(sequence));
     if (entry) {

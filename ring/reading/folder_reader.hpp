@@ -26,14 +26,14 @@ public:
         : folder_{std::move(folder)}, reach_{reach} {}
 
     /// Takes in what has become durable.
-    [[nodiscard]] ReadResult<void> look();
+    [[nodiscard]] ReadResult<void> refresh();
     /// Looks, and then searches.
-    [[nodiscard]] ReadResult<Extent> find(const Search& search);
+    [[nodiscard]] ReadResult<Bounds> find(const Search& search);
     /// As MessageSource::read(), but it does not wait, and gives what was durable at the last look. The portion ends
     /// with a whole round, however large that is.
-    [[nodiscard]] ReadResult<Portion> read(const Cursor& cursor, std::size_t bytes);
+    [[nodiscard]] ReadResult<ReadBatch> read(const Cursor& cursor, std::size_t bytes);
     /// Looks, and does what MessageSource::keep() says. This alone writes to the folder.
-    [[nodiscard]] ReadResult<Kept> keep(const Keep& request, const NameUser& user = {});
+    [[nodiscard]] ReadResult<CommittedCursor> commit_cursor(const CommitCursor& request, const NameUser& user = {});
     /// Closes all files, because removed ones take space while they are open. The next call opens the folder again.
     void close() { rounds_.reset(); }
     /// Whether the ring may run under another kernel, which shares the folder with ours.
@@ -47,21 +47,21 @@ public:
     [[nodiscard]] std::optional<std::uint64_t> text_end() const { return rounds_->text_end(); }
     /// Whether no decided round was waiting for its sync. Then the next news is a write to output.txt.
     [[nodiscard]] bool is_settled() const { return rounds_->is_settled(); }
-    [[nodiscard]] const Series& series() const { return rounds_->output().series(); }
+    [[nodiscard]] const Manifest& manifest() const { return rounds_->output().manifest(); }
     /// The bytes of its files, unchecked.
     [[nodiscard]] const OutputReader& output() const { return rounds_->output(); }
     /// The entry of the round with this durable message; none: the index does not have it.
     [[nodiscard]] Result<std::optional<IndexEntry>> round_of(Sequence sequence);
 
 private:
-    [[nodiscard]] ReadResult<Portion> read_after(const Cursor& cursor, std::size_t bytes);
+    [[nodiscard]] ReadResult<ReadBatch> read_after(const Cursor& cursor, std::size_t bytes);
     /// Checks that the ledger contains the cursor. @return it, with its ledger and hash as far as they are known
     [[nodiscard]] ReadResult<Cursor> check(const Cursor& cursor);
-    [[nodiscard]] const OutputFile& file_of(Sequence sequence) const { return series().with_sequence(sequence); }
+    [[nodiscard]] const OutputFile& file_of(Sequence sequence) const { return manifest().with_sequence(sequence); }
     /// Reads into `loaded_` the round `first` and those after it, until they have `bytes` or one of them is not intact.
     [[nodiscard]] Result<void> load(const IndexEntry& first, std::size_t bytes);
     /// The error for a message that cannot be read, with all those after it that cannot either.
-    [[nodiscard]] ReadResult<Portion> explain(Sequence sequence, const std::optional<IndexEntry>& entry);
+    [[nodiscard]] ReadResult<ReadBatch> explain(Sequence sequence, const std::optional<IndexEntry>& entry);
     [[nodiscard]] Result<Sequence> next_readable(Sequence after);
     /// The first message that begins at this byte of the output, or after it.
     [[nodiscard]] Result<Sequence> find_by_offset(std::uint64_t offset);

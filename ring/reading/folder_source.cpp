@@ -24,38 +24,39 @@ ReadResult<std::optional<Answer>> FolderSource::unless_cached(ReadResult<Answer>
     return std::nullopt;
 }
 
-ReadResult<std::optional<Extent>> FolderSource::find(const Search& search, std::chrono::milliseconds wait) {
+ReadResult<std::optional<Bounds>> FolderSource::find(const Search& search, std::chrono::milliseconds wait) {
     return unless_cached(reader_.find(search), wait);
 }
 
-ReadResult<std::optional<Portion>> FolderSource::read(const Cursor& cursor, std::size_t bytes,
-                                                      std::chrono::milliseconds wait) {
+ReadResult<std::optional<ReadBatch>> FolderSource::read(const Cursor& cursor, std::size_t bytes,
+                                                        std::chrono::milliseconds wait) {
     return unless_cached(read_or_wait(cursor, bytes, wait), wait);
 }
 
-ReadResult<Portion> FolderSource::read_or_wait(const Cursor& cursor, std::size_t bytes,
-                                               std::chrono::milliseconds wait) {
-    auto portion = ANEL_TRY(reader_.read(cursor, bytes));
-    if (!portion.rounds.empty()) pause_ = look_every;
-    if (!portion.rounds.empty() || bytes == 0) return portion;
+ReadResult<ReadBatch> FolderSource::read_or_wait(const Cursor& cursor, std::size_t bytes,
+                                                 std::chrono::milliseconds wait) {
+    auto batch = ANEL_TRY(reader_.read(cursor, bytes));
+    if (!batch.rounds.empty()) pause_ = poll_interval;
+    if (!batch.rounds.empty() || bytes == 0) return batch;
     await_news(wait);
-    ANEL_TRY(reader_.look());
+    ANEL_TRY(reader_.refresh());
     return reader_.read(cursor, bytes);
 }
 
-ReadResult<std::optional<Kept>> FolderSource::keep(const Keep& request, std::chrono::milliseconds) {
-    return ANEL_TRY(reader_.keep(request));
+ReadResult<std::optional<CommittedCursor>> FolderSource::commit_cursor(const CommitCursor& request,
+                                                                       std::chrono::milliseconds) {
+    return ANEL_TRY(reader_.commit_cursor(request));
 }
 
 void FolderSource::await_news(std::chrono::milliseconds wait) {
     if (!writes_) {
         writes_.emplace().add(folder_, IN_MODIFY);  // from now on; so the caller looks at once
     } else if (reader_.is_settled()) {
-        pause_ = look_every;
+        pause_ = poll_interval;
         writes_->wait(wait);
     } else {
         // The sync may never come, if the ring was killed.
-        pause_ = std::min(pause_, std::max(wait, look_every));
+        pause_ = std::min(pause_, std::max(wait, poll_interval));
         std::this_thread::sleep_for(std::min(std::exchange(pause_, 2 * pause_), wait));
     }
 }

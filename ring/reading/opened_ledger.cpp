@@ -6,7 +6,7 @@
 
 namespace anel {
 
-Result<OpenedLedger> open_to_look(FileSystem& files, const std::filesystem::path& folder) {
+Result<OpenedLedger> open_to_read(FileSystem& files, const std::filesystem::path& folder) {
     auto folders = ANEL_TRY(open_folder_to_read(folder));
     const bool inner = ANEL_TRY(open_inner_folders(folders));
     auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, false)) : std::nullopt;

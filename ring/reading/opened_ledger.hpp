@@ -1,7 +1,7 @@
 // A ledger that is opened for reading only, by readers, audits and backups. The ring may be running.
 #pragma once
 
-#include "ring/ledger/journal/kept_journal.hpp"
+#include "ring/ledger/journal/untrimmed_journal.hpp"
 #include "ring/ledger/output/output_reader.hpp"
 
 namespace anel {
@@ -17,6 +17,6 @@ struct OpenedLedger {
 };
 
 /// `folder_unusable`: there is no ledger. `ledger_damaged`, `modified_externally`: a part of it is missing.
-[[nodiscard]] Result<OpenedLedger> open_to_look(FileSystem& files, const std::filesystem::path& folder);
+[[nodiscard]] Result<OpenedLedger> open_to_read(FileSystem& files, const std::filesystem::path& folder);
 
 }  // namespace anel

@@ -20,7 +20,7 @@ namespace {
 
 constexpr const char* readers_folder = "readers";
 constexpr const char* readers_path = ".anel/readers";
-constexpr std::size_t place_word = 0;
+constexpr std::size_t sequence_word = 0;
 constexpr std::size_t key_offset = 8;
 constexpr std::size_t key_bytes = 40;
 
@@ -49,12 +49,12 @@ Result<ReaderName> read_reader(int fd, const std::string& name) {
     if (!page) return ReaderName{name, {}, {}};
     std::array<char, key_bytes + 1> key{};
     ANEL_TRY(read_at(fd, std::as_writable_bytes(std::span{key}).first(key_bytes), key_offset, reader_path(name)));
-    return ReaderName{name, {page->load(place_word)}, key.data()};
+    return ReaderName{name, {page->load(sequence_word)}, key.data()};
 }
 
 /// After a failed sync Linux takes the page for written, and the next sync succeeds without it. So this first writes a
 /// zero that is there already, next to the place.
-Result<void> sync_place(FileSystem& files, int fd, const std::string& name) {
+Result<void> sync_cursor(FileSystem& files, int fd, const std::string& name) {
     ANEL_TRY(write_all(files, fd, {Bytes(1)}, key_offset + key_bytes, "reader.write", reader_path(name)));
     if (files.fdatasync(fd) != 0) return io_failure(fmt::format("make {} durable", reader_path(name)), errno);
     return {};
@@ -70,34 +70,34 @@ void share_with_writers(int fd, int folder) {
     ::fchmod(fd, own.st_mode | (above.st_mode & rights));
 }
 
-enum class Places { as_they_are, durable };
+enum class Cursors { as_they_are, durable };
 
-Result<std::vector<ReaderName>> read_readers(FileSystem& files, const Folders& folders, Places places) {
+Result<std::vector<ReaderName>> read_readers(FileSystem& files, const Folders& folders, Cursors cursors) {
     std::vector<ReaderName> readers;
     const auto folder = ANEL_TRY(open_readers(files, folders));
     if (!folder.valid()) return readers;
     auto names = ANEL_TRY(list_names(folder.get(), readers_path));
     std::ranges::sort(names);
-    const int access = places == Places::durable ? O_RDWR : O_RDONLY;
+    const int access = cursors == Cursors::durable ? O_RDWR : O_RDONLY;
     for (const auto& name : names) {
         const auto fd = is_client_name(name) ? ANEL_TRY(open_reader(files, folders, name, access)) : Descriptor{};
         if (!fd.valid()) continue;
         // The sync comes after the read, so the disk has this place or a later one.
         readers.push_back(ANEL_TRY(read_reader(fd.get(), name)));
-        if (places == Places::durable) ANEL_TRY(sync_place(files, fd.get(), name));
+        if (cursors == Cursors::durable) ANEL_TRY(sync_cursor(files, fd.get(), name));
     }
-    if (places == Places::durable) ANEL_TRY(fsync_folder(files, folder.get(), readers_path));
+    if (cursors == Cursors::durable) ANEL_TRY(fsync_folder(files, folder.get(), readers_path));
     return readers;
 }
 
 }  // namespace
 
 Result<std::vector<ReaderName>> list_readers(FileSystem& files, const Folders& folders) {
-    return read_readers(files, folders, Places::as_they_are);
+    return read_readers(files, folders, Cursors::as_they_are);
 }
 
 Result<std::vector<ReaderName>> list_durable_readers(FileSystem& files, const Folders& folders) {
-    return read_readers(files, folders, Places::durable);
+    return read_readers(files, folders, Cursors::durable);
 }
 
 Result<std::optional<ReaderName>> find_reader(FileSystem& files, const Folders& folders, const std::string& name) {
@@ -113,7 +113,7 @@ Result<void> make_reader(FileSystem& files, const Folders& folders, const Reader
     write_in_place(file.fd());
     share_with_writers(file.fd(), folder.get());
     Bytes page(MappedPage::bytes);
-    std::memcpy(page.data(), &reader.place.value, sizeof reader.place.value);
+    std::memcpy(page.data(), &reader.committed_to.value, sizeof reader.committed_to.value);
     std::memcpy(page.data() + key_offset, reader.key.data(), std::min(reader.key.size(), key_bytes));
     ANEL_TRY(file.append({page}));
     ANEL_TRY(file.publish(reader.name));
@@ -126,7 +126,7 @@ Result<void> sync_reader_names(FileSystem& files, const Folders& folders) {
 }
 
 Result<std::optional<Sequence>> raise_reader(FileSystem& files, const Folders& folders, const std::string& name,
-                                             Sequence place) {
+                                             Sequence committed_to) {
     const auto fd = ANEL_TRY(open_reader(files, folders, name, O_RDWR));
     if (!fd.valid()) return std::nullopt;
     auto page = ANEL_TRY(map_reader(fd.get(), name, true));
@@ -134,8 +134,8 @@ Result<std::optional<Sequence>> raise_reader(FileSystem& files, const Folders& f
         return failure(ErrorCode::modified_externally, fmt::format("{} is damaged", reader_path(name)),
                        fmt::format("run anel reader remove {}, and begin anew", name));
     }
-    ANEL_TRY(page->raise(place_word, place.value));
-    return Sequence{page->load(place_word)};
+    ANEL_TRY(page->raise(sequence_word, committed_to.value));
+    return Sequence{page->load(sequence_word)};
 }
 
 Result<bool> remove_reader(FileSystem& files, const Folders& folders, const std::string& name) {
@@ -152,7 +152,7 @@ Result<bool> remove_reader(FileSystem& files, const Folders& folders, const std:
 Result<void> copy_readers(FileSystem& files, const Folders& from, const Folders& to, Sequence end) {
     auto readers = ANEL_TRY(list_readers(files, from));
     for (auto& reader : readers) {
-        reader.place = std::min(reader.place, end);
+        reader.committed_to = std::min(reader.committed_to, end);
         ANEL_TRY(make_reader(files, to, reader));
     }
     return {};

@@ -1,4 +1,4 @@
-// `.anel/readers/<name>`: the place of a named reader (docs/KEEPING.md).
+// `.anel/readers/<name>`: the place of a named reader (docs/RETENTION.md).
 //
 // The file gets its name by a link, and its place is a mapped word that is only raised. So a process that was frozen
 // can neither move a reader back nor bring back a name that was removed, and a reader can go on while the disk is full.
@@ -25,10 +25,12 @@ inline constexpr std::size_t reader_names_of_key_max = 16;  ///< that one key ma
 
 struct ReaderName {
     std::string name;
-    Sequence place;   ///< the last message that it has handled. A file that was cut counts as 0
-    std::string key;  ///< the name of the key with which it was made; empty: none
+    Sequence committed_to;  ///< the last message that it has handled. A file that was cut counts as 0
+    std::string key;        ///< the name of the key with which it was made; empty: none
     /// How many messages up to `end` it has not handled.
-    [[nodiscard]] std::uint64_t behind(Sequence end) const { return end > place ? end.value - place.value : 0; }
+    [[nodiscard]] std::uint64_t behind(Sequence end) const {
+        return end > committed_to ? end.value - committed_to.value : 0;
+    }
 };
 
 // All of these fail with `io_failed`, and those that write with `disk_full` or `sync_failed`, too.
@@ -46,7 +48,7 @@ struct ReaderName {
 [[nodiscard]] Result<void> sync_reader_names(FileSystem& files, const Folders& folders);
 /// Raises a place. @return the place that it has now; none: there is no such reader
 [[nodiscard]] Result<std::optional<Sequence>> raise_reader(FileSystem& files, const Folders& folders,
-                                                           const std::string& name, Sequence place);
+                                                           const std::string& name, Sequence committed_to);
 /// Removes a name, durably. @return false: there was none
 [[nodiscard]] Result<bool> remove_reader(FileSystem& files, const Folders& folders, const std::string& name);
 /// Gives another ledger the same names, durably. That one ends with `end`, so no place there is beyond it.

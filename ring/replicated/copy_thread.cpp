@@ -64,9 +64,9 @@ Result<History> CopyThread::read(Round applied) {
     return copy_->read(applied);
 }
 
-bool CopyThread::has_room(std::size_t bytes) {
+bool CopyThread::has_free_space(std::size_t bytes) {
     const auto lock = wait_idle();
-    return copy_->has_room(bytes);
+    return copy_->has_free_space(bytes);
 }
 
 void CopyThread::run() {

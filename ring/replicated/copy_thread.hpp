@@ -32,7 +32,7 @@ public:
     // These wait until all that was added is written, and then ask the copy.
     [[nodiscard]] Result<void> make_durable();
     [[nodiscard]] Result<History> read(Round applied);
-    [[nodiscard]] bool has_room(std::size_t bytes);
+    [[nodiscard]] bool has_free_space(std::size_t bytes);
 
 private:
     using Lock = std::unique_lock<Mutex>;

@@ -10,7 +10,7 @@
 #include "ring/replicated/log_copies.hpp"
 #include "ring/replicated/replicated_log.hpp"
 #include "ring/replicated/shared_value.hpp"
-#include "ring/replicated/troubles.hpp"
+#include "ring/replicated/warnings.hpp"
 
 namespace anel {
 
@@ -32,7 +32,7 @@ struct Engine {
     std::unique_ptr<ReplicatedLog> log;
     std::unique_ptr<NodeRegister> nodes;
     std::unique_ptr<SharedValue> keys;  ///< of clients (ring/keys/key_set.hpp)
-    std::shared_ptr<Troubles> troubles;
+    std::shared_ptr<Warnings> warnings;
     std::shared_ptr<void> watch;  ///< keeps looking for troubles for as long as it lives
     AskCopies ask_copies;
 };

@@ -19,8 +19,8 @@ Round round_before(const LogEntry& anchor) {
 class CopyRounds {
 public:
     explicit CopyRounds(const std::filesystem::path& folder) {
-        auto opened = open_to_look(files_, folder);
-        if (opened && !rounds_.emplace(files_, std::move(*opened)).look()) rounds_.reset();
+        auto opened = open_to_read(files_, folder);
+        if (opened && !rounds_.emplace(files_, std::move(*opened)).refresh()) rounds_.reset();
     }
     /// The last sequence up to this round, if the copy is certain to have the round with this hash.
     [[nodiscard]] std::optional<Sequence> sequence_at(Round round, std::uint64_t hash) {

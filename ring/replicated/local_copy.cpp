@@ -59,8 +59,8 @@ Result<bool> LocalCopy::take_over() const {
     if (!ANEL_TRY(is_whole_copy(options_.folder, options_.boot))) return false;
     // The note comes first: without it, the folder would have the right to continue the ledger alone.
     FileSystem files;
-    const auto opened = ANEL_TRY(open_to_look(files, options_.folder));
-    ANEL_TRY(put_note(files, opened.folders, FolderNote::follower));
+    const auto opened = ANEL_TRY(open_to_read(files, options_.folder));
+    ANEL_TRY(put_marker(files, opened.folders, Marker::replica));
     const auto taken = ANEL_TRY(repair(taking_over(options_.folder, options_.boot)));
     if (!taken.old_ledger) return false;
     std::error_code ignored;  // it says the same as the new one
@@ -109,15 +109,15 @@ Result<void> LocalCopy::start() {
 }
 
 Result<std::optional<LogStart>> LocalCopy::start_of_new_log() const {
-    if (!ANEL_TRY(has_note(folders(), FolderNote::founder))) return std::nullopt;
+    if (!ANEL_TRY(has_marker(folders(), Marker::founder))) return std::nullopt;
     return LogStart{options_.id, round(), end_.position.hash};
 }
 
 Result<void> LocalCopy::bind_to_log() const {
     FileSystem files;
-    ANEL_TRY(put_note(files, ledger_->folders(), FolderNote::follower));
-    ANEL_TRY(remove_note(files, ledger_->folders(), FolderNote::founder));
-    return remove_note(files, ledger_->folders(), FolderNote::newcomer);
+    ANEL_TRY(put_marker(files, ledger_->folders(), Marker::replica));
+    ANEL_TRY(remove_marker(files, ledger_->folders(), Marker::founder));
+    return remove_marker(files, ledger_->folders(), Marker::newcomer);
 }
 
 Result<void> LocalCopy::write(LoggedRound next) {

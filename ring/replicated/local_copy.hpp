@@ -9,7 +9,7 @@
 
 #include "ring/core/sessions.hpp"
 #include "ring/ledger/file_ledger.hpp"
-#include "ring/ledger/folder_notes.hpp"
+#include "ring/ledger/markers.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/replicated/engine.hpp"
 #include "ring/replicated/round_parts.hpp"
@@ -55,7 +55,7 @@ public:
     [[nodiscard]] Result<void> check() const { return ledger_->check(); }
     [[nodiscard]] Result<void> check_path() const { return ledger_->check_path(); }
     [[nodiscard]] Result<History> read(Round applied) { return ledger_->read(applied); }
-    [[nodiscard]] bool has_room(std::size_t bytes) { return ledger_->has_room(bytes); }
+    [[nodiscard]] bool has_free_space(std::size_t bytes) { return ledger_->has_free_space(bytes); }
     [[nodiscard]] const FileLedger::End& end() const { return end_; }
     [[nodiscard]] Round round() const { return end_.position.round; }
 

@@ -12,14 +12,14 @@ namespace anel {
 
 /// What the server that leads the log says.
 struct LogCopies {
-    struct Follower {
+    struct Replica {
         std::string server;
         bool is_away = false;    ///< the leader has not heard of its copy for some seconds
         std::uint64_t lack = 0;  ///< how many entries it lacks
     };
     std::size_t wanted = 0;  ///< the leader's included
     std::uint64_t last = 0;  ///< position
-    std::vector<Follower> followers;
+    std::vector<Replica> replicas;
 };
 
 /// Waits a second at most. None: no answer came, or no server leads the log. Any one thread may call it.

@@ -8,13 +8,13 @@
 
 #include "common/try.hpp"
 #include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/folder_notes.hpp"
+#include "ring/ledger/markers.hpp"
 #include "ring/replicated/log_search.hpp"
 
 namespace anel {
 namespace {
 
-constexpr std::chrono::milliseconds look_every{200};  ///< whether the node ends, or its copy has failed
+constexpr std::chrono::milliseconds poll_interval{200};  ///< whether the node ends, or its copy has failed
 /// An append without an answer is tried again after this, and each time later, up to `again_at_most`.
 constexpr std::chrono::milliseconds again_after{20};
 constexpr std::chrono::milliseconds again_at_most{250};
@@ -24,11 +24,11 @@ constexpr unsigned tries_before_barrier = 20;
 
 constexpr std::chrono::milliseconds barriers_apart{10};
 /// A barrier may be lost with the end of the log. If nothing is read for so long before it, another one is appended.
-constexpr std::chrono::seconds barrier_patience{1};
+constexpr std::chrono::seconds barrier_timeout{1};
 /// An exiting node waits this long for rounds that it knows of and has not read. Otherwise its next life reads them.
-constexpr std::chrono::seconds finish_patience{2};
+constexpr std::chrono::seconds finish_timeout{2};
 /// After this many looks without an entry, the node asks whether the log has lost its end.
-constexpr unsigned quiet_looks_max = 10;
+constexpr unsigned quiet_polls_max = 10;
 
 constexpr auto start_again = "start this node again, and it compares its folder with the log";
 
@@ -52,16 +52,16 @@ LogLedger::LogLedger(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCo
       epoch_{from.epoch},
       granted_{from.granted},
       link_{from.link},
-      follower_{[this] { follow(); }} {}
+      consumer_{[this] { replicate(); }} {}
 
 LogLedger::~LogLedger() {
     stop();
-    follower_.join();
+    consumer_.join();
 }
 
 Result<void> LogLedger::finish(Round applied) {
     Lock lock{mutex_};
-    moved_.wait_for(lock, finish_patience, [&] { return copy_.end().round >= applied || !check(); });
+    moved_.wait_for(lock, finish_timeout, [&] { return copy_.end().round >= applied || !check(); });
     ANEL_TRY(check());
     stopped_ = true;
     moved_.notify_all();
@@ -78,25 +78,25 @@ void LogLedger::stop() {
 
 // --- reading the log -----------------------------------------------------------------------------
 
-void LogLedger::follow() {
+void LogLedger::replicate() {
     Lock lock{mutex_};
-    std::optional<Look> asked;
-    for (unsigned quiet_looks = 0; check();) {
+    std::optional<PollStamp> asked;
+    for (unsigned quiet_polls = 0; check();) {
         // What was on its way during a break may be from another log: the entry just taken, and those behind it.
-        const bool had_break = !is_recent(std::exchange(asked, look()));
+        const bool had_break = !is_recent(std::exchange(asked, stamp()));
         if (had_break) sure_at_.reset();
         const auto position = position_;
         lock.unlock();
-        if (had_break) log_->follow_from(position + 1);
-        const auto entry = log_->next(look_every);
+        if (had_break) log_->subscribe_from(position + 1);
+        const auto entry = log_->next(poll_interval);
         lock.lock();
         if (stopped_) return;
         auto taken = copy_.check();
         if (taken && entry) taken = take_delivered(lock, *entry);
         if (!taken) fail(std::move(taken.error()));
         moved_.notify_all();
-        if (entry) quiet_looks = 0;
-        else if (++quiet_looks % quiet_looks_max == 0) look_for_end(lock);
+        if (entry) quiet_polls = 0;
+        else if (++quiet_polls % quiet_polls_max == 0) check_end(lock);
     }
 }
 
@@ -212,7 +212,7 @@ Result<bool> LogLedger::try_append(Lock& lock, std::size_t count,
     const auto link = link_;
     // After a silence, make_sure() would read the last entry again. While the servers sync, that takes no extra time.
     const bool reads_meanwhile = sure_at_ && !is_recent(sure_at_) && link.position == before;
-    const auto begun = look();
+    const auto begun = stamp();
     lock.unlock();
     std::unique_lock appending{appending_};
     std::vector<Blob> entries;
@@ -278,7 +278,7 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             own_ = LoggedRound{{}, std::exchange(record, {}), begins_file};
             parts.emplace(*own_, copy_.end(), entry(LogEntry::Kind::part), log_->entry_bytes_max());
             committed_hash_ = position_after(own_->header, {}).hash;
-            note_hash(own_->record.changes, committed_hash_);
+            set_hash(own_->record.changes, committed_hash_);
             const auto part_after = [&](std::size_t at, const LogLink& after) { return parts->entry(at, after); };
             went_on = ANEL_TRY(try_append(lock, parts->count(), part_after));
         } else if (!parts->fits(log_->entry_bytes_max())) {
@@ -337,7 +337,7 @@ Result<void> LogLedger::catch_up(Lock& lock) {
 bool LogLedger::read_up_to(Lock& lock, std::uint64_t end) {
     while (position_ < end && check()) {
         const auto before = position_;
-        if (!moved_.wait_for(lock, barrier_patience, [&] { return position_ > before || !check(); })) return false;
+        if (!moved_.wait_for(lock, barrier_timeout, [&] { return position_ > before || !check(); })) return false;
     }
     return true;
 }
@@ -361,9 +361,9 @@ Result<SegmentState> LogLedger::segment_state(SegmentNumber segment) {
         .sealed = granted_ != segment.value, .decided = copy_.end().round, .durable = copy_.end().round};
 }
 
-bool LogLedger::has_room(std::size_t bytes) {
+bool LogLedger::has_free_space(std::size_t bytes) {
     const std::lock_guard lock{mutex_};
-    return copy_.has_room(bytes);
+    return copy_.has_free_space(bytes);
 }
 
 }  // namespace anel

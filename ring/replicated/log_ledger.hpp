@@ -48,19 +48,19 @@ public:
     void sync(SegmentNumber, Round, bool) override {}
     /// Each machine makes its own checkpoints.
     void checkpoint(Snapshot) override {}
-    [[nodiscard]] bool has_room(std::size_t bytes) override;
+    [[nodiscard]] bool has_free_space(std::size_t bytes) override;
     [[nodiscard]] Result<SegmentState> segment_state(SegmentNumber segment) override;
 
 private:
     using Lock = std::unique_lock<Mutex>;
     /// When a look at the log began, and on which connection.
-    struct Look {
+    struct PollStamp {
         std::chrono::steady_clock::time_point at;
         std::uint64_t connection = 0;
     };
     LogLedger(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy, const LogStart& start,
               const StartInLog& from, Options options);
-    void follow();
+    void replicate();
     /// Takes an entry that the engine has delivered, unless this node has it already.
     [[nodiscard]] Result<void> take_delivered(Lock& lock, const ReplicatedLog::Entry& entry);
     /// Takes the next entry into the copy. Only after make_sure().
@@ -89,14 +89,14 @@ private:
     [[nodiscard]] LogEntry entry(LogEntry::Kind kind) const;
 
     // log_ledger_trust.cpp
-    [[nodiscard]] Look look() const { return {env().now(), log_->connections()}; }
+    [[nodiscard]] PollStamp stamp() const { return {env().now(), log_->connections()}; }
     /// Whether there was no break since then: no new connection, and less time than `sure_for`.
-    [[nodiscard]] bool is_recent(const std::optional<Look>& then) const;
+    [[nodiscard]] bool is_recent(const std::optional<PollStamp>& then) const;
     /// Called when an entry or an ack has come, and before it is taken. On a new connection, after a silence, or in
     /// doubt, it reads the last entry again, and fails the ledger if the log has another one there.
     [[nodiscard]] Result<void> make_sure(Lock& lock);
     /// Fails the ledger if the log ends before what was read here.
-    void look_for_end(Lock& lock);
+    void check_end(Lock& lock);
     /// Fails the ledger, with a line about what the folder has that the log lacks.
     void leave_other_log(Lock& lock);
 
@@ -118,12 +118,12 @@ private:
     std::optional<LoggedRound> own_;    ///< the round that this node appends; it need not be decoded when it is there
     LogLink link_;                      ///< the last entry up to `position_` that counts
     /// When the log was last seen to be the one that was read here; none: there is a reason for doubt.
-    std::optional<Look> sure_at_;
+    std::optional<PollStamp> sure_at_;
     bool is_other_log_ = false;  ///< it is not, so nothing more is taken
     std::chrono::steady_clock::time_point next_barrier_;
     std::optional<Error> error_;
     bool stopped_ = false;
-    Thread follower_;  ///< reads the log; starts after all other members are constructed
+    Thread consumer_;  ///< reads the log; starts after all other members are constructed
 };
 
 }  // namespace anel

@@ -17,15 +17,15 @@ constexpr std::chrono::milliseconds read_again_after{50};
 }  // namespace
 
 // The clock alone would not do: it stands still in a virtual machine that is suspended.
-bool LogLedger::is_recent(const std::optional<Look>& then) const {
-    const auto now = look();
+bool LogLedger::is_recent(const std::optional<PollStamp>& then) const {
+    const auto now = stamp();
     return then && now.connection == then->connection && now.at < then->at + options_.sure_for;
 }
 
 Result<void> LogLedger::make_sure(Lock& lock) {
-    auto asked_at = look();
+    auto asked_at = stamp();
     for (bool sure = is_recent(sure_at_); !sure && !is_other_log_ && check();) {
-        asked_at = look();
+        asked_at = stamp();
         const auto link = link_;
         const auto position = position_;
         lock.unlock();
@@ -36,7 +36,7 @@ Result<void> LogLedger::make_sure(Lock& lock) {
         } else if (holds || holds.error().code != ErrorCode::unreachable) {
             leave_other_log(lock);
         } else {
-            look_for_end(lock);
+            check_end(lock);
             moved_.wait_for(lock, read_again_after, [&] { return !check(); });
         }
     }
@@ -45,7 +45,7 @@ Result<void> LogLedger::make_sure(Lock& lock) {
     return check();
 }
 
-void LogLedger::look_for_end(Lock& lock) {
+void LogLedger::check_end(Lock& lock) {
     const auto position = position_;
     lock.unlock();
     const auto range = log_->range();

@@ -51,10 +51,10 @@ MaybeFound LogSearch::decode_at(std::uint64_t position, std::optional<Replicated
 }
 
 MaybeFound LogSearch::find_entry(std::uint64_t position, std::uint64_t end, const Wanted& wanted) {
-    const auto follow_at = position + long_row;
+    const auto subscribe_at = position + long_row;
     for (bool follows = false; position < end; ++position) {
-        if (position == follow_at && node_ == Node::starts) {
-            log_.follow_from(position);
+        if (position == subscribe_at && node_ == Node::starts) {
+            log_.subscribe_from(position);
             follows = true;
         }
         auto read = follows ? log_.next(std::chrono::seconds{1}) : log_.read(position);

@@ -35,7 +35,7 @@ using MaybeFound = Result<std::optional<FoundEntry>>;
 class LogSearch {
 public:
     enum class Node {
-        starts,  ///< it waits for the engine, and may use follow_from() and next()
+        starts,  ///< it waits for the engine, and may use subscribe_from() and next()
         runs,    ///< it gives up at once, and leaves those two to the thread that follows the log
     };
     LogSearch(ReplicatedLog& log, Node node) : log_{log}, node_{node} {}

@@ -8,7 +8,7 @@
 namespace anel {
 
 /// Why a node cannot start on its folder with what the servers keep.
-struct Misfit {
+struct Mismatch {
     std::string text;     ///< with the cure
     bool passes = false;  ///< the node waits, because another one is about to begin the log
     ErrorCode code = ErrorCode::folder_unusable;
@@ -16,8 +16,8 @@ struct Misfit {
 
 /// None: the folder fits, or may begin the log.
 /// @param own  the folder's ledger   @param kept  the ledger that the servers have under `name`
-[[nodiscard]] Result<std::optional<Misfit>> misfit_of(const Folders& folders, LedgerId own, const std::string& name,
-                                                      std::optional<LedgerId> kept);
+[[nodiscard]] Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own, const std::string& name,
+                                                          std::optional<LedgerId> kept);
 
 /// The errors of open_engine(), and `folder_unusable` if the log has another ledger. The other copies of a migration
 /// wait here until the first one has begun the log.

@@ -59,9 +59,9 @@ public:
     /// Reads one entry. None: it could not be read now.
     [[nodiscard]] virtual std::optional<Entry> read(std::uint64_t position) = 0;
     /// From now on next() begins at this position.
-    virtual void follow_from(std::uint64_t position) = 0;
+    virtual void subscribe_from(std::uint64_t position) = 0;
     /// Waits for the next entry. None: none came within `patience`. Called by one thread.
-    [[nodiscard]] virtual std::optional<Entry> next(std::chrono::milliseconds patience) = 0;
+    [[nodiscard]] virtual std::optional<Entry> next(std::chrono::milliseconds timeout) = 0;
 };
 
 }  // namespace anel

@@ -23,8 +23,8 @@ std::string Origin::text() const {
     return fmt::format("anel/{:016x}/{:016x}/from/{}", ledger.value, tree, first.value);
 }
 
-std::optional<Tree> Head::tree_with(std::vector<Hash> edge) const {
-    auto tree = Tree::with_edge(size, std::move(edge));
+std::optional<Tree> Head::tree_with(std::vector<Hash> frontier) const {
+    auto tree = Tree::with_frontier(size, std::move(frontier));
     return tree && tree->root() == root ? tree : std::nullopt;
 }
 

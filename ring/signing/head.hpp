@@ -30,7 +30,7 @@ struct Head {
 
     [[nodiscard]] Sequence last() const { return {origin.first.value + size - 1}; }
     /// The tree of this head, if these hashes are its edge. So an edge needs no signature of its own.
-    [[nodiscard]] std::optional<Tree> tree_with(std::vector<Hash> edge) const;
+    [[nodiscard]] std::optional<Tree> tree_with(std::vector<Hash> frontier) const;
 };
 
 [[nodiscard]] Head sign_head(const Origin& origin, const Tree& tree, const SigningKey& key);

@@ -47,21 +47,21 @@ Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, con
 /// Goes once through the messages, from each head to the next.
 class HeadsAuditor {
 public:
-    HeadsAuditor(FolderReader& reader, const Extent& extent, HeadsReport& report, const Progress& progress)
-        : reader_{reader}, extent_{extent}, report_{report}, progress_{progress} {}
+    HeadsAuditor(FolderReader& reader, const Bounds& bounds, HeadsReport& report, const Progress& progress)
+        : reader_{reader}, bounds_{bounds}, report_{report}, progress_{progress} {}
 
     void run(const std::vector<HeadFile>& heads) {
         const Sequence first = newest().origin.first;
-        judged_ = {std::max(first, extent_.oldest).value - 1};
+        judged_ = {std::max(first, bounds_.oldest).value - 1};
         name_the_ends();
         if (judged_ < first) tree_.emplace();
         text_begin_ = reader_.output().begin().value_or(0);
-        if (extent_.oldest >= first && extent_.unnumbered_bytes == 0) accounted_ = text_begin_;
+        if (bounds_.oldest >= first && bounds_.unnumbered_bytes == 0) accounted_ = text_begin_;
         for (const auto& file : heads) {
-            if (file.head.last() > extent_.end) return note_cut();
+            if (file.head.last() > bounds_.end) return report_cut();
             if (file.head.last() >= judged_) judge(file);
         }
-        if (!accounted_ || judged_ != extent_.end) return;
+        if (!accounted_ || judged_ != bounds_.end) return;
         const std::uint64_t text_end = reader_.output().size().value_or(0);
         if (!is_filler(*accounted_, text_end).value_or(false)) report_.bytes_after = text_end - *accounted_;
     }
@@ -73,70 +73,70 @@ private:
         const auto name = [&](std::uint64_t first, std::uint64_t last, const char* why) {
             if (first <= last) report_.unvouched.push_back({{first}, {last}, why});
         };
-        name(1, extent_.oldest.value - 1, "removed from the folder");
-        name(extent_.oldest.value, std::min(newest().origin.first.value - 1, extent_.end.value), "older than the tree");
-        name(std::max(newest().last().next(), extent_.oldest).value, extent_.end.value, "newer than the newest head");
+        name(1, bounds_.oldest.value - 1, "removed from the folder");
+        name(bounds_.oldest.value, std::min(newest().origin.first.value - 1, bounds_.end.value), "older than the tree");
+        name(std::max(newest().last().next(), bounds_.oldest).value, bounds_.end.value, "newer than the newest head");
     }
 
-    void note_cut() {
+    void report_cut() {
         report_.differing.push_back(
-            {std::min(judged_, extent_.end).next(), newest().last(),
-             fmt::format("cut off: the ledger ends with {}, but {} was signed{}{}", extent_.end.value,
+            {std::min(judged_, bounds_.end).next(), newest().last(),
+             fmt::format("cut off: the ledger ends with {}, but {} was signed{}{}", bounds_.end.value,
                          newest().last().value,
-                         extent_.is_copy ? "; this is one machine's copy, and others may have more" : "", stranger())});
+                         bounds_.is_copy ? "; this is one machine's copy, and others may have more" : "", stranger())});
     }
 
     [[nodiscard]] const char* stranger() const {
-        return are_related(extent_.ledger, newest().origin.ledger) ? "" : "; the heads were made for another ledger";
+        return are_related(bounds_.ledger, newest().origin.ledger) ? "" : "; the heads were made for another ledger";
     }
 
     /// Judges the messages that this head covers and the one before does not.
     void judge(const HeadFile& file) {
-        const Stretch stretch{judged_.next(), file.head.last()};
-        const bool has_messages = stretch.first <= stretch.last;
+        const SequenceRange range{judged_.next(), file.head.last()};
+        const bool has_messages = range.first <= range.last;
         if (!has_messages && tree_ && tree_->root() != file.head.root) {
             report_.refused.push_back(fmt::format("{}: another head has another root for the same {} messages",
                                                   file.path.string(), file.head.size));
         }
         if (const auto checked = has_messages ? check(file.head) : ReadResult<void>{}; !checked) {
-            report_.differing.push_back({stretch.first, stretch.last, checked.error().text});
+            report_.differing.push_back({range.first, range.last, checked.error().text});
             tree_.reset();
             accounted_.reset();
         } else if (has_messages && !report_.vouched.empty() && report_.vouched.back().last == judged_) {
-            report_.vouched.back().last = stretch.last;
+            report_.vouched.back().last = range.last;
         } else if (has_messages) {
-            report_.vouched.push_back(stretch);
+            report_.vouched.push_back(range);
         }
-        judged_ = stretch.last;
+        judged_ = range.last;
         if (!tree_) tree_ = read_tree(file.path, file.head);
     }
 
     ReadResult<void> check(const Head& head) {
         if (!tree_) {
             return differs(fmt::format("cannot be checked without {:020}{} and its {}; put them back", judged_.value,
-                                       head_extension, edge_extension));
+                                       head_extension, frontier_extension));
         }
         constexpr std::uint64_t usual_message_bytes = 128;
         constexpr std::uint64_t messages_at_once = 2048;
         for (Sequence at = judged_; at < head.last();) {
-            progress_("hashing", at.value - (extent_.oldest.value - 1), extent_.end.value - (extent_.oldest.value - 1));
+            progress_("hashing", at.value - (bounds_.oldest.value - 1), bounds_.end.value - (bounds_.oldest.value - 1));
             const auto bytes = usual_message_bytes * std::min(messages_at_once, head.last().value - at.value);
-            const auto portion = ANEL_TRY(reader_.read({.sequence = at}, bytes));
-            if (portion.rounds.empty() || portion.rounds.front().first != at.next()) return differs("cannot be read");
-            at = ANEL_TRY(take(portion, head.last()));
+            const auto batch = ANEL_TRY(reader_.read({.sequence = at}, bytes));
+            if (batch.rounds.empty() || batch.rounds.front().first != at.next()) return differs("cannot be read");
+            at = ANEL_TRY(take(batch, head.last()));
         }
         if (tree_->root() == head.root) return {};
         return differs(fmt::format("a message was changed, removed or inserted{}", stranger()));
     }
 
     /// Adds the messages of a portion to the tree, up to `last`. @return the last one that it has added
-    ReadResult<Sequence> take(const Portion& portion, Sequence last) {
-        const auto& front = portion.rounds.front();
+    ReadResult<Sequence> take(const ReadBatch& batch, Sequence last) {
+        const auto& front = batch.rounds.front();
         const auto entry = ANEL_TRY(reader_.round_of(front.first));
         if (!entry) return differs("cannot be read");
         text_.clear();
         Sequence taken;
-        for (const auto& whole : portion.rounds) {
+        for (const auto& whole : batch.rounds) {
             if (whole.first > last) break;
             const auto round = whole.front(last.value - whole.first.value + 1);
             ANEL_TRY(for_each_leaf(round, [&](Sequence, std::string_view leaf) { tree_->add(leaf_hash(leaf)); }));
@@ -150,7 +150,7 @@ private:
     /// Checks that the files have `text_` at this offset, and only blanks between the last text and that. The reader
     /// goes by the index and the journal, so an editor could show it the signed messages, and others to `cat`.
     ReadResult<void> account_for(std::uint64_t offset, Sequence first) {
-        if (!accounted_ && first == extent_.oldest) report_.bytes_before = offset - std::min(offset, text_begin_);
+        if (!accounted_ && first == bounds_.oldest) report_.bytes_before = offset - std::min(offset, text_begin_);
         const std::uint64_t at = accounted_.value_or(offset);
         if (at > offset || !ANEL_TRY(is_filler(at, offset))) {
             return differs(
@@ -191,7 +191,7 @@ private:
     }
 
     FolderReader& reader_;
-    const Extent& extent_;
+    const Bounds& bounds_;
     HeadsReport& report_;
     const Progress& progress_;
     Sequence judged_;                         ///< the report has all messages up to this one
@@ -203,33 +203,33 @@ private:
 };
 
 /// Gives one machine's copy two seconds to reach `last`, because the signer may have read that from another machine.
-ReadResult<Extent> extent_up_to(FolderReader& reader, Sequence last) {
-    auto extent = reader.find({});
-    for (int look = 0; look < 20 && extent && extent->is_copy && extent->end < last; ++look) {
+ReadResult<Bounds> bounds_up_to(FolderReader& reader, Sequence last) {
+    auto bounds = reader.find({});
+    for (int refresh = 0; refresh < 20 && bounds && bounds->is_copy && bounds->end < last; ++refresh) {
         env().sleep(std::chrono::milliseconds{100});
-        extent = reader.find({});
+        bounds = reader.find({});
     }
-    return extent;
+    return bounds;
 }
 
 /// @param of_heads  what read_heads() has reported
 ReadResult<HeadsReport> audit_messages(FolderReader& reader, const std::vector<HeadFile>& heads,
                                        const HeadsReport& of_heads, const Progress& progress) {
-    auto extent = ANEL_TRY(extent_up_to(reader, heads.back().head.last()));
+    auto bounds = ANEL_TRY(bounds_up_to(reader, heads.back().head.last()));
     for (int attempt = 1;; ++attempt) {
         auto report = of_heads;
-        HeadsAuditor{reader, extent, report, progress}.run(heads);
+        HeadsAuditor{reader, bounds, report, progress}.run(heads);
         if (report.differing.empty() || attempt == attempts_max) return report;
         // Retention may have removed a file before its turn. Then the audit begins again, at the next one.
         const auto now = reader.find({});
-        if (!now || now->oldest <= std::max(extent.oldest, report.differing.front().first)) return report;
-        extent = *now;
+        if (!now || now->oldest <= std::max(bounds.oldest, report.differing.front().first)) return report;
+        bounds = *now;
     }
 }
 
 }  // namespace
 
-std::string Stretch::text() const { return sequences_text(first, last) + (why.empty() ? "" : ": " + why); }
+std::string SequenceRange::text() const { return sequences_text(first, last) + (why.empty() ? "" : ": " + why); }
 
 std::optional<std::string> HeadsReport::difference() const {
     if (!refused.empty()) return refused.front();
@@ -274,8 +274,8 @@ std::vector<std::string> describe(const HeadsReport& report) {
         lines.push_back(fmt::format("heads: {} of the tree {}, the newest ends with sequence {}", report.heads,
                                     report.newest->origin.text(), report.newest->last().value));
     }
-    list("as signed", report.vouched, &Stretch::text);
-    list("not vouched for", report.unvouched, &Stretch::text);
+    list("as signed", report.vouched, &SequenceRange::text);
+    list("not vouched for", report.unvouched, &SequenceRange::text);
     if (report.bytes_before > 0) {
         lines.push_back(fmt::format("not vouched for: {} bytes of text before the first message", report.bytes_before));
     }
@@ -283,7 +283,7 @@ std::vector<std::string> describe(const HeadsReport& report) {
         lines.push_back(fmt::format("not vouched for: {} bytes of text after sequence {}", report.bytes_after,
                                     report.newest->last().value));
     }
-    list("NOT AS SIGNED", report.differing, &Stretch::text);
+    list("NOT AS SIGNED", report.differing, &SequenceRange::text);
     list("NOT AS SIGNED", report.strays, std::identity{});
     list("BAD HEAD", report.refused, std::identity{});
     return lines;

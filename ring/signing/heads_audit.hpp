@@ -15,7 +15,7 @@
 namespace anel::signing {
 
 /// Messages in a row, and what is to be said of them.
-struct Stretch {
+struct SequenceRange {
     Sequence first;
     Sequence last;
     std::string why{};
@@ -24,13 +24,13 @@ struct Stretch {
 };
 
 struct HeadsReport {
-    std::uint64_t heads = 0;           ///< that the key has signed
-    std::optional<Head> newest;        ///< of those
-    std::vector<std::string> refused;  ///< a line for each other file, and for each head of another tree
-    std::vector<Stretch> vouched;      ///< these are as they were signed
-    std::vector<Stretch> unvouched;    ///< before and after what can be checked. That is no fault
-    std::vector<Stretch> differing;    ///< these were signed and should be there, but differ or cannot be checked
-    std::vector<std::string> strays;   ///< a line for each file that has other text than readers get
+    std::uint64_t heads = 0;               ///< that the key has signed
+    std::optional<Head> newest;            ///< of those
+    std::vector<std::string> refused;      ///< a line for each other file, and for each head of another tree
+    std::vector<SequenceRange> vouched;    ///< these are as they were signed
+    std::vector<SequenceRange> unvouched;  ///< before and after what can be checked. That is no fault
+    std::vector<SequenceRange> differing;  ///< these were signed and should be there, but differ or cannot be checked
+    std::vector<std::string> strays;       ///< a line for each file that has other text than readers get
     /// Text without sequences, before the folder's first message and after its last. That is no fault. It is measured
     /// only where the heads cover that message; otherwise `unvouched` names that end.
     std::uint64_t bytes_before = 0;

@@ -52,7 +52,7 @@ Result<std::vector<std::filesystem::path>> list_heads(const std::filesystem::pat
         const auto name = entry->path().filename().string();
         std::error_code ignored;  // reading it will tell
         if (name.starts_with('.') || name == "lost+found") entry.disable_recursion_pending();
-        else if (name == signer_state_name || name.ends_with(edge_extension)) continue;
+        else if (name == signer_state_name || name.ends_with(frontier_extension)) continue;
         else if (entry->is_symlink(ignored) || !entry->is_directory(ignored)) paths.push_back(entry->path());
     }
     if (error) return bad_file(folder, error.message());
@@ -75,10 +75,10 @@ Result<Head> read_head(const std::filesystem::path& path, const PublicKey* key) 
 }
 
 std::optional<Tree> read_tree(const std::filesystem::path& path, const Head& head) {
-    const auto text = read_plain(std::filesystem::path{path}.replace_extension(edge_extension)).value_or("");
+    const auto text = read_plain(std::filesystem::path{path}.replace_extension(frontier_extension)).value_or("");
     std::string_view rest = text;
-    auto edge = take_hash_lines(rest);
-    return edge ? head.tree_with(std::move(*edge)) : std::nullopt;
+    auto frontier = take_hash_lines(rest);
+    return frontier ? head.tree_with(std::move(*frontier)) : std::nullopt;
 }
 
 }  // namespace anel::signing

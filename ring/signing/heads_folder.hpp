@@ -14,7 +14,7 @@ namespace anel::signing {
 inline constexpr const char* newest_head_name = "checkpoint";  ///< as the tools of transparency logs call it
 inline constexpr const char* signer_state_name = "signer.state";
 inline constexpr const char* head_extension = ".head";
-inline constexpr const char* edge_extension = ".edge";
+inline constexpr const char* frontier_extension = ".frontier";
 /// Of a head, an edge, a key or the signer's state. It leaves room for the signatures of witnesses.
 inline constexpr std::size_t small_file_bytes_max = 128 * 1024;
 

@@ -28,8 +28,8 @@ tl::unexpected<Error> refuse_heads(const std::filesystem::path& folder, std::str
 }
 
 std::string state_text(const SignerState& state, const Head& head) {
-    return fmt::format("{}\n{}\n{}\n{}\n{}", to_text(state.cursor), state.wall_us, state.stretch_bytes,
-                       hash_lines(state.tree.edge()), head.note);
+    return fmt::format("{}\n{}\n{}\n{}\n{}", to_text(state.cursor), state.wall_us, state.range_bytes,
+                       hash_lines(state.tree.frontier()), head.note);
 }
 
 /// The head in the state vouches for the edge, and for the cursor's sequence.
@@ -38,10 +38,10 @@ Result<SignerState> parse_state(std::string_view text, const PublicKey& key) {
     const auto cursor = parse_cursor(take_until('\n', text));
     const auto wall_us = parse_number<WallTime>(take_until('\n', text));
     const auto bytes = parse_number(take_until('\n', text));
-    const auto edge = take_hash_lines(text);
-    if (!cursor || !wall_us || !bytes || !edge) return damaged;
+    const auto frontier = take_hash_lines(text);
+    if (!cursor || !wall_us || !bytes || !frontier) return damaged;
     const auto head = ANEL_TRY(open_head(text, key));
-    const auto tree = head.tree_with(*edge);
+    const auto tree = head.tree_with(*frontier);
     if (!tree || cursor->sequence != head.last()) return damaged;
     return SignerState{head.origin, *tree, *cursor, *wall_us, *bytes};
 }
@@ -96,24 +96,24 @@ void Signer::begin(LedgerId ledger, Sequence first) {
     signed_cursor_ = state_.cursor = {ledger, {first.value - 1}, 0};
 }
 
-void Signer::follow_adoption(LedgerId ledger) {
+void Signer::accept_adoption(LedgerId ledger) {
     if (are_related(ledger, state_.cursor.ledger)) signed_cursor_.ledger = state_.cursor.ledger = ledger;
 }
 
-ReadResult<void> Signer::take(const Portion& portion) {
-    bool begins_file = portion.begins_file.value_or(false);
+ReadResult<void> Signer::take(const ReadBatch& batch) {
+    bool begins_file = batch.begins_file.value_or(false);
     Tree grown;
-    for (const auto& round : portion.rounds) {
+    for (const auto& round : batch.rounds) {
         ANEL_ASSERT(round.first == state_.cursor.sequence.next());
-        const bool begins_stretch = std::exchange(begins_file, false) || state_.stretch_bytes >= stretch_bytes_max ||
-                                    are_an_hour_apart(round.wall_us, state_.wall_us);
-        if (begins_stretch && !is_empty()) ANEL_TRY(end_stretch());
+        const bool begins_range = std::exchange(begins_file, false) || state_.range_bytes >= range_bytes_max ||
+                                  are_an_hour_apart(round.wall_us, state_.wall_us);
+        if (begins_range && !is_empty()) ANEL_TRY(end_range());
         grown = state_.tree;
         ANEL_TRY(for_each_leaf(round, [&](Sequence, std::string_view leaf) { grown.add(leaf_hash(leaf)); }));
         std::swap(state_.tree, grown);
         state_.cursor = {state_.cursor.ledger, round.last(), round.hash};
-        if (state_.stretch_bytes == 0) state_.wall_us = round.wall_us;
-        state_.stretch_bytes += round.text.size();
+        if (state_.range_bytes == 0) state_.wall_us = round.wall_us;
+        state_.range_bytes += round.text.size();
     }
     return {};
 }
@@ -129,15 +129,15 @@ Result<void> Signer::sign() {
 }
 
 // The stored state still has the old stretch. So after a crash in here, the next round ends it once more.
-Result<void> Signer::end_stretch() {
+Result<void> Signer::end_range() {
     ANEL_TRY(sign());
     const auto month = utc_text(state_.wall_us).substr(0, std::strlen("2026-12"));
     const bool is_there = files_->make_folder(locked_.get(), month.c_str(), 0777) == 0 || errno == EEXIST;
     if (!is_there || files_->fsync(locked_.get()) != 0) return io_failure("make " + (folder_ / month).string(), errno);
     auto path = folder_ / month / fmt::format("{:020}", newest_->last().value);
-    ANEL_TRY(replace_file(*files_, path.replace_extension(edge_extension), hash_lines(state_.tree.edge())));
+    ANEL_TRY(replace_file(*files_, path.replace_extension(frontier_extension), hash_lines(state_.tree.frontier())));
     ANEL_TRY(replace_file(*files_, path.replace_extension(head_extension), newest_->note));
-    state_.stretch_bytes = 0;
+    state_.range_bytes = 0;
     return {};
 }
 

@@ -15,15 +15,15 @@
 
 namespace anel::signing {
 
-inline constexpr std::uint64_t stretch_bytes_max = 16 * 1024 * 1024;
+inline constexpr std::uint64_t range_bytes_max = 16 * 1024 * 1024;
 
 /// All that a signer needs to go on.
 struct SignerState {
     Origin origin;
     Tree tree;
-    Cursor cursor;                    ///< after the tree's last message
-    WallTime wall_us = 0;             ///< of the first message since the last head that was kept
-    std::uint64_t stretch_bytes = 0;  ///< of text since that head
+    Cursor cursor;                  ///< after the tree's last message
+    WallTime wall_us = 0;           ///< of the first message since the last head that was kept
+    std::uint64_t range_bytes = 0;  ///< of text since that head
 };
 
 class Signer {
@@ -38,10 +38,10 @@ public:
     void begin(LedgerId ledger, Sequence first);
     /// Goes on in a ledger that `anel repair --adopt` has made of ours. The cursor's hash will show whether it has all
     /// that was signed. Any other ledger changes nothing.
-    void follow_adoption(LedgerId ledger);
+    void accept_adoption(LedgerId ledger);
 
     /// Adds the messages that follow cursor(). After an error it has taken some whole rounds, or none.
-    [[nodiscard]] ReadResult<void> take(const Portion& portion);
+    [[nodiscard]] ReadResult<void> take(const ReadBatch& batch);
     /// Writes a head for all messages that were taken, unless the newest one covers them.
     [[nodiscard]] Result<void> sign();
 
@@ -54,7 +54,7 @@ private:
     Signer(FileSystem& files, std::filesystem::path folder, Descriptor locked, SigningKey key)
         : files_{&files}, folder_{std::move(folder)}, locked_{std::move(locked)}, key_{std::move(key)} {}
     [[nodiscard]] Result<void> load();
-    [[nodiscard]] Result<void> end_stretch();
+    [[nodiscard]] Result<void> end_range();
 
     FileSystem* files_;
     std::filesystem::path folder_;

@@ -38,13 +38,13 @@ Result<bool> has_text_of(int data, const std::string& name, const OutputReader& 
 }
 
 Result<void> check_named_file(int data, const std::string& name, const OutputReader& output) {
-    const auto number = finished_number(name).value_or(0);
-    const bool is_plain = name == finished_name(number);
-    if (number == 0 || number > output.newest().number || output.series().is_trimmed(number) ||
+    const auto number = rotated_number(name).value_or(0);
+    const bool is_plain = name == rotated_name(number);
+    if (number == 0 || number > output.newest().number || output.manifest().is_trimmed(number) ||
         (!is_plain && name != archive_name(number))) {
         return modified_externally(fmt::format("{} is named like a file of the output, but is none", name));
     }
-    const auto& file = output.series().file(number);
+    const auto& file = output.manifest().file(number);
     // Readers may jump over parts of an archive, so that is read whole even if it is the only form.
     if (is_plain && name == output.name_of(file)) return {};
     if (ANEL_TRY(has_text_of(data, name, output, file))) return {};
@@ -59,9 +59,10 @@ ReadResult<std::vector<std::string>> find_stray_text(const std::filesystem::path
     const int data = folders.data.get();
     auto names = ANEL_TRY(list_names(data, "the data folder"));
     std::ranges::sort(names);
-    ANEL_TRY(reader.look());  // after the list was made, so that the reader knows each file that the ring has finished
-    if (!std::ranges::is_sorted(reader.series(), {}, &OutputFile::base)) {
-        return read_failure(ReadFault::damaged, ".anel/series is out of order, so readers pass over a file");
+    ANEL_TRY(
+        reader.refresh());  // after the list was made, so that the reader knows each file that the ring has finished
+    if (!std::ranges::is_sorted(reader.manifest(), {}, &OutputFile::base)) {
+        return read_failure(ReadFault::damaged, ".anel/manifest is out of order, so readers pass over a file");
     }
     std::vector<std::string> lines;
     for (const auto& name : names) {

@@ -31,27 +31,27 @@ Hash node_hash(const Hash& left, const Hash& right) {
     return sha256({std::string_view{reinterpret_cast<const char*>(bytes.data()), bytes.size()}});
 }
 
-std::optional<Tree> Tree::with_edge(std::uint64_t size, std::vector<Hash> edge) {
-    if (edge.size() != static_cast<std::size_t>(std::popcount(size))) return std::nullopt;
+std::optional<Tree> Tree::with_frontier(std::uint64_t size, std::vector<Hash> frontier) {
+    if (frontier.size() != static_cast<std::size_t>(std::popcount(size))) return std::nullopt;
     Tree tree;
     tree.size_ = size;
-    tree.edge_ = std::move(edge);
+    tree.frontier_ = std::move(frontier);
     return tree;
 }
 
 void Tree::add(Hash leaf) {
     // Subtrees of equal size join, as digits carry in a binary addition.
     for (std::uint64_t full = size_++; full % 2 == 1; full /= 2) {
-        leaf = node_hash(edge_.back(), leaf);
-        edge_.pop_back();
+        leaf = node_hash(frontier_.back(), leaf);
+        frontier_.pop_back();
     }
-    edge_.push_back(leaf);
+    frontier_.push_back(leaf);
 }
 
 Hash Tree::root() const {
-    if (edge_.empty()) return sha256({});
-    Hash hash = edge_.back();
-    for (auto left = edge_.rbegin() + 1; left != edge_.rend(); ++left) hash = node_hash(*left, hash);
+    if (frontier_.empty()) return sha256({});
+    Hash hash = frontier_.back();
+    for (auto left = frontier_.rbegin() + 1; left != frontier_.rend(); ++left) hash = node_hash(*left, hash);
     return hash;
 }
 
@@ -65,7 +65,7 @@ void PathFinder::add(const Hash& leaf) {
 std::vector<Hash> PathFinder::path() const {
     ANEL_ASSERT(left_.size() == index_ && size_ > index_);
     std::vector<Hash> siblings;
-    auto left = left_.edge().rbegin();
+    auto left = left_.frontier().rbegin();
     for (std::size_t height = 0; height < right_.size(); ++height) {
         if ((index_ >> height) % 2 == 1) siblings.push_back(*left++);
         else if (right_[height].size() > 0) siblings.push_back(right_[height].root());

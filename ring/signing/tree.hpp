@@ -35,16 +35,16 @@ using Hash = std::array<unsigned char, 32>;
 class Tree {
 public:
     /// None: a tree of this size has an edge of another length.
-    [[nodiscard]] static std::optional<Tree> with_edge(std::uint64_t size, std::vector<Hash> edge);
+    [[nodiscard]] static std::optional<Tree> with_frontier(std::uint64_t size, std::vector<Hash> frontier);
 
     void add(Hash leaf);
     [[nodiscard]] std::uint64_t size() const { return size_; }
-    [[nodiscard]] const std::vector<Hash>& edge() const { return edge_; }
+    [[nodiscard]] const std::vector<Hash>& frontier() const { return frontier_; }
     [[nodiscard]] Hash root() const;
 
 private:
     std::uint64_t size_ = 0;
-    std::vector<Hash> edge_;
+    std::vector<Hash> frontier_;
 };
 
 /// Finds the audit path of one leaf (RFC 6962, section 2.1.1) while the leaves pass by in their order. The subtrees to

@@ -11,8 +11,8 @@ find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
 add_library(ring_http STATIC http_access.cpp http_server.cpp)
 target_link_libraries(ring_http PUBLIC common PRIVATE ring_transport Boost::headers Threads::Threads)
 add_library(ring_status STATIC
-  figures_text.cpp lookout.cpp metrics_text.cpp outlook.cpp output_tail.cpp report_text.cpp ring_picture.cpp
+  metrics_json.cpp health_monitor.cpp metrics_text.cpp cluster_health.cpp output_tail.cpp report_text.cpp ring_picture.cpp
   status_page.cpp ${page_source})
 target_link_libraries(ring_status
-  PUBLIC common ring_daemon ring_http ring_keeping nlohmann_json::nlohmann_json
+  PUBLIC common ring_daemon ring_http ring_retention nlohmann_json::nlohmann_json
   PRIVATE ring_ledger fmt::fmt spdlog::spdlog prometheus-cpp::core Threads::Threads)

@@ -105,14 +105,14 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
               process.settings.memory_bytes);
 }
 
-void put_troubles(Families& out, const Report& report, const ProcessInfo& process) {
-    const auto outlook = process.outlook.now();
-    out.gauge("troubles", "How many things this node knows to be wrong; anel status names them.",
-              troubles_of(report, process).size());
+void put_warnings(Families& out, const Report& report, const ProcessInfo& process) {
+    const auto health = process.health.now();
+    out.gauge("warnings", "How many things this node knows to be wrong; anel status names them.",
+              warnings_of(report, process).size());
     out.gauge("log_copies", "Servers whose copy of the replicated log is up to date; 0: this node does not know.",
-              outlook.copies());
+              health.copies());
     out.gauge("log_copies_wanted", "How many copies the replicated log should have; 0 on one folder.",
-              outlook.copies_wanted());
+              health.copies_wanted());
 }
 
 void put_histograms(Families& out, const Report& report, const ProcessInfo& process) {
@@ -182,7 +182,7 @@ void put_refusals(Families& out, const RefusalCounters& refusals) {
                 refusals.http_malformed);
 }
 
-void put_output_feed(Families& out, const FeedFigures& feed) {
+void put_output_feed(Families& out, const FeedMetrics& feed) {
     out.gauge("feed_connections", "Open connections of readers of the output feed.", feed.connections.load());
     out.gauge("feed_waiting", "Readers that wait for new output at this node.", feed.waiting.load());
     out.gauge("feed_round", "The last round that readers could get from this node at their last request.",
@@ -197,7 +197,7 @@ void put_output_feed(Families& out, const FeedFigures& feed) {
 
 void put_readers(Families& out, const std::vector<ReaderName>& readers, Sequence end) {
     out.of_readers("reader_sequence", "The last message that a named reader of this node's folder has handled.",
-                   readers, [](const ReaderName& reader) { return reader.place.value; });
+                   readers, [](const ReaderName& reader) { return reader.committed_to.value; });
     out.of_readers("reader_behind_messages", "Messages that a named reader has not handled yet.", readers,
                    [end](const ReaderName& reader) { return reader.behind(end); });
 }
@@ -207,13 +207,13 @@ void put_readers(Families& out, const std::vector<ReaderName>& readers, Sequence
 std::string metrics_text(const Report& report, const ProcessInfo& process) {
     Families out;
     put_state(out, report, process);
-    put_troubles(out, report, process);
+    put_warnings(out, report, process);
     put_histograms(out, report, process);
     put_ring_counters(out, report.ring);
     put_transport_counters(out, report.transport);
     put_refusals(out, report.refusals);
     put_output_feed(out, process.output_feed);
-    put_readers(out, process.keeper.seen().readers, report.node.tip.sequence);
+    put_readers(out, process.retention.seen().readers, report.node.tip.sequence);
     return out.text();
 }
 

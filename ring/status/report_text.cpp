@@ -18,7 +18,7 @@ nlohmann::ordered_json timing_json(const Timing& timing) {
             {"call_stagger", ms(timing.call_stagger)},
             {"call_rest", ms(timing.late_answers)},
             {"call_again", ms(timing.call_again)},
-            {"answer_patience", ms(timing.answer_patience)},
+            {"answer_backoff", ms(timing.answer_backoff)},
             {"ring_beat", ms(timing.ring_beat)},
             {"ring_silent", ms(timing.ring_silent)},
             {"no_ring_after", ms(timing.no_ring_after)},
@@ -26,27 +26,28 @@ nlohmann::ordered_json timing_json(const Timing& timing) {
             {"asleep", ms(timing.asleep)},
             {"heartbeat", ms(timing.heartbeat)},
             {"heartbeat_timeout", ms(timing.heartbeat_timeout)},
-            {"leave_patience", ms(timing.leave_patience)}};
+            {"leave_timeout", ms(timing.leave_timeout)}};
 }
 
 nlohmann::ordered_json readers_json(const std::vector<ReaderName>& readers, Sequence end) {
     auto list = nlohmann::ordered_json::array();
     for (const auto& reader : readers) {
-        list.push_back({{"name", reader.name}, {"sequence", reader.place.value}, {"behind", reader.behind(end)}});
+        list.push_back(
+            {{"name", reader.name}, {"sequence", reader.committed_to.value}, {"behind", reader.behind(end)}});
     }
     return list;
 }
 
 /// What only a node on a machine of its own has to say.
-void add_machines(nlohmann::ordered_json& json, const Report& report, const Outlook& outlook) {
-    json["copies"] = outlook.copies();
-    json["copies_wanted"] = outlook.copies_wanted();
+void add_machines(nlohmann::ordered_json& json, const Report& report, const ClusterHealth& health) {
+    json["copies"] = health.copies();
+    json["copies_wanted"] = health.copies_wanted();
     json["living"] = nlohmann::ordered_json::array();
     json["unreached"] = nlohmann::ordered_json::array();
     for (const auto& [node, at] : report.living) {
         json["living"].push_back({{"node", node.value}, {"nodes", at.nodes}, {"clients", at.clients}});
     }
-    for (const auto node : outlook.unreached()) json["unreached"].push_back(node.value);
+    for (const auto node : health.unreached()) json["unreached"].push_back(node.value);
 }
 
 }  // namespace
@@ -55,7 +56,7 @@ std::optional<std::string_view> refuses_because(Readiness readiness) {
     switch (readiness) {
         case Readiness::ready: return std::nullopt;
         case Readiness::no_ring: return "it cannot reach the ring";
-        case Readiness::no_room: return "the data folder has no room; the log says what is used up";
+        case Readiness::no_space: return "the data folder has no room; the log says what is used up";
         case Readiness::no_sync: return "nothing becomes durable; check the disk";
         case Readiness::no_ledger: return "the servers that keep the ledger do not answer";
         case Readiness::no_keys: return "no client can be served; the log says why";
@@ -65,23 +66,23 @@ std::optional<std::string_view> refuses_because(Readiness readiness) {
 }
 
 std::string_view state_of(const NodeStatus& status) {
-    if (status.phase == Phase::stopped && status.readiness == Readiness::no_room) return "paused";
+    if (status.phase == Phase::stopped && status.readiness == Readiness::no_space) return "paused";
     return status.leaving ? "leaving" : name_of(status.phase);
 }
 
-std::vector<std::string> troubles_of(const Report& report, const ProcessInfo& process) {
-    auto lines = process.troubles();
-    const auto outlook = process.outlook.now();
+std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& process) {
+    auto lines = process.warnings();
+    const auto health = process.health.now();
     // If the servers cannot be asked, what the engine knows of them says better why.
-    if (outlook.is_in_touch() || lines.empty()) {
-        for (auto& line : outlook.troubles()) lines.push_back(std::move(line));
+    if (health.is_in_touch() || lines.empty()) {
+        for (auto& line : health.warnings()) lines.push_back(std::move(line));
     }
     // A full disk may be a reader's doing, also if the limit is not reached or is applied by hand.
-    const auto kept = process.keeper.seen();
+    const auto kept = process.retention.seen();
     const auto& why_full =
-        kept.trouble.empty() && report.node.readiness == Readiness::no_room ? kept.held : kept.trouble;
+        kept.warning.empty() && report.node.readiness == Readiness::no_space ? kept.held : kept.warning;
     if (!why_full.empty()) lines.push_back(why_full);
-    lines.insert(lines.begin(), report.troubles.begin(), report.troubles.end());
+    lines.insert(lines.begin(), report.warnings.begin(), report.warnings.end());
     return lines;
 }
 
@@ -104,7 +105,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"state", state_of(node)},
         {"taking_pushes", !why},
         {"refuses_because", why ? nlohmann::ordered_json(*why) : nullptr},
-        {"troubles", troubles_of(report, process)},
+        {"warnings", warnings_of(report, process)},
         {"epoch", node.tip.epoch.value},
         {"coordinator", nullptr},
         {"members", members},
@@ -115,7 +116,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"round", node.tip.round.value},
         {"sequence", node.tip.sequence.value},
         {"durable_round", node.durable.value},
-        {"readers", readers_json(process.keeper.seen().readers, node.tip.sequence)},
+        {"readers", readers_json(process.retention.seen().readers, node.tip.sequence)},
         {"holder", node.holder},
         {"parked", node.parked},
         {"pending_messages", node.pending_messages},
@@ -142,7 +143,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         json["epoch"] = node.view->epoch.value;
         json["coordinator"] = node.view->coordinator.value;
     }
-    if (config.remote_ledger) add_machines(json, report, process.outlook.now());
+    if (config.remote_ledger) add_machines(json, report, process.health.now());
     return json;
 }
 

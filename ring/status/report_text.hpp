@@ -10,27 +10,27 @@
 
 #include "ring/daemon/daemon.hpp"
 #include "ring/daemon/settings.hpp"
-#include "ring/feed/feed_figures.hpp"
-#include "ring/keeping/keeper.hpp"
-#include "ring/status/outlook.hpp"
+#include "ring/feed/feed_metrics.hpp"
+#include "ring/retention/retention_thread.hpp"
+#include "ring/status/cluster_health.hpp"
 
 namespace anel {
 
-/// The Lookout sets it, and any thread reads it.
-class SharedOutlook {
+/// The HealthMonitor sets it, and any thread reads it.
+class SharedHealth {
 public:
-    void set(const Outlook& outlook) {
+    void set(const ClusterHealth& health) {
         const std::lock_guard lock{mutex_};
-        outlook_ = outlook;
+        health_ = health;
     }
-    [[nodiscard]] Outlook now() const {
+    [[nodiscard]] ClusterHealth now() const {
         const std::lock_guard lock{mutex_};
-        return outlook_;
+        return health_;
     }
 
 private:
     mutable std::mutex mutex_;
-    Outlook outlook_;
+    ClusterHealth health_;
 };
 
 /// What stays the same from the start of a node to its end.
@@ -39,11 +39,11 @@ struct ProcessInfo {
     Incarnation incarnation;
     Moment started;
     const SharedHistogram& sync_us;  ///< how long syncs of the journal took
-    const FeedFigures& output_feed;
+    const FeedMetrics& output_feed;
     /// What is wrong now with the servers that keep the ledger, as lines for people.
-    std::function<std::vector<std::string>()> troubles;
-    const SharedOutlook& outlook;  ///< empty on one folder
-    const Keeper& keeper;
+    std::function<std::vector<std::string>()> warnings;
+    const SharedHealth& health;  ///< empty on one folder
+    const RetentionThread& retention;
     std::string power_cut_risk;  ///< of the data folder; empty: none is known
 };
 
@@ -52,14 +52,14 @@ struct ProcessInfo {
 /// Why the node takes no messages; none: it takes them.
 [[nodiscard]] std::optional<std::string_view> refuses_because(Readiness readiness);
 /// What the node knows to be wrong, each with its cure. It may take messages all the same.
-[[nodiscard]] std::vector<std::string> troubles_of(const Report& report, const ProcessInfo& process);
+[[nodiscard]] std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& process);
 [[nodiscard]] nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& process);
 [[nodiscard]] std::string status_json(const Report& report, const ProcessInfo& process);
 /// One line of JSON. Paths and names may contain bytes that are not UTF-8; these become the replacement character.
 [[nodiscard]] std::string as_text(const nlohmann::ordered_json& json);
 
 /// The JSON document that nodes send each other for the status page: the status, the counters and the histograms.
-[[nodiscard]] std::string figures_json(const Report& report, const ProcessInfo& process);
+[[nodiscard]] std::string metrics_json(const Report& report, const ProcessInfo& process);
 /// In the text format of Prometheus. The HELP lines are the documentation of the metrics.
 [[nodiscard]] std::string metrics_text(const Report& report, const ProcessInfo& process);
 

@@ -78,10 +78,10 @@ void RingPicture::keep_views(NodeId of, const Json& views) {
 void RingPicture::add_missing(Json& nodes) const {
     for (auto view = views_.rbegin(); view != views_.rend(); ++view) {
         for (const auto& id : view->second.value("members", Json::array())) {
-            const auto place =
+            const auto at =
                 std::find_if(nodes.begin(), nodes.end(), [&](const Json& node) { return node.at("id") >= id; });
-            const bool is_shown = place != nodes.end() && place->at("id") == id;
-            if (!is_shown && nodes.size() < nodes_expected_) nodes.insert(place, Json{{"id", id}, {"answers", false}});
+            const bool is_shown = at != nodes.end() && at->at("id") == id;
+            if (!is_shown && nodes.size() < nodes_expected_) nodes.insert(at, Json{{"id", id}, {"answers", false}});
         }
     }
 }

@@ -20,7 +20,7 @@ class RingPicture {
 public:
     RingPicture(NodeId self, std::size_t nodes_expected) : self_{self}, nodes_expected_{nodes_expected} {}
 
-    /// @param documents  from figures_json() of each node. One whose text is empty is shown as silent.
+    /// @param documents  from metrics_json() of each node. One whose text is empty is shown as silent.
     /// @return one line of JSON
     [[nodiscard]] std::string draw(const std::map<NodeId, std::string>& documents, const OutputTail& tail, Moment now);
 

@@ -6,7 +6,7 @@
 #include "ring/daemon/clock.hpp"
 #include "ring/keys/key_files.hpp"
 #include "ring/status/page.hpp"
-#include "ring/transport/figures_asker.hpp"
+#include "ring/transport/metrics_asker.hpp"
 
 namespace anel {
 namespace {
@@ -73,8 +73,8 @@ const std::string& StatusPage::picture(const Report& own) {
     const auto asked_at = moment_now();
     auto others = own.living;
     others.erase(settings.node.self);
-    auto documents = ask_figures(context_, key_, others, answer_timeout);
-    documents[settings.node.self] = figures_json(own, process_);
+    auto documents = ask_metrics(context_, key_, others, answer_timeout);
+    documents[settings.node.self] = metrics_json(own, process_);
     picture_ = ring_.draw(documents, read_output_tail(settings.data + "/output.txt", lines_shown), asked_at);
     picture_until_ = steady_now() + picture_lasts;
     return picture_;

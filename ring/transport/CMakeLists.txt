@@ -1,6 +1,6 @@
 # ZeroMQ sockets and monitors <-> inputs and actions of the core.
 add_library(ring_transport STATIC
-  address.cpp client_port.cpp control_port.cpp figures_asker.cpp frames.cpp links.cpp own_host.cpp peers.cpp route.cpp
+  address.cpp client_port.cpp control_port.cpp metrics_asker.cpp frames.cpp links.cpp own_host.cpp peers.cpp route.cpp
   sockets.cpp transport.cpp zap_handler.cpp
   guard/guard.cpp guard/guarded_port.cpp guard/public_port.cpp guard/refusal_log.cpp
   wire/codec.cpp wire/wire.cpp)

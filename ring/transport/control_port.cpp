@@ -38,18 +38,18 @@ void ControlPort::receive(std::vector<Input>& inputs) {
             // A message to another incarnation was meant for the node that had this address before.
             if (envelope->to != incarnation_ || envelope->from == self_) continue;
             inputs.push_back(ControlArrived{envelope->from, envelope->incarnation, std::move(envelope->message)});
-        } else if (const auto* ask = std::get_if<AskFigures>(&*frame)) {
-            figures_asked_.push_back({std::string{received->frames[0].text()}, ask->nonce});
+        } else if (const auto* ask = std::get_if<AskMetrics>(&*frame)) {
+            metrics_asked_.push_back({std::string{received->frames[0].text()}, ask->nonce});
         }
     }
 }
 
-void ControlPort::tell_figures(const std::string& json) {
+void ControlPort::tell_metrics(const std::string& json) {
     const auto blob = Blob::copy(json);
-    for (const auto& [connection, nonce] : std::exchange(figures_asked_, {})) {
+    for (const auto& [connection, nonce] : std::exchange(metrics_asked_, {})) {
         // A status page that went away in the meantime does not matter.
         std::ignore =
-            send_frames(socket_, {Blob::copy(connection), Blob::of(encode_control(Figures{nonce, self_, blob}))});
+            send_frames(socket_, {Blob::copy(connection), Blob::of(encode_control(Metrics{nonce, self_, blob}))});
     }
 }
 

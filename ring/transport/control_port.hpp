@@ -22,13 +22,13 @@ public:
     /// Reads the messages that other nodes have sent, up to a limit for each cycle.
     void receive(std::vector<Input>& inputs);
     /// Another node has asked for this node's figures and waits for them.
-    [[nodiscard]] bool figures_asked() const { return !figures_asked_.empty(); }
-    void tell_figures(const std::string& json);
+    [[nodiscard]] bool metrics_asked() const { return !metrics_asked_.empty(); }
+    void tell_metrics(const std::string& json);
     /// The bound port, which the system may have chosen.
     [[nodiscard]] std::uint16_t port() const { return guarded_.port(); }
 
 private:
-    struct FiguresAsked {
+    struct MetricsAsked {
         std::string connection;
         std::uint64_t nonce = 0;
     };
@@ -39,7 +39,7 @@ private:
     Guard& guard_;
     GuardedPort guarded_;
     bool readable_ = false;
-    std::vector<FiguresAsked> figures_asked_;  ///< at most as many as one cycle receives
+    std::vector<MetricsAsked> metrics_asked_;  ///< at most as many as one cycle receives
     ControlCounters& counters_;
 };
 

@@ -73,15 +73,15 @@ std::string Links::bind(LinkId id, const std::string& own_host) {
 
 void Links::connect(LinkId id, const std::string& address) {
     const auto blank = address.find(' ');
-    const auto place = address.substr(0, blank);
-    if (blank == std::string::npos || !is_numeric_tcp_address(place)) {
+    const auto endpoint = address.substr(0, blank);
+    if (blank == std::string::npos || !is_numeric_tcp_address(endpoint)) {
         dropped_.insert(id);
         return;
     }
     try {
         auto link = std::make_unique<Link>(context_, SocketKind::link_out, options_, address.substr(blank + 1));
         link->monitor.emplace(context_, link->socket.raw());
-        link->socket.raw().connect(place);
+        link->socket.raw().connect(endpoint);
         links_[id] = std::move(link);
     } catch (const zmq::error_t&) {
         dropped_.insert(id);
@@ -99,9 +99,9 @@ void Links::close_all() {
 }
 
 void Links::send(LinkId id, const LinkMessage& message) {
-    const auto place = links_.find(id);
-    if (place == links_.end()) return;
-    const bool sent = send_frames(place->second->socket, {Blob::of(encode_link(message))});
+    const auto at = links_.find(id);
+    if (at == links_.end()) return;
+    const bool sent = send_frames(at->second->socket, {Blob::of(encode_link(message))});
     ++(sent ? counters_.sent : counters_.refused);
 }
 
@@ -135,15 +135,15 @@ void Links::receive(std::vector<Input>& inputs) {
     for (const auto id : some_left_ ? left_.take() : std::vector<LinkId>{}) {
         if (links_.contains(id)) links_.at(id)->peer_left = true;
     }
-    for (auto place = links_.begin(); place != links_.end();) {
-        auto& [id, link] = *place;
+    for (auto at = links_.begin(); at != links_.end();) {
+        auto& [id, link] = *at;
         if (link->readable) receive_from(*link, id, inputs);
         if (link->is_gone()) {
             receive_from(*link, id, inputs);  // messages that came before the connection ended
             dropped_.insert(id);
-            place = links_.erase(place);
+            at = links_.erase(at);
         } else {
-            ++place;
+            ++at;
         }
     }
     for (const auto id : dropped_) inputs.push_back(LinkDropped{id});

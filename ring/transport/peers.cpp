@@ -25,9 +25,9 @@ std::optional<Socket> connect_to_node(zmq::context_t& context, const Registratio
 }
 
 void Peers::send(NodeId to, const Control& message) {
-    const auto place = peers_.find(to);
-    if (place == peers_.end()) return;
-    auto& peer = place->second;
+    const auto at = peers_.find(to);
+    if (at == peers_.end()) return;
+    auto& peer = at->second;
     if (!peer.socket) peer.socket = connect_to_node(context_, peer.at, key_, heartbeat_);
     auto frame =
         to_message(BytesView{encode_control(ControlEnvelope{self_, incarnation_, peer.at.incarnation, message})});

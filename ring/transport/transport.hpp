@@ -82,9 +82,9 @@ public:
     /// @return false: the client is gone, or does not read
     bool perform(const ReplyClient& action) { return clients_.reply(action.connection, action.reply); }
 
-    /// Whether another node needs this node's figures for its status page, and waits for tell_figures().
-    [[nodiscard]] bool figures_asked() const { return control_.figures_asked(); }
-    void tell_figures(const std::string& json) { control_.tell_figures(json); }
+    /// Whether another node needs this node's figures for its status page, and waits for tell_metrics().
+    [[nodiscard]] bool metrics_asked() const { return control_.metrics_asked(); }
+    void tell_metrics(const std::string& json) { control_.tell_metrics(json); }
 
     /// After the sockets are closed, messages that are on their way are still sent for this long.
     void finish(std::chrono::milliseconds linger) {

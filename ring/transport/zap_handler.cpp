@@ -11,7 +11,7 @@ constexpr std::size_t key_bytes = 32;
 constexpr std::size_t question_frames = 7;  ///< version, id, domain, address, routing id, mechanism, key
 constexpr std::size_t question_bytes_max = 2048;
 /// Strangers make this node read the register no more often than this.
-constexpr std::chrono::milliseconds look_every{20};
+constexpr std::chrono::milliseconds poll_interval{20};
 
 }  // namespace
 
@@ -69,10 +69,10 @@ void ZapHandler::receive() {
             continue;
         }
         const auto now = std::chrono::steady_clock::now();
-        if (question.key.empty() || keys_.contains(question.key) || now < next_look_) {
+        if (question.key.empty() || keys_.contains(question.key) || now < next_poll_) {
             answer(question);
         } else {
-            next_look_ = now + look_every;
+            next_poll_ = now + poll_interval;
             unknown_ = std::move(question);
         }
     }

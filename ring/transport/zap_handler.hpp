@@ -54,7 +54,7 @@ private:
     ClientKeys clients_;
     RefusalLog& refusals_;
     std::optional<Question> unknown_;
-    std::chrono::steady_clock::time_point next_look_{};
+    std::chrono::steady_clock::time_point next_poll_{};
 };
 
 }  // namespace anel

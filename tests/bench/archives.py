@@ -24,7 +24,7 @@ def compress(ring):
     begun = time.monotonic()
     ring.start()
     while os.path.exists(plain):
-        if time.monotonic() - begun > reading.PATIENCE:
+        if time.monotonic() - begun > reading.TIMEOUT:
             raise measure.Failed(f"{plain} is not compressed")
         time.sleep(0.01)
     return plain + ".zst", time.monotonic() - begun
@@ -37,10 +37,10 @@ def measured(place, gigabytes):
         output.grow_to(gigabytes * 1e9)
         size, copy = output.bytes, os.path.join(folder, "plain")
         sequence = output.messages - output.messages // 100
-        row = json.loads(measure.run(output.read("--sequence", sequence, "--json"), reading.PATIENCE))
-        measure.run([output.anel, "rotate", "--nodes", ring.addresses()], reading.PATIENCE)
+        row = json.loads(measure.run(output.read("--sequence", sequence, "--json"), reading.TIMEOUT))
+        measure.run([output.anel, "rotate", "--nodes", ring.addresses()], reading.TIMEOUT)
         ring.stop()
-        measure.run([output.anel, "backup", ring.data, copy], reading.PATIENCE)
+        measure.run([output.anel, "backup", ring.data, copy], reading.TIMEOUT)
         archive, took = compress(ring)
         ring.stop()
         os.sync()

@@ -13,7 +13,7 @@ import sys
 import time
 
 import archives
-import keeping
+import retention
 import longrun
 import machine
 import measure
@@ -110,7 +110,7 @@ def all_rows(options, bench):
     gigabytes = options.read_gigabytes or (0.02 if options.quick else 1)
     earlier = [waiting.fixed_rate(bench.with_binaries(options.before))] if options.before else []
     return [*waiting.rows(), *earlier, *rows.anel_rows(), *rows.peer_rows(), *rows.sweep_rows(options.quick),
-            *reading.rows(gigabytes), *sending.rows(gigabytes), *keeping.rows(), *archives.rows(gigabytes),
+            *reading.rows(gigabytes), *sending.rows(gigabytes), *retention.rows(), *archives.rows(gigabytes),
             *signing.rows(options.quick)]
 
 

@@ -31,7 +31,7 @@ STAGES = [
     ("journal made durable", r"anel::SyncThread::"),
     ("a client's frame received", r"anel::ClientPort::next"),
     ("a client's frame read and checked", r"anel::Clients::arrived|anel::decode_request"),
-    ("bids put on the volume", r"anel::place_bid|anel::BidFiles::put"),
+    ("bids put on the volume", r"anel::spill_bid|anel::BidFiles::put"),
     ("bids fetched from the volume", r"anel::fetch_bids|anel::BidFiles::get"),
     ("round built: order, sessions, text", r"anel::build_round"),
     ("record written", r"anel::FileLedger::write_record"),

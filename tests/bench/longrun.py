@@ -14,7 +14,7 @@ from rows import AS_IT_COMES, Row
 CHUNK_SECONDS = 20
 TURNS = 3
 HELLOS_IN_FLIGHT = 500
-PATIENCE = 600
+TIMEOUT = 600
 
 
 def said(what, measured):
@@ -31,7 +31,7 @@ def seconds_to_serve(ring):
 
 def verify_seconds(place, ring):
     begun = time.monotonic()
-    measure.verify(place, ring, PATIENCE)
+    measure.verify(place, ring, TIMEOUT)
     return time.monotonic() - begun
 
 
@@ -74,7 +74,7 @@ def say_hellos(ring, count):
                     client.send("hello", f"session-{number}", number + 1, 0)
                 if not waiting:
                     break
-                kind, name, *_ = client.receive(PATIENCE)
+                kind, name, *_ = client.receive(TIMEOUT)
                 if kind != "welcome":
                     raise measure.Failed(f"hello of {name}: {kind}")
                 waiting.discard(name)
@@ -105,7 +105,7 @@ def many_clients(bench, count):
         result = measure.load(bench.place, "anel", 20, ports, clients=count, window=1, batch=10, size=100, warm_up=10)
         wait_until(ring.is_healthy, "the ring is whole when all clients have left")
         ring.stop()
-        measure.verify(bench.place, ring, PATIENCE)
+        measure.verify(bench.place, ring, TIMEOUT)
         latency = result["latency"]
         return [said(f"{count:,} clients, 10 messages of 100 B in a batch, one batch in flight each",
                      f"{result['messages_per_second']:,.0f} msgs/s, ack p50 {latency['p50_us'] / 1000:,.0f} ms, "
@@ -129,7 +129,7 @@ class Watch(threading.Thread):
                 self.epochs |= {status["epoch"] for status in map(self.ring.status, range(len(self.ring.nodes))) if status}
                 finished = sorted(glob.glob(os.path.join(self.ring.data, "output.0*.txt")))
                 if finished:
-                    measure.verify(self.place, self.ring, PATIENCE)
+                    measure.verify(self.place, self.ring, TIMEOUT)
                 for path in finished:
                     os.remove(path)
         except measure.Failed as error:
@@ -154,7 +154,7 @@ def full_load(bench, minutes):
         if len(watch.epochs) != 1:
             raise measure.Failed(f"the view changed under load: epochs {sorted(watch.epochs)}")
         ring.stop()
-        measure.verify(bench.place, ring, PATIENCE)
+        measure.verify(bench.place, ring, TIMEOUT)
         return [said(f"full load for {minutes:g} minutes: 100 B messages a second",
                      f"{result['messages_per_second']:,.0f}"),
                 said(f"full load for {minutes:g} minutes: view changes, longest time without an ack",

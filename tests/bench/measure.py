@@ -15,13 +15,13 @@ class Failed(Exception):
     """A run did not come to a figure; the text is what the program said."""
 
 
-def settle(path, patience=30):
+def settle(path, timeout=30):
     """Waits until the disk is done with what was removed: it goes on discarding the blocks of gigabytes for seconds, and
     syncs beside that take several times as long. Where the kernel does not say, or others keep it busy, for no longer."""
     os.sync()
     device = os.stat(path).st_dev
     account = f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat"
-    until = time.monotonic() + patience
+    until = time.monotonic() + timeout
     before = None
     while os.path.exists(account) and time.monotonic() < until:
         with open(account, encoding="ascii") as file:
@@ -59,20 +59,20 @@ class Place:
                 settle(self.work)
 
 
-def run(arguments, patience):
+def run(arguments, timeout):
     """What a program prints; it is ended when it takes longer than `patience` seconds."""
     try:
-        done = subprocess.run(arguments, capture_output=True, text=True, check=False, timeout=patience)
+        done = subprocess.run(arguments, capture_output=True, text=True, check=False, timeout=timeout)
     except subprocess.TimeoutExpired:
-        raise Failed(f"{' '.join(arguments)}: not within {patience:.0f} s") from None
+        raise Failed(f"{' '.join(arguments)}: not within {timeout:.0f} s") from None
     if done.returncode != 0:
         raise Failed(f"{' '.join(arguments)}: exit code {done.returncode}: {done.stderr.strip()[-500:]}")
     return done.stdout
 
 
-def output_of(arguments, patience):
+def output_of(arguments, timeout):
     """The JSON that a program prints."""
-    return json.loads(run(arguments, patience))
+    return json.loads(run(arguments, timeout))
 
 
 def flags(options):
@@ -95,14 +95,14 @@ def on_file(place, kind, seconds, **options):
         return load(place, kind, seconds, path=os.path.join(folder, "log"), **options)
 
 
-def verify(place, ring, patience):
+def verify(place, ring, timeout):
     """Of a ring that was stopped."""
-    run([place.program("anel"), "verify", ring.data], patience)
+    run([place.program("anel"), "verify", ring.data], timeout)
 
 
-def bench_ring(place, kind, seconds, patience, **options):
+def bench_ring(place, kind, seconds, timeout, **options):
     arguments = [place.program("bench_ring"), kind, "--json", *flags({"seconds": seconds, **options})]
-    return output_of(arguments, patience)["result"]
+    return output_of(arguments, timeout)["result"]
 
 
 def anel(place, kind, seconds, **options):

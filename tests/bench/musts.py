@@ -67,7 +67,7 @@ def reading_ratios(figures):
             ("memory, MiB more than at a tenth of the size", max(0, figures["reader_mib"] - tenth["reader_mib"]), 8)]
 
 
-def keeping_musts(results):
+def retention_musts(results):
     return [*(figure(results, f"`anel sign`, 100 B, `{name}`, on one core", 1_000_000, "msgs/s", f"sign-{name}",
                      "messages_per_second") for name in ("classic", "jsonl")),
             figure(results, "finding a message in an archive, against a plain file", 5, "times", "read-archive",

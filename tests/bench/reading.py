@@ -18,7 +18,7 @@ from rows import Row
 FORMATS = ("classic", "jsonl")
 PAYLOAD = b"order %012d of a customer, with as many more words as make a message of one hundred bytes ..."
 LINES_AT_ONCE = 10_000
-PATIENCE = 1200
+TIMEOUT = 1200
 LOOK_UPS = 15  # runs of a command that takes milliseconds
 TURNS = 3  # runs of one that reads everything
 
@@ -72,7 +72,7 @@ def in_turn(turns, runs):
 def finding(output):
     """Milliseconds for one message near the end."""
     sequence = output.messages - output.messages // 100
-    row = json.loads(measure.run(output.read("--sequence", sequence, "--json"), PATIENCE))
+    row = json.loads(measure.run(output.read("--sequence", sequence, "--json"), TIMEOUT))
     if row["message"].encode() != PAYLOAD % sequence:
         raise measure.Failed(f"sequence {sequence} is {row}")
     one = len(row["message"]) + 1
@@ -113,7 +113,7 @@ def speeds(output):
         shutil.rmtree(target, ignore_errors=True)
         return seconds_of([output.anel, "export", output.ring.data, target, "--format", "csv"],
                           len(f"output.000001.csv: {output.messages} rows\n"))
-    measure.run([output.anel, "rotate", "--nodes", output.ring.addresses()], PATIENCE)
+    measure.run([output.anel, "rotate", "--nodes", output.ring.addresses()], TIMEOUT)
     seconds |= in_turn(TURNS, {"csv": export})
     return {f"{name}_mb_s": size / took / 1e6 for name, took in seconds.items()}
 

@@ -21,18 +21,18 @@ def measured(place, output_format, megabytes, count):
         output = reading.Output(place, ring)
         output.grow_to(megabytes * 1e6)
         key = os.path.join(folder, "signing.key")
-        measure.run([output.anel, "sign", "--new-key", "bench", "--signing-key", key], reading.PATIENCE)
+        measure.run([output.anel, "sign", "--new-key", "bench", "--signing-key", key], reading.TIMEOUT)
         one_core = ["taskset", "--cpu-list", str(min(os.sched_getaffinity(0)))]
         runs = []
         for turn in range(count):
             heads = os.path.join(folder, f"heads-{turn}")
             begun = time.monotonic()
             signed = json.loads(measure.run([*one_core, output.anel, "sign", ring.data, "--signing-key", key, "--heads", heads,
-                                             "--until-end", "--json"], reading.PATIENCE))
-            runs.append({"messages_per_second": signed["last"] / (time.monotonic() - begun)})
-            if signed["last"] != output.messages:
-                raise measure.Failed(f"anel sign has signed {signed['last']} of {output.messages} messages")
-        measure.run([output.anel, "verify", ring.data, "--heads", heads, "--public-key", key + ".pub"], reading.PATIENCE)
+                                             "--until-end", "--json"], reading.TIMEOUT))
+            runs.append({"messages_per_second": signed["last_sequence"] / (time.monotonic() - begun)})
+            if signed["last_sequence"] != output.messages:
+                raise measure.Failed(f"anel sign has signed {signed['last_sequence']} of {output.messages} messages")
+        measure.run([output.anel, "verify", ring.data, "--heads", heads, "--public-key", key + ".pub"], reading.TIMEOUT)
         return runs
 
 

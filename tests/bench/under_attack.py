@@ -91,7 +91,7 @@ def measured(place, pairs, function, count, port="PORT", seconds=SECONDS, window
         node = ring.nodes[0]
         key, server_key = "", None
         if port == ENCRYPTED:
-            ring.anel("key", "new", "bench", "--data", ring.data, cwd=folder).check_returncode()
+            ring.anel("key", "new", "bench", ring.data, cwd=folder).check_returncode()
             key = os.path.join(folder, "bench.key_secret")
             server_key, _ = zmq.auth.load_certificate(os.path.join(ring.data, ".anel", "server.key"))
             wait_until(lambda: all(ring.status(one.id)["keys_needed"] for one in ring.nodes), "the nodes need keys")

@@ -17,7 +17,7 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
 
 from clients import AckTimes, TextClient, WireClient  # noqa: E402
-from common import BINARIES, IMPATIENT, PATIENCE, Ring, TimedOut, output_bytes, wait_until  # noqa: E402
+from common import BINARIES, IMPATIENT, TIMEOUT, Ring, TimedOut, output_bytes, wait_until  # noqa: E402
 from containers import ContainerRing  # noqa: E402
 from faults import Faults  # noqa: E402
 from follower import Follower  # noqa: E402
@@ -113,13 +113,13 @@ class Chaos:
         self.wait_acks()
         for client in self.clients:
             client.ending = True
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT
         for client in self.clients:
             client.join(max(0.0, deadline - time.monotonic()))
         self.look()
         late = [client.client_id for client in self.clients if client.is_alive()]
         if late:
-            raise TimedOut(f"not all was acked within {PATIENCE} s without faults: {', '.join(late)}")
+            raise TimedOut(f"not all was acked within {TIMEOUT} s without faults: {', '.join(late)}")
         self.wait_whole()
         self.epoch = self.ring.status(0)["epoch"] - self.epoch
         codes = self.ring.stop()
@@ -145,7 +145,7 @@ class Chaos:
             wait_until(reached, "every client gets something acked")
         except TimedOut:
             stuck = [f"{client.client_id} at {target}" for client, target in targets.items() if client.acked <= target]
-            raise TimedOut(f"nothing was acked for {PATIENCE} s: {', '.join(stuck)}") from None
+            raise TimedOut(f"nothing was acked for {TIMEOUT} s: {', '.join(stuck)}") from None
 
     # --- the end ------------------------------------------------------------------------------------
     def judge(self):

@@ -55,7 +55,7 @@ class Judge:
         self.when = {}        # client id -> function from number to timestamp
         for message in self.messages:
             self.numbers.setdefault(message.client_id, []).append(message.number)
-            self.expect(message.container < nodes, "container", f"there is no container {message.container}")
+            self.expect(message.container < nodes, "node", f"there is no container {message.container}")
 
     def expect(self, right, topic, finding):
         if not right:
@@ -96,7 +96,7 @@ class Judge:
             self.expect(1 <= number <= client.asked, client.client_id,
                         f"{client.client_id}: text {number} was never sent")
         for number, sequence in client.certain.items():
-            self.judge_place(client.client_id, number, sequence, b"%s %d " % (client.client_id.encode(), number))
+            self.judge_cursor(client.client_id, number, sequence, b"%s %d " % (client.client_id.encode(), number))
 
     def take(self, client_id, when):
         self.known.add(client_id)
@@ -112,7 +112,7 @@ class Judge:
 
     def judge_acks(self, client, text):
         for number, sequence, ledger_round in client.acks:
-            if self.judge_place(client.client_id, number, sequence, text(client.client_id, number)) and ledger_round:
+            if self.judge_cursor(client.client_id, number, sequence, text(client.client_id, number)) and ledger_round:
                 block = self.messages[sequence - 1].block
                 self.expect(self.rounds.setdefault(ledger_round, block) == block, "rounds",
                             f"acks name round {ledger_round} for messages of two rounds")
@@ -122,7 +122,7 @@ class Judge:
                 self.expect(message.text == text(client.client_id, message.number), "contents",
                             f"{client.client_id}: message {message.number} was changed: {message.text[:80]!r}")
 
-    def judge_place(self, client_id, number, sequence, text):
+    def judge_cursor(self, client_id, number, sequence, text):
         found = self.messages[sequence - 1] if 0 < sequence <= len(self.messages) else None
         right = found is not None and found.text == text
         self.expect(right, f"acks of {client_id}", f"{client_id}: message {number} was acked as sequence {sequence}, "

@@ -13,7 +13,7 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
 
-from common import BINARIES, PATIENCE, Dealer, main, report_figure, wait_until  # noqa: E402
+from common import BINARIES, TIMEOUT, Dealer, main, report_figure, wait_until  # noqa: E402
 from parts.load import Load, check, verify  # noqa: E402
 from network import NetworkRing, enter  # noqa: E402
 
@@ -39,7 +39,7 @@ class LibraryClient:
         self.ending = threading.Event()
         self.process = subprocess.Popen(
             [os.path.join(ring.binaries, "anel"), "send", "--id", "library", "--first-node", str(first_node),
-             "--retry-for", str(PATIENCE), "-"],
+             "--timeout", str(TIMEOUT), "-"],
             env=dict(os.environ, ANEL_NODES=ring.addresses()), stdin=subprocess.PIPE, bufsize=0)
         self.feeder = threading.Thread(target=self.feed, daemon=True)
         self.feeder.start()
@@ -53,7 +53,7 @@ class LibraryClient:
     def finish(self):
         self.ending.set()
         self.feeder.join()
-        return self.process.wait(2 * PATIENCE)
+        return self.process.wait(2 * TIMEOUT)
 
 
 class Partition(unittest.TestCase):
@@ -87,7 +87,7 @@ class Partition(unittest.TestCase):
                 longest, last, acked = max(longest, now - last), now, count
                 if settled:
                     return longest
-            self.assertLess(now - begun, PATIENCE, "acks, or the others' ring, do not come back")
+            self.assertLess(now - begun, TIMEOUT, "acks, or the others' ring, do not come back")
             settled = settled or bool(until())
             time.sleep(0.002)
 

@@ -7,7 +7,7 @@ import sys
 
 import zmq
 
-from common import PATIENCE, REPOSITORY, wait_until
+from common import TIMEOUT, REPOSITORY, wait_until
 from history import Exited, Outcome, Read, Warned
 
 sys.path.insert(0, os.path.join(REPOSITORY, "client", "python"))
@@ -99,16 +99,16 @@ class Resuming(Witness):
 
     def leave_one(self):
         """While the ring is down. The next run sends it."""
-        self.run("--retry-for", "1")
+        self.run("--timeout", "1")
 
     def send(self, first_node, nodes):
         """nodes: those of the true ring. After a loss the operator names them, and the line at which to go on."""
-        patience = ("--retry-for", str(PATIENCE - 10))
-        code = self.run("--first-node", str(first_node), *patience)
+        timeout = ("--timeout", str(TIMEOUT - 10))
+        code = self.run("--first-node", str(first_node), *timeout)
         if code is None:
             self.events.append(Warned(self.name))
             assert self.anel("--restart-at", str(self.count + 1)).returncode == 0
-            code = self.run("--nodes", ",".join(self.ring.address(node.id) for node in nodes), *patience)
+            code = self.run("--nodes", ",".join(self.ring.address(node.id) for node in nodes), *timeout)
         assert code == 0, f"{self.name} is stuck: {self.said}"
 
 

@@ -85,7 +85,7 @@ class Compose(unittest.TestCase):
         for name, node in (("docker-compose.yml", "cluster_sync_5"), ("podman.yml", "cluster_sync_5"),
                            ("elastic.yml", "node"), ("three-machines.yml", "node_3")):
             passed = documents(name)[0]["services"][node]["environment"]
-            self.assertLessEqual({"ANEL_KEEP_BYTES", "ANEL_KEEP_DAYS", "ANEL_COMPRESS"}, set(passed), name)
+            self.assertLessEqual({"ANEL_RETENTION_BYTES", "ANEL_RETENTION_DAYS", "ANEL_COMPRESS"}, set(passed), name)
 
     def test_each_default_that_podman_compose_would_pass_on_as_text_is_also_in_the_file_of_defaults(self):
         defaults = re.findall(r"(\w+): \$\{\1:-(.*)\}", (FOLDER / "docker-compose.yml").read_text(encoding="utf-8"))

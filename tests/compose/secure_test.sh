@@ -18,7 +18,7 @@ export ANEL_KEYS=$stage/keys
 mkdir "$ANEL_KEYS"
 ring run --rm keys >"$stage/keys.log" 2>&1 || { cat "$stage/keys.log"; fail "keys"; }
 # The public half of carol's key is a secret of the first node, and not in the data folder.
-(cd "$ANEL_KEYS" && "$anel" key new carol --data "$ANEL_SHARED_DATA" >/dev/null)
+(cd "$ANEL_KEYS" && "$anel" key new carol "$ANEL_SHARED_DATA" >/dev/null)
 mv "$ANEL_SHARED_DATA/.anel/clients/carol.key" "$ANEL_KEYS"
 cat >"$stage/carol.yml" <<END
 services:
@@ -46,7 +46,7 @@ done
 refused() {
     local who=$1 words=$2 told
     shift 2
-    if told=$("$anel" send --retry-for 3 "$@" "from a stranger" 2>&1); then fail "$who was served: $told"; fi
+    if told=$("$anel" send --timeout 3 "$@" "from a stranger" 2>&1); then fail "$who was served: $told"; fi
     grep -qF -- "$words" <<<"$told" || fail "$who was not told '$words': $told"
     say "refused: $who"
 }
@@ -54,10 +54,10 @@ key=$ANEL_KEYS/client_1.key_secret
 refused "a client without a key" "this ring needs a key" --nodes "${node[2]}:5002"
 refused "a client with the id of another" wrong_name --nodes "${node[4]}:5004" --key "$key" --id client_2
 
-(cd "$stage" && mkdir other && "$anel" key new client_1 --data other >/dev/null)
+(cd "$stage" && mkdir other && "$anel" key new client_1 other >/dev/null)
 refused "a client with the key of another ring" "ended the handshake" --nodes "${node[3]}:5003" --key "$stage/client_1.key_secret"
 
-"$anel" key remove client_5 --data "$ANEL_SHARED_DATA"
+"$anel" key remove client_5 "$ANEL_SHARED_DATA"
 refused "a client whose key was taken away" "does not let this key in" --nodes "${node[1]}:5001" --key "$ANEL_KEYS/client_5.key_secret"
 
 carol=(--nodes "${node[1]}:5001" --key "$ANEL_KEYS/carol.key_secret")

@@ -51,8 +51,8 @@ readers() {
 of_both() {
     local lines
     lines=$(said reader)
-    grep -q '^{"ring":"a","sequence":.*,"container":0,"message":"client 0 ' <<<"$lines" &&
-        grep -q '^{"ring":"b","sequence":.*,"container":0,"message":"client 1 ' <<<"$lines"
+    grep -q '^{"ring":"a","sequence":.*,"node":0,"message":"client 0 ' <<<"$lines" &&
+        grep -q '^{"ring":"b","sequence":.*,"node":0,"message":"client 1 ' <<<"$lines"
 }
 
 two_rings() {

@@ -6,7 +6,7 @@ import re
 import subprocess
 import unittest
 
-from common import BINARIES, PATIENCE, REPOSITORY
+from common import BINARIES, TIMEOUT, REPOSITORY
 
 from ring import Ring  # after common, which says where it is
 
@@ -21,7 +21,7 @@ class Audit(unittest.TestCase):
         pathlib.Path(ring.folder, "shared_data").symlink_to(ring.data)
         environment = {"PATH": f"{BINARIES}:{os.environ['PATH']}", "ANEL_NODES": ring.addresses()}
         printed = subprocess.check_output(["sh", "-ec", "anel send 'pay 100 to Ana' more\n" + commands], cwd=ring.folder,
-                                          env=environment, text=True, timeout=PATIENCE)
+                                          env=environment, text=True, timeout=TIMEOUT)
 
         def plain(text):
             return re.sub(r"[0-9a-f]{16}|\d+|example\.com/\w+", "_", text)

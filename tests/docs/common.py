@@ -10,7 +10,7 @@ import unittest
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
 
 import harness  # noqa: E402
-from harness import PATIENCE, REPOSITORY, wait_until  # noqa: E402,F401
+from harness import TIMEOUT, REPOSITORY, wait_until  # noqa: E402,F401
 from ports import free_ports, free_rows  # noqa: E402,F401
 
 BINARIES = pathlib.Path(harness.BINARIES)

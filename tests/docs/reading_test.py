@@ -7,7 +7,7 @@ import re
 import subprocess
 import unittest
 
-from common import BINARIES, PATIENCE, REPOSITORY, free_ports
+from common import BINARIES, TIMEOUT, REPOSITORY, free_ports
 
 from ring import Ring, output_bytes  # after common, which says where it is
 
@@ -28,7 +28,7 @@ class Reading(unittest.TestCase):
     def shell(self, commands, code=0):
         """@return what they print, errors included"""
         environment = {"PATH": f"{BINARIES}:{os.environ['PATH']}", "ANEL_NODES": self.ring.addresses()}
-        done = subprocess.run(["sh", "-ec", commands], cwd=self.folder, env=environment, text=True, timeout=PATIENCE,
+        done = subprocess.run(["sh", "-ec", commands], cwd=self.folder, env=environment, text=True, timeout=TIMEOUT,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         self.assertEqual(done.returncode, code, f"{commands}\n{done.stdout}")
         return done.stdout
@@ -63,7 +63,7 @@ class Reading(unittest.TestCase):
         self.shell("anel send removed; anel rotate; anel send one two; rm shared_data/output.000001.txt")
         protocol = (REPOSITORY / "docs" / "PROTOCOL.md").read_text(encoding="utf-8")
         program, = blocks(protocol.split("# Part 3")[1], "python")
-        with subprocess.Popen(["timeout", str(PATIENCE), "/usr/bin/python3", "-c", program.replace("7001", str(port))],
+        with subprocess.Popen(["timeout", str(TIMEOUT), "/usr/bin/python3", "-c", program.replace("7001", str(port))],
                               stdout=subprocess.PIPE) as reader:
             self.shell("anel send three")
             expected = output_bytes(self.ring.data)

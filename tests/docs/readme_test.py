@@ -10,9 +10,9 @@ import subprocess
 import tempfile
 import unittest
 
-from common import BINARIES, PATIENCE, REPOSITORY, need_default_ports, wait_healthy, wait_until
+from common import BINARIES, TIMEOUT, REPOSITORY, need_default_ports, wait_healthy, wait_until
 
-PATIENT = ["--timeout-ms", str(PATIENCE * 1000)]  # for `anel status`
+LONG_TIMEOUT = ["--timeout", str(TIMEOUT)]  # for `anel status`
 
 
 def blocks(name, language):
@@ -37,7 +37,7 @@ class Ring:
         need_default_ports()
         self.folder = tempfile.TemporaryDirectory()
         self.process = subprocess.Popen([BINARIES / "anel", "up", "--nodes", "5", "--clients", "0", "--quiet",
-                                         "--data", self.folder.name], stdout=subprocess.DEVNULL)
+                                         self.folder.name], stdout=subprocess.DEVNULL)
         try:
             wait_healthy()
         except BaseException:
@@ -68,7 +68,7 @@ class Readme(unittest.TestCase):
         screen = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "screen")
         message = re.compile(r"Container \d \nMensagem: client \d time: \d+ - message: \d+\n")
         with screen.open("wb") as file, \
-                subprocess.Popen(["./dev", "up", "--data", folder], cwd=REPOSITORY, stdout=file, stderr=file) as up:
+                subprocess.Popen(["./dev", "up", folder], cwd=REPOSITORY, stdout=file, stderr=file) as up:
             try:
                 wait_until(lambda: up.poll() is not None or message.search(screen.read_text()), "a round is shown")
             finally:
@@ -100,7 +100,7 @@ class Readme(unittest.TestCase):
                 for port, words in enumerate(nodes, 5000):
                     started.append(subprocess.Popen([BINARIES / words[0], *words[1:]], cwd=folder, stderr=subprocess.DEVNULL))
                     wait_healthy(f"127.0.0.1:5000..{port}")
-                status = json.loads(self.run_anel(["anel", "status", "--json", *PATIENT, "--nodes", "127.0.0.1:5000"]))
+                status = json.loads(self.run_anel(["anel", "status", "--json", *LONG_TIMEOUT, "--nodes", "127.0.0.1:5000"]))
                 self.assertEqual(status["nodes"][0]["status"]["members"], list(range(len(nodes))))
             finally:
                 for node in started:
@@ -122,7 +122,7 @@ class Readme(unittest.TestCase):
                 if words[1] == "watch":
                     words.append("--until-end")
                 if words[1] == "status":
-                    words += PATIENT
+                    words += LONG_TIMEOUT
                 if words[1] == "repair":
                     words.append("--dry-run")  # the ring runs
                 words = words[:words.index("<")] if "<" in words else words
@@ -137,7 +137,7 @@ class Readme(unittest.TestCase):
             environment = {**os.environ, "PATH": f"{BINARIES}:{os.environ['PATH']}", "ANEL_DATA": ring.folder.name}
             for name, expected in (("README.md", "1\nhello, ring\n"), ("README.pt-BR.md", "2\nolá, anel\n")):
                 trip, = (block for block in blocks(name, "sh") if "$n" in block)
-                printed = subprocess.check_output(["sh", "-ec", trip], env=environment, timeout=PATIENCE)
+                printed = subprocess.check_output(["sh", "-ec", trip], env=environment, timeout=TIMEOUT)
                 self.assertEqual(printed.decode(), expected)
 
     def test_dev_installs_what_the_clients_of_other_languages_need(self):

@@ -15,7 +15,7 @@ import socket
 import subprocess
 import unittest
 
-from common import BINARIES, PATIENCE, REPOSITORY, wait_until
+from common import BINARIES, TIMEOUT, REPOSITORY, wait_until
 
 from harness import enter_namespaces, skip_file  # after common, which says where they are
 from ring import Ring
@@ -87,7 +87,7 @@ class Recipe(unittest.TestCase):
     def wait_until_unlocked(self):
         """A sender in a pipeline may outlive its shell for a moment."""
         for lock in self.folder.glob(".local/state/anel/*.lock"):
-            subprocess.run(["flock", lock, "true"], check=True, timeout=PATIENCE)
+            subprocess.run(["flock", lock, "true"], check=True, timeout=TIMEOUT)
 
     def prove(self, command, produce, rotate=lambda: None):
         produce(self.new_lines())
@@ -116,7 +116,7 @@ class Recipe(unittest.TestCase):
         settings.write_text(self.blocks("A log file")[1].replace("app.log", log_name))
         settings.chmod(0o644)
         return lambda: subprocess.run([logrotate, "--force", "--state", self.folder / "logrotate.status", settings],
-                                      check=True, timeout=PATIENCE)
+                                      check=True, timeout=TIMEOUT)
 
 
 class LogFile(Recipe):

@@ -29,7 +29,7 @@ def record(binaries):
     nodes = f"127.0.0.1:{clients}..{clients + 4}"
     environment = {**os.environ, "ANEL_NODES": nodes, "NO_COLOR": "1", "ANEL_SILENCE_MS": "600000"}
     with tempfile.TemporaryDirectory() as folder:
-        ring = subprocess.Popen([anel, "up", "--data", "shared_data", "--base-port", str(clients)], cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        ring = subprocess.Popen([anel, "up", "shared_data", "--base-port", str(clients)], cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
 
         def typed(*words):
             done = subprocess.run([anel, *words], cwd=folder, env=environment, capture_output=True, text=True, timeout=60,
@@ -37,7 +37,7 @@ def record(binaries):
             return (done.stdout + done.stderr).rstrip("\n").replace(str(folder) + "/", "").split("\n")
         try:
             rounds = whole_round(ring.stdout, 10)
-            said = [("anel up", rounds), ("anel status", typed("status", "--timeout-ms", "60000")),
+            said = [("anel up", rounds), ("anel status", typed("status", "--timeout", "60")),
                     ("anel verify shared_data", typed("verify", "shared_data"))]
         finally:
             ring.send_signal(signal.SIGINT)

@@ -12,7 +12,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from engine import Engine, EngineRing, find_server  # noqa: E402
-from common import (BINARIES, PATIENCE, Ring, free_ports, main, open_bytes, output_bytes, push_text,  # noqa: E402
+from common import (BINARIES, TIMEOUT, Ring, free_ports, main, open_bytes, output_bytes, push_text,  # noqa: E402
                     report_figure, wait_until)
 from judge import fail_at_random, finish  # noqa: E402
 from parts.http_ring import wait_picture  # noqa: E402
@@ -31,7 +31,7 @@ class EngineTest(unittest.TestCase):
     def refused_start(self, environment, code):
         """What a node says that ends with this code instead of starting."""
         ended = subprocess.run([os.path.join(BINARIES, "aneld")], env=environment, capture_output=True, text=True,
-                               timeout=PATIENCE, check=False)
+                               timeout=TIMEOUT, check=False)
         self.assertEqual(ended.returncode, code, ended.stderr)
         return ended.stderr
 

@@ -10,15 +10,15 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from engine import EngineRing  # noqa: E402
-from common import BINARIES, PATIENCE, PATIENCE_MS, Ring, main, try_until, wait_until  # noqa: E402
+from common import BINARIES, TIMEOUT, TIMEOUT_MS, Ring, main, try_until, wait_until  # noqa: E402
 from parts.zmtp import speaks_curve  # noqa: E402
 
 
 class Machines(EngineRing):
     def key(self, machine, *arguments, code=0):
         """`anel key` on that machine. @return what it printed"""
-        done = subprocess.run([os.path.join(self.binaries, "anel"), "key", *arguments, "--data", self.data_of(machine)],
-                              cwd=self.folder, capture_output=True, text=True, timeout=2 * PATIENCE, check=False)
+        done = subprocess.run([os.path.join(self.binaries, "anel"), "key", *arguments, self.data_of(machine)],
+                              cwd=self.folder, capture_output=True, text=True, timeout=2 * TIMEOUT, check=False)
         assert done.returncode == code, done
         return done.stdout + done.stderr
 
@@ -30,7 +30,7 @@ class Machines(EngineRing):
             shutil.copy(self.secret_of(0), self.secret_of(machine))
 
     def send(self, node, name, seconds):
-        done = self.anel("send", "--nodes", f"127.0.0.1:{self.nodes[node].port}", "--retry-for", str(seconds),
+        done = self.anel("send", "--nodes", f"127.0.0.1:{self.nodes[node].port}", "--timeout", str(seconds),
                          *(("--key", os.path.join(self.folder, f"{name}.key_secret")) if name else ()), f"of {name}")
         return done.returncode == 0
 
@@ -55,9 +55,9 @@ class Keys(unittest.TestCase):
             self.assertFalse(ring.send(1, None, 1))
             self.assertIn("this node serves nobody: it lacks", ring.log_tail(1, 100))
             self.assertRegex(ring.anel("doctor", ring.data_of(1)).stdout, r"(?m)^fail +secret key .*it lacks")
-            for asker in ("--data", ring.data_of(1)), ("--key", os.path.join(ring.folder, "alice.key_secret")):
+            for asker in (ring.data_of(1),), ("--key", os.path.join(ring.folder, "alice.key_secret")):
                 wait_until(lambda: "node 1 serves nobody" in ring.anel("status", *asker).stdout, "the status says why")
-            for command in ("status", "--data", ring.data), ("doctor", ring.data):
+            for command in ("status", ring.data), ("doctor", ring.data):
                 wait_until(lambda: ring.anel(*command).stdout.count("node 1 serves nobody") == 1, "it is said once")
             ring.give_secret(1, 2)
             ring.wait_healthy()  # by the key for the status of machine 0
@@ -86,14 +86,14 @@ class Keys(unittest.TestCase):
             self.assertIn("pass --open", ring.key(2, "remove", "bob", code=2))
             ring.key(2, "remove", "bob", "--open")
             ring.wait_serves(2, None)
-            wait_until(lambda: ring.anel("status", "--timeout-ms", str(PATIENCE_MS)).returncode == 0, "all is well")
+            wait_until(lambda: ring.anel("status", "--timeout", str(TIMEOUT)).returncode == 0, "all is well")
 
     def test_the_keys_of_one_folder_move_to_three_machines_and_back(self):
         with Ring(BINARIES, nodes=1) as old:
             old.wait_healthy()
             ring = Machines(BINARIES)
             for name in "alice", "bob":
-                old.anel("key", "new", name, "--data", old.data, cwd=ring.folder).check_returncode()
+                old.anel("key", "new", name, old.data, cwd=ring.folder).check_returncode()
             old.stop()
             old.anel("migrate", old.data, *map(ring.data_of, range(3))).check_returncode()
         with ring:
@@ -105,7 +105,7 @@ class Keys(unittest.TestCase):
             ring.anel("backup", ring.data_of(2), copy).check_returncode()
             told = ring.anel("repair", "--adopt", copy).stdout
             self.assertEqual(("bob: may push" in told, "alice" in told), (True, False), told)
-            self.assertEqual(ring.anel("key", "remove", "bob", "--open", "--data", copy).returncode, 0, "it needs no node")
+            self.assertEqual(ring.anel("key", "remove", "bob", "--open", copy).returncode, 0, "it needs no node")
 
 
 class Slow(unittest.TestCase):

@@ -9,23 +9,23 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from engine import EngineRing, find_server, ring_with_feeds  # noqa: E402
-from common import BINARIES, PATIENCE, PATIENCE_MS, Dealer, enter_namespaces, main, push_text, wait_until  # noqa: E402
+from common import BINARIES, TIMEOUT, TIMEOUT_MS, Dealer, enter_namespaces, main, push_text, wait_until  # noqa: E402
 from full_disk_test import SmallDisk  # noqa: E402
 
-PATIENT = ["--timeout-ms", str(PATIENCE_MS)]
+LONG_TIMEOUT = ["--timeout", str(TIMEOUT)]
 
 
 def findings(node):
     """The lines of the doctor beside this node that are not ok."""
     told = subprocess.run([os.path.join(BINARIES, "anel"), "doctor", "--json"], env=node.environment,
-                          capture_output=True, text=True, timeout=PATIENCE, check=False).stdout
+                          capture_output=True, text=True, timeout=TIMEOUT, check=False).stdout
     # Whether the test's folder is in memory, or nearly full, is not the ring's matter.
     return "\n".join(f"{one['what']}: {one['text']}" for one in json.loads(told)["findings"]
                      if one["level"] != "ok" and one["what"] not in ("power cut", "space", "clock"))
 
 
 def wait_green(ring):
-    wait_until(lambda: ring.anel("status", *PATIENT).returncode == 0, "anel status is green")
+    wait_until(lambda: ring.anel("status", *LONG_TIMEOUT).returncode == 0, "anel status is green")
 
 
 class Night(unittest.TestCase):
@@ -47,7 +47,7 @@ class Night(unittest.TestCase):
                 sent = push_text(ring, 0, "while it is paused")
                 with Dealer(ring, 2, "late", 1) as client:
                     self.assertEqual(client.hello()[3], "disk_full")
-                status = ring.anel("status", *PATIENT)
+                status = ring.anel("status", *LONG_TIMEOUT)
                 self.assertEqual(status.returncode, 1)
                 self.assertRegex(status.stdout, "warning: .*: paused, because .* has no room .*free 16 MiB")
                 wait_until(lambda: "catches up by itself" in findings(full), "the doctor repeats it")
@@ -82,8 +82,8 @@ class Night(unittest.TestCase):
             first.kill()
             told = f"only 2 of 3 copies of the log are up to date, so stop no other server. The server s{first.id} is away"
             wait_until(lambda: told in findings(ring.nodes[leader]), "the doctor names the server")
-            self.assertEqual(ring.anel("status", *PATIENT).returncode, 1)
-            wait_until(lambda: ring.anel("status", "--healthy", *PATIENT).returncode == 0, "all nodes stay in service")
+            self.assertEqual(ring.anel("status", *LONG_TIMEOUT).returncode, 1)
+            wait_until(lambda: ring.anel("status", "--healthy", *LONG_TIMEOUT).returncode == 0, "all nodes stay in service")
             second.kill()
             wait_until(lambda: "reaches no majority of the servers" in ring.anel("read", feeds[leader]).stderr,
                        "the feed cannot know")

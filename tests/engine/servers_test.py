@@ -12,7 +12,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from engine import HERE, Engine, EngineRing, find_server  # noqa: E402
-from common import BINARIES, PATIENCE, main, open_bytes, push_text, wait_until  # noqa: E402
+from common import BINARIES, TIMEOUT, main, open_bytes, push_text, wait_until  # noqa: E402
 from logins import Nkey, certificate, operator_and_creds  # noqa: E402
 
 
@@ -53,13 +53,13 @@ class OneNode(EngineRing):
     def wait_said(self, words):
         wait_until(lambda: words in self.said(), f"the log has: {words}")
 
-    def wait_trouble(self, words):
-        wait_until(lambda: any(words in line for line in self.status(0)["troubles"]), f"the status has: {words}", 0.1)
+    def wait_warning(self, words):
+        wait_until(lambda: any(words in line for line in self.status(0)["warnings"]), f"the status has: {words}", 0.1)
 
     def doctor(self):
         """What it finds about the servers, as "level: text"."""
         done = subprocess.run([os.path.join(BINARIES, "anel"), "doctor", "--json"], env=self.node.environment,
-                              capture_output=True, text=True, timeout=PATIENCE, check=False)
+                              capture_output=True, text=True, timeout=TIMEOUT, check=False)
         found, = (one for one in json.loads(done.stdout)["findings"] if "/orders" in one["where"])
         return f"{found['level']}: {found['text']}"
 
@@ -94,7 +94,7 @@ class ServersTest(unittest.TestCase):
             ring.node.start()
             push_text(ring, 0, "before")
             ring.serve("authorization { user: anel, password: mistake }")
-            ring.wait_trouble("Authorization Violation")
+            ring.wait_warning("Authorization Violation")
             server_log = ring.engine.servers[0].log
             wait_until(lambda: open_bytes(server_log).count(b"authentication error") > 6, "it is refused again and again")
             status = ring.anel("status")
@@ -167,7 +167,7 @@ class ServersTest(unittest.TestCase):
             ring.serve(user_of_the_page())
             self.assertEqual(ring.send_large().returncode, 0)
             ring.serve(user_of_the_page(without="_INBOX.>"))
-            ring.wait_trouble("_INBOX")
+            ring.wait_warning("_INBOX")
             ring.serve(user_of_the_page())
             push_text(ring, 0, "after")
             wait_until(lambda: ring.doctor().startswith("warn: the stream"), "the doctor misses no permission")
@@ -216,11 +216,11 @@ class ServersTest(unittest.TestCase):
             ring.engine.configure(2, sync='"2m"')
             server.start()
             words = "the server s2 does not sync each write"
-            ring.wait_trouble(words)
+            ring.wait_warning(words)
             self.assertRegex(ring.doctor(), "^fail: .*" + words)
             ring.node.stop()
             ring.node.start()
-            self.assertEqual(ring.node.process.wait(PATIENCE), 2)
+            self.assertEqual(ring.node.process.wait(TIMEOUT), 2)
             self.assertIn(words, ring.log_tail(0, 1))
 
 

@@ -24,7 +24,7 @@ class Signing(SigningTest):
             self.assert_caught(ring.data_of(0), "cut off.*one machine's copy")
             ring.nodes[0].start()
             ring.wait_same(3)
-            wait_until(lambda: b"signer" in self.must("reader", "list", "--data", ring.data_of(0)), "the name is made")
+            wait_until(lambda: b"signer" in self.must("reader", "list", ring.data_of(0)), "the name is made")
             for node in ring.nodes:
                 os.unlink(os.path.join(ring.data_of(node.id), "output.000001.txt"))
                 self.assert_passes(ring.data_of(node.id), vouched=[(3, 3)], unvouched=[(1, 2)])

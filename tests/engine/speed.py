@@ -62,7 +62,7 @@ def send(ring, path):
     """All clients send the lines of this file. @return messages a second"""
     os.sync()
     begin = time.monotonic()
-    clients = [subprocess.Popen([os.path.join(BINARIES, "anel"), "send", "--quiet", "--file", path, "--count", str(TIMES),
+    clients = [subprocess.Popen([os.path.join(BINARIES, "anel"), "send", "--quiet", "--file", path, "--repeat", str(TIMES),
                                  "--first-node", str(client % len(ring.nodes)), "--nodes", ring.addresses()])
                for client in range(CLIENTS)]
     for client in clients:

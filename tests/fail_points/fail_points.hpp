@@ -15,7 +15,7 @@
 // a grant or rotation: spare.taken or segment.reserve, grant.before_seal grant.sealed or rotate.sealed, grant.durable,
 //   segment.write, grant.before_link, grant.linked, output.filler; segment.write_again after a restart
 // a new file of the output: output.prepared before the seal;
-//   series.write output.before_rename output.renamed after the link
+//   manifest.write output.before_rename output.renamed after the link
 // a checkpoint: output.sync index.write checkpoint.write checkpoint.before_link trim.unlink
 // an archive: archive.write archive.before_link archive.before_rename archive.named
 // the first start: probe.write ledger.write ledger.before_link

@@ -17,10 +17,10 @@ enum class Step : std::uint8_t {
     push,
     bye,
     frame,
-    look,
+    refresh,
     bid,
     close,
-    no_room,
+    no_space,
     sync,
     new_epoch,
     no_ring,
@@ -41,7 +41,7 @@ public:
     /// Whatever was said, a ring that works gets it all done.
     void finish() {
         for (int turn = 0; turn < 1000 && !clients_.idle(); ++turn) {
-            for (const auto step : {Step::wait, Step::look, Step::bid, Step::close, Step::sync}) ring_does(step);
+            for (const auto step : {Step::wait, Step::refresh, Step::bid, Step::close, Step::sync}) ring_does(step);
             check();
         }
         require(clients_.idle() && clients_.pending_bytes() == 0, "no request waits for ever");
@@ -74,15 +74,15 @@ private:
     }
 
     void ring_does(Step step) {
-        if (step == Step::look && clients_.wants_segment_state()) {
+        if (step == Step::refresh && clients_.wants_segment_state()) {
             clients_.segment_state_asked();
             clients_.segment_state_read(context_.tip.round);
         } else if (step == Step::bid && !bid_) {
             bid_ = clients_.make_bid(1000, true);
-        } else if ((step == Step::close || step == Step::no_room) && bid_) {
+        } else if ((step == Step::close || step == Step::no_space) && bid_) {
             if (step == Step::close) decide(*bid_);
             bid_.reset();
-            clients_.bid_round_closed(step == Step::no_room);
+            clients_.bid_round_closed(step == Step::no_space);
         } else if (step == Step::sync) {
             context_.durable = context_.tip.round;
             clients_.durable_raised();
@@ -133,7 +133,7 @@ std::vector<Bytes> conversations() {
         for (const auto number : numbers) writer.number(number);
     };
     const auto work = [&] {
-        for (const auto step : {Step::look, Step::bid, Step::close, Step::sync, Step::look}) say(step, {});
+        for (const auto step : {Step::refresh, Step::bid, Step::close, Step::sync, Step::refresh}) say(step, {});
     };
     say(Step::hello, {0, 0, 0, 0, 0});
     work();

@@ -18,7 +18,7 @@
 #include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/ledger/journal/record.hpp"
 #include "ring/ledger/journal/segment.hpp"
-#include "ring/ledger/output/series_file.hpp"
+#include "ring/ledger/output/manifest_file.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "tests/fuzz/target.hpp"
 
@@ -84,7 +84,7 @@ void read_record(BytesView input) {
 std::vector<Bytes> records() {
     Bytes packed;
     const auto header =
-        encode_record({.changes = {{"alice", Session{}, {{{3}, 4}}}, {"bob", std::nullopt, {}}}}, {}, packed);
+        encode_record({.changes = {{"alice", SessionEntry{}, {{{3}, 4}}}, {"bob", std::nullopt, {}}}}, {}, packed);
     const auto begin = packed.begin() + record_header_bytes;
     return {Bytes{begin, begin + header.changes_bytes}};
 }
@@ -111,7 +111,8 @@ std::vector<Bytes> segments() {
     Position before;
     for (std::uint64_t round = 1; round < 4; ++round) {
         const auto start = all.size();
-        const RoundRecord record{.round = {round}, .first = {round}, .count = 1, .changes = {{"alice", Session{}, {}}}};
+        const RoundRecord record{
+            .round = {round}, .first = {round}, .count = 1, .changes = {{"alice", SessionEntry{}, {}}}};
         const auto header = encode_record(record, before, all);
         all.resize(start + header.length);
         before = position_after(header, before);
@@ -129,7 +130,7 @@ void read_checkpoint(BytesView input) {
     static_cast<void>(newest_checkpoint(data().files, data().folders, ledger));
 }
 std::vector<Bytes> checkpoints() {
-    Checkpoint checkpoint{{}, {.round = {7}, .sessions = {{"alice", Session{}}, {"bob", Session{}}}}};
+    Checkpoint checkpoint{{}, {.round = {7}, .sessions = {{"alice", SessionEntry{}}, {"bob", SessionEntry{}}}}};
     checkpoint.mark.round = {7};
     checkpoint.mark.gaps = {{{10, 20}}};
     require(write_checkpoint(data().files, data().folders, ledger, checkpoint).has_value(),
@@ -179,15 +180,15 @@ std::vector<Bytes> outputs() {
 }
 
 void read_list_of_files(BytesView input) {
-    data().write(".anel/series.2", input);
-    static_cast<void>(read_series(data().files, data().folders.anel.get()));
+    data().write(".anel/manifest.2", input);
+    static_cast<void>(read_manifest(data().files, data().folders.anel.get()));
 }
 std::vector<Bytes> lists_of_files() {
     for (std::uint64_t number = 2; number < 5; ++number) {
-        require(write_series_entry(data().files, data().folders.anel.get(), {.number = number}).has_value(),
+        require(write_manifest_entry(data().files, data().folders.anel.get(), {.number = number}).has_value(),
                 "an entry can be written");
     }
-    return {data().read(".anel/series.2")};
+    return {data().read(".anel/manifest.2")};
 }
 
 /// The input is what node 0, which lives, says of itself.
@@ -199,7 +200,7 @@ void read_register(BytesView input) {
     }();
     static RegisterFiles other = std::move(*RegisterFiles::open(data().path()));
     data().write(".anel/nodes/0", input);
-    static_cast<void>(other.look());
+    static_cast<void>(other.refresh());
 }
 std::vector<Bytes> registrations() {
     return inputs(

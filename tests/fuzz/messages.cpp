@@ -82,10 +82,10 @@ std::vector<Bytes> feed_messages() {
     const Cursor cursor{{0x5d1c07a9}, {100}, 7};
     return {encode(FeedRead{cursor, 4096}),
             encode(Search{1, 2, 3}),
-            encode(Keep{"billing", cursor, true}),
-            encode(FeedAnswer{Kept{cursor, true}}),
-            encode(FeedAnswer{Extent{cursor.ledger, OutputFormat::jsonl, {1}, {100}, {5}, {9}}}),
-            encode(FeedAnswer{Portion{{{{3}, 99, 7, {100}, 1, "hello\n"}}, cursor, {106}}}),
+            encode(CommitCursor{"billing", cursor, true}),
+            encode(FeedAnswer{CommittedCursor{cursor, true}}),
+            encode(FeedAnswer{Bounds{cursor.ledger, OutputFormat::jsonl, {1}, {100}, {5}, {9}}}),
+            encode(FeedAnswer{ReadBatch{{{{3}, 99, 7, {100}, 1, "hello\n"}}, cursor, {106}}}),
             encode(FeedAnswer{ReadError{ReadFault::removed, "gone", {101}}})};
 }
 
@@ -97,7 +97,7 @@ void read_control(BytesView input) {
 }
 std::vector<Bytes> control_messages() {
     test::RandomMessages random{1};
-    std::vector<Bytes> all{encode_control(Figures{1, {2}, Blob::copy("{}")})};
+    std::vector<Bytes> all{encode_control(Metrics{1, {2}, Blob::copy("{}")})};
     for (int count = 0; count < 50; ++count) all.push_back(encode_control(random.control()));
     return all;
 }
@@ -149,7 +149,7 @@ void read_nats_text(BytesView input) {
     static_cast<void>(refusal_in(answer));
     static_cast<void>(stream_facts_of(answer));
     static_cast<void>(entry_of(answer));
-    static_cast<void>(room_of_account(answer, 3));
+    static_cast<void>(free_space_of_account(answer, 3));
     static_cast<void>(parse_delivery(text));
     static_cast<void>(parse_server_facts(text, text));
     if (const auto about = parse_description(text)) {

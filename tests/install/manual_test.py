@@ -96,7 +96,7 @@ class Bash(unittest.TestCase):
         self.assertIn("/usr", self.complete("verify", "/us"))
         self.assertIn("/usr", self.complete("watch", "/us"))
         self.assertIn("/usr", self.complete("send", "--state", "/us"))
-        self.assertEqual(self.complete("send", "--count", ""), set())
+        self.assertEqual(self.complete("send", "--repeat", ""), set())
 
 
 class Zsh(unittest.TestCase):

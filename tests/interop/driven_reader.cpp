@@ -37,7 +37,7 @@ nlohmann::json next_of(Reader& reader, std::chrono::milliseconds timeout) {
     if (!one) return {{"trouble", last_error_of(reader)}};
     return {{"trouble", last_error_of(reader)},
             {"message",
-             {one->sequence.value, one->round.value, one->wall_us, one->container.value, in_base64(one->payload),
+             {one->sequence.value, one->round.value, one->wall_us, one->node.value, in_base64(one->payload),
               one->cursor, in_base64(one->client_id), one->client_sequence.value, one->timestamp}}};
 }
 

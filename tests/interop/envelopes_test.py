@@ -82,7 +82,7 @@ class Envelopes(SharedRing):
             client.recv()
         for address, options in self.ways(self.feed):
             with self.subTest(address=address, options=options), self.asking(address, *options) as reader:
-                for request, answer in (([1, "find", 0, 0.0, 0], "extent"), ([1, "read", b":0:", 100.0], "portion")):
+                for request, answer in (([1, "find", 0, 0.0, 0], "bounds"), ([1, "read", b":0:", 100.0], "batch")):
                     reader.send(msgpack.packb(request))
                     self.assertEqual(msgpack.unpackb(reader.recv())[1], answer)
 
@@ -94,7 +94,7 @@ class Envelopes(SharedRing):
                 reader.send(msgpack.packb([1, "read", f":{end}:", 100]))
             for reader in (first, second):
                 _, kind, *_, rounds = msgpack.unpackb(reader.recv())
-                self.assertEqual((kind, rounds), ("portion", []))
+                self.assertEqual((kind, rounds), ("batch", []))
 
     def test_what_is_no_request_is_counted_and_said(self):
         for address, metric in ((self.clients, "anel_client_malformed_total"), (self.feed, "anel_feed_malformed_total")):

@@ -11,7 +11,7 @@ import subprocess
 import sys
 import unittest
 
-from harness import BINARIES, PATIENCE, REPOSITORY, skip_file
+from harness import BINARIES, TIMEOUT, REPOSITORY, skip_file
 from killed_nodes import push_while_nodes_die
 from ring import Dealer, Ring, wait_until
 
@@ -77,7 +77,7 @@ class Example(unittest.TestCase):
                     wait_until(lambda: len(ring.output().messages) == 100, "the first lines are durable")
                     with Dealer(ring, 0, "tea", 1) as other:
                         self.assertEqual(other.hello()[:3], ["welcome", "tea", 100])
-                    _, said = program.communicate(b"not mine\n" * 100, timeout=PATIENCE)
+                    _, said = program.communicate(b"not mine\n" * 100, timeout=TIMEOUT)
                 finally:
                     program.kill()
             self.assertIn(b"conflict", said)

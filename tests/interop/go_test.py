@@ -9,7 +9,7 @@ import sys
 import tempfile
 import unittest
 
-from harness import PATIENCE, skip_file
+from harness import TIMEOUT, skip_file
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "process"))
@@ -29,7 +29,7 @@ class Go(SigningTest):
         subprocess.run(["go", "build", "-o", cls.program, HERE / "check_heads.go"], env=os.environ | offline, check=True)
 
     def go(self, *words):
-        return subprocess.run([self.program, *words], capture_output=True, text=True, timeout=PATIENCE, check=False)
+        return subprocess.run([self.program, *words], capture_output=True, text=True, timeout=TIMEOUT, check=False)
 
     def check_with_go(self, output_format, first):
         ring = self.filled(2, output_format)

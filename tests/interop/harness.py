@@ -11,7 +11,7 @@ REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 BINARIES = os.path.abspath(os.environ.get("ANEL_BIN", REPOSITORY / "build" / "release" / "bin"))
 SEED = int(os.environ.get("ANEL_SEED", "1"))
 # Seconds that a test waits for something that must happen. It only ends a hang: no machine is meant to be this slow.
-PATIENCE = 120
+TIMEOUT = 120
 
 
 class TimedOut(AssertionError):
@@ -20,20 +20,20 @@ class TimedOut(AssertionError):
 
 def wait_until(condition, what, step=0.01):
     """Gives back the first true value of condition(), asked every `step` seconds; what: a sentence for the failure."""
-    deadline = time.monotonic() + PATIENCE
+    deadline = time.monotonic() + TIMEOUT
     while True:
         value = condition()
         if value:
             return value
         if time.monotonic() > deadline:
-            raise TimedOut(f"not within {PATIENCE} s: {what}")
+            raise TimedOut(f"not within {TIMEOUT} s: {what}")
         time.sleep(step)
 
 
 def try_until(attempt, what, seconds=1):
     """As wait_until(), for attempt(seconds) that gives up by itself. Each gets twice the time of the one before, because
     on a busy machine a short one may never get an answer."""
-    times = (min(seconds * 2**number, PATIENCE // 2) for number in itertools.count())
+    times = (min(seconds * 2**number, TIMEOUT // 2) for number in itertools.count())
     return wait_until(lambda: attempt(next(times)), what)
 
 

@@ -25,7 +25,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "client" / 
 import anel  # noqa: E402
 import anel.aio  # noqa: E402
 
-from harness import BINARIES, PATIENCE, try_until, wait_until  # noqa: E402
+from harness import BINARIES, TIMEOUT, try_until, wait_until  # noqa: E402
 from library_readers import READERS  # noqa: E402
 from ports import free_ports  # noqa: E402
 
@@ -79,17 +79,17 @@ class Node(threading.Thread):
         match kind, *fields:
             case "hello", name, _instance, *_:
                 self.ids.append(name)
-                return "welcome", name, 0, 0, {"birth": 1}
+                return "welcome", name, 0, 0, {"session_epoch": 1}
             case "push", name, _instance, first, messages:
                 return "ack", name, first + len(messages) - 1, len(messages), 1, [], HASH
             case "bye", name, _instance:
                 return "bye", name
             case "find", *_:
-                return "extent", LEDGER, "classic", 1, 1, 1, 1, 0, 0
+                return "bounds", LEDGER, "classic", 1, 1, 1, 1, 0, 0
             case "read", cursor, 0, *_:
-                return "portion", cursor, 1, []
+                return "batch", cursor, 1, []
             case "read", cursor, *_ if ":0:" in cursor:
-                return "portion", f"{LEDGER}:1:{HASH}", 1, [[1, 1, HASH, 1, 1, TEXT]]
+                return "batch", f"{LEDGER}:1:{HASH}", 1, [[1, 1, HASH, 1, 1, TEXT]]
 
 
 class Keys(unittest.TestCase):
@@ -111,8 +111,8 @@ class Keys(unittest.TestCase):
         self.assertEqual(done.returncode, code, done)
         return done.stdout if code == 0 else done.stderr
 
-    def send(self, node, key, code=0, seconds=PATIENCE):
-        return self.anel("send", "--nodes", f"127.0.0.1:{node.port}", "--key", key, "--retry-for", str(seconds), "hello",
+    def send(self, node, key, code=0, seconds=TIMEOUT):
+        return self.anel("send", "--nodes", f"127.0.0.1:{node.port}", "--key", key, "--timeout", str(seconds), "hello",
                          code=code)
 
     def test_one_file_and_one_setting_are_enough(self):
@@ -133,7 +133,7 @@ class Keys(unittest.TestCase):
             self.assertEqual(self.anel("read", address, "--key", key, "--raw"), "durable\n")
             for kind in READERS:
                 with contextlib.closing(kind(address, key=key)) as reader:
-                    self.assertEqual(reader.read(PATIENCE).payload, b"durable")
+                    self.assertEqual(reader.read(TIMEOUT).payload, b"durable")
 
     async def push(self, address, key):
         async with anel.aio.Client(address, key=key) as client:
@@ -165,7 +165,7 @@ class Keys(unittest.TestCase):
     def test_a_key_for_another_ring_is_named(self):
         self.anel("key", "new", "alice")
         os.mkdir(self.path("other"))
-        self.anel("key", "new", "bob", "--data", "other")
+        self.anel("key", "new", "bob", "other")
         key = self.path("bob.key_secret")
         with Node(self.data) as node:
             why = "the key is for another ring"
@@ -201,7 +201,7 @@ class Keys(unittest.TestCase):
         self.assertIn("serves everybody", self.anel("key", "list"))
 
     def test_a_new_key_can_be_printed_instead_of_written(self):
-        done = subprocess.run([os.path.join(BINARIES, "anel"), "key", "new", "alice", "--out", "-", "--data", self.data],
+        done = subprocess.run([os.path.join(BINARIES, "anel"), "key", "new", "alice", "--out", "-", self.data],
                               cwd=self.folder, capture_output=True, text=True, check=True)
         self.assertEqual(os.listdir(self.folder), ["data"])
         pathlib.Path(self.path("printed")).write_text(done.stdout)
@@ -212,7 +212,7 @@ class Keys(unittest.TestCase):
         self.data = ""
         self.assertIn("name the ring's data folder", self.anel("key", "new", "alice", code=2))
         self.assertEqual(os.listdir(self.folder), ["data"])
-        self.anel("key", "new", "alice", "--data", ".")
+        self.anel("key", "new", "alice", ".")
         self.anel("key", "new", "bob")
 
     def test_a_copy_of_a_key_file_is_named_and_does_not_outlive_it_in_silence(self):
@@ -264,7 +264,7 @@ class Keys(unittest.TestCase):
                                (["key", "new", "bob", "--rights", "read\r"], "or line ends"),
                                (["key", "new"], "the NAME of a client"),
                                (["key", "list", "bob"], "list takes none"),
-                               (["key", "new", "bob", "--data", "nowhere"], "nowhere is missing"),
+                               (["key", "new", "bob", "nowhere"], "nowhere is missing"),
                                (["send", "--key", "nowhere", "hello"], "cannot read nowhere"),
                                (["send", "--key", "empty", "hello"], "empty is not a key file"),
                                (["send", "--key", "data/.anel/clients/alice.key", "hello"], "is incomplete"),

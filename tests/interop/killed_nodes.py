@@ -3,7 +3,7 @@
 import subprocess
 import threading
 
-from harness import PATIENCE
+from harness import TIMEOUT
 from ring import Ring, wait_until
 
 KILLS = 2
@@ -58,7 +58,7 @@ def push_while_nodes_die(test, binaries, command, **options):
                     ring.nodes[killed].start()
                     ring.wait_healthy()
                 writer.ending.set()
-                test.assertEqual(program.wait(PATIENCE), 0)
+                test.assertEqual(program.wait(TIMEOUT), 0)
             finally:
                 program.kill()
         writer.join()

@@ -14,7 +14,7 @@ import tempfile
 import unittest
 import zlib
 
-from harness import BINARIES, PATIENCE, REPOSITORY, skip_file
+from harness import BINARIES, TIMEOUT, REPOSITORY, skip_file
 from ring import Dealer, Ring, wait_until
 
 sys.path.insert(0, str(REPOSITORY / "client" / "python"))
@@ -76,13 +76,13 @@ class Rows(unittest.TestCase):
     def send(self, new_rows=0):
         self.insert(new_rows)
         sender = self.start()
-        self.assertEqual((sender.communicate(timeout=PATIENCE)[1], sender.returncode), ("", 0))
+        self.assertEqual((sender.communicate(timeout=TIMEOUT)[1], sender.returncode), ("", 0))
         self.assertTrue(self.ring.output().messages == self.rows)
 
     def fails_with(self, code):
         before = self.ring.output().messages
         sender = self.start()
-        self.assertIn(f"{code}: ", sender.communicate(timeout=PATIENCE)[1])
+        self.assertIn(f"{code}: ", sender.communicate(timeout=TIMEOUT)[1])
         self.assertEqual((sender.returncode, self.ring.output().messages), (1, before))
 
     def test_each_row_is_written_once_while_the_sender_and_nodes_are_killed_and_either_library_reads_the_state(self):
@@ -111,7 +111,7 @@ class Rows(unittest.TestCase):
                 if dies:
                     raise OSError("killed")
             with anel.Producer(self.ring.addresses(), "tea", state=self.state(), save_state=save) as producer:
-                self.assertRaises(OSError, producer.resume, PATIENCE)
+                self.assertRaises(OSError, producer.resume, TIMEOUT)
                 self.assertRaises(anel.Closed, producer.post, len(self.rows) + 1, "never")
             self.send(1)
 

@@ -87,7 +87,7 @@ class AsyncPusher(Pusher):
                 await client.flush()
 
 
-class Sender(Pusher):
+class SessionLink(Pusher):
     """One message at a time, so that it uses the link itself."""
 
     def serve(self):
@@ -105,7 +105,7 @@ class Load:
 
     def __init__(self, ring):
         self.ring = ring
-        kinds = [Pusher, AsyncPusher] * 2 + [Sender]
+        kinds = [Pusher, AsyncPusher] * 2 + [SessionLink]
         self.pushers = [kind(ring, f"{kind.__name__}-{number}", number) for number, kind in enumerate(kinds)]
 
     def __enter__(self):
@@ -195,7 +195,7 @@ class UnderFaults(unittest.TestCase):
             self.check(ring, load)
 
     def test_busy_clients_meet_at_one_node(self):
-        with mock.patch("anel.following.PAUSE_MAX", 60), Ring(BINARIES, nodes=3) as ring:
+        with mock.patch("anel.redirect.PAUSE_MAX", 60), Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             with Load(ring) as load:
                 load.wait_acks()
@@ -331,7 +331,7 @@ class OnOneRing(unittest.TestCase):
                          [b"mixed %d" % number for number in range(330)])
 
     def test_a_lone_send_needs_no_other_thread(self):
-        with mock.patch("anel.loan.PATIENCE", 60), anel.Client(self.ring.addresses()) as client:
+        with mock.patch("anel.loan.TIMEOUT", 60), anel.Client(self.ring.addresses()) as client:
             wait_until(lambda: client.send("until it is lent") and client._loan, "the link is lent")
             with mock.patch.object(client, "_pump") as pump:
                 sequences = [client.send(f"lone {number}").sequence for number in range(3)]

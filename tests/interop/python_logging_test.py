@@ -15,7 +15,7 @@ sys.path.insert(0, str(PACKAGE))
 
 import anel.logging  # noqa: E402
 
-from harness import BINARIES, PATIENCE  # noqa: E402
+from harness import BINARIES, TIMEOUT  # noqa: E402
 from ports import free_ports  # noqa: E402
 from ring import Ring, wait_until  # noqa: E402
 
@@ -61,7 +61,7 @@ class Programs(unittest.TestCase):
 
     def finish(self, program):
         """@return its standard output, and the lines of its standard error without the handler's name."""
-        out = program.communicate(timeout=PATIENCE)[0]
+        out = program.communicate(timeout=TIMEOUT)[0]
         self.assertEqual(program.returncode, 0, self.errors.read_text())
         return out, re.sub(r"anel\.logging, process \d+: ", "", self.errors.read_text()).splitlines()
 
@@ -107,7 +107,7 @@ for number in range(2000):
     logging.info("record %d", number)
 signal.raise_signal(signal.SIGTERM)
 """)
-        self.assertEqual((program.wait(PATIENCE), self.errors.read_text()), (143, ""))
+        self.assertEqual((program.wait(TIMEOUT), self.errors.read_text()), (143, ""))
         self.assertEqual(self.written(), numbered("record", 2000))
 
     def test_a_destructor_that_logs_or_sends_while_python_ends_does_not_hang_the_program(self):
@@ -158,7 +158,7 @@ for text in ("before", "x" * 201, "x" * 202, "after"):
 import anel
 configure()
 logging.info("first")
-with anel.Client(os.environ["NODES"], logging.root.handlers[0]._courier.client_id) as thief:
+with anel.Client(os.environ["NODES"], logging.root.handlers[0]._forwarder.client_id) as thief:
     thief.send("thief")
     logging.info("refused")
     logging.info("last")
@@ -209,13 +209,13 @@ def application(request, respond):
     respond("200 OK", [])
     return [b"%d" % os.getpid()]
 """, "-m", "gunicorn", "--bind", address, "--workers", "2", *options, "program:application")
-        self.addCleanup(lambda: (server.terminate(), server.wait(PATIENCE)))  # a kill would leave its workers
+        self.addCleanup(lambda: (server.terminate(), server.wait(TIMEOUT)))  # a kill would leave its workers
         wait_until(lambda: "Listening at" in self.errors.read_text() or server.poll(), "gunicorn listens")
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         served_by = []
 
         def ask():
-            served_by.append(opener.open(f"http://{address}/{len(served_by)}", timeout=PATIENCE).read())
+            served_by.append(opener.open(f"http://{address}/{len(served_by)}", timeout=TIMEOUT).read())
             return len(set(served_by)) == 2
         wait_until(ask, "both workers have served")
         server.terminate()

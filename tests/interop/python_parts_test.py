@@ -10,19 +10,19 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 from anel import Options, Unreadable, wire  # noqa: E402
 from anel.options import Address, parse_address, parse_nodes  # noqa: E402
-from anel.tailer import EMPTY_ANSWERS_MAX, PATIENCE_MIN, PAUSE, Tailer  # noqa: E402
+from anel.tailer import EMPTY_ANSWERS_MAX, TIMEOUT_MIN, PAUSE, Tailer  # noqa: E402
 
 LEDGER, HASH = "1" * 16, "2" * 16
 TEA = b"Container 0 \nMensagem: tea\n"
 
 
 def extent(oldest):
-    return "extent", LEDGER, "classic", oldest, 9, 1, 9, 0, 0
+    return "bounds", LEDGER, "classic", oldest, 9, 1, 9, 0, 0
 
 
-def portion(last, *rounds, ledger=LEDGER, end=9):
+def batch(last, *rounds, ledger=LEDGER, end=9):
     """rounds: the first sequence, the count and the text of each."""
-    return "portion", f"{ledger}:{last}:{HASH}", end, [[7, 1, HASH, *one] for one in rounds]
+    return "batch", f"{ledger}:{last}:{HASH}", end, [[7, 1, HASH, *one] for one in rounds]
 
 
 class Reading(unittest.TestCase):
@@ -32,7 +32,7 @@ class Reading(unittest.TestCase):
         self.tailer = Tailer(parse_nodes(feeds), start)
         if start == "oldest":
             self.answer(*extent(5))
-        self.answer(*portion(4))
+        self.answer(*batch(4))
 
     def answer(self, *fields):
         """Returns the question that this answers."""
@@ -41,38 +41,38 @@ class Reading(unittest.TestCase):
         return asked
 
     def test_an_answer_that_does_not_continue_the_cursor_is_not_believed(self):
-        for bad in (portion(6, (6, 1, TEA)), portion(4, (4, 1, TEA)), portion(6, (5, 1, TEA)), portion(5),
-                    portion(7, (5, 1, TEA), (7, 1, TEA)), portion(5, (5, 1, TEA), ledger=HASH), portion(4, (5, 0, b"")),
-                    portion(5, (5, 1, "tea")), extent(1), ("news",)):
+        for bad in (batch(6, (6, 1, TEA)), batch(4, (4, 1, TEA)), batch(6, (5, 1, TEA)), batch(5),
+                    batch(7, (5, 1, TEA), (7, 1, TEA)), batch(5, (5, 1, TEA), ledger=HASH), batch(4, (5, 0, b"")),
+                    batch(5, (5, 1, "tea")), extent(1), ("news",)):
             with self.subTest(bad):
                 self.begin()
                 self.answer(*bad)
-                self.assertIsNone(self.tailer.place.next())
-                self.assertIn("does not answer as a feed does", self.tailer.trouble)
-                self.assertEqual(self.answer(*portion(4))[1], f"{LEDGER}:4:{HASH}")
+                self.assertIsNone(self.tailer.position.next())
+                self.assertIn("does not answer as a feed does", self.tailer.error_text)
+                self.assertEqual(self.answer(*batch(4))[1], f"{LEDGER}:4:{HASH}")
 
     def test_text_that_no_ring_writes_is_an_error_after_the_messages_before_it(self):
-        line = (b'{"sequence":6,"round":7,"time":"t","container":0,"client":"a","client_sequence":1,"timestamp":0,'
+        line = (b'{"sequence":6,"round":7,"time":"t","node":0,"client":"a","client_sequence":1,"timestamp":0,'
                 b'"message":"tea"}\n')
         self.begin()
-        self.answer(*portion(6, (5, 2, TEA + line)))
-        self.assertEqual([self.tailer.place.next().payload for _ in range(2)], [b"tea"] * 2)
+        self.answer(*batch(6, (5, 2, TEA + line)))
+        self.assertEqual([self.tailer.position.next().payload for _ in range(2)], [b"tea"] * 2)
         for bad in (b"", TEA[:-1], b"tea\n", *(TEA.replace(b"tea", one) for one in (b"\\", b"\\q", b"\\x4", b"\\u123")),
                     line.replace(b":6", b":7"), line.replace(b'"message"', b'"message_base64"')):
             with self.subTest(bad):
                 self.begin()
-                self.answer(*portion(7, (5, 2, TEA + bad), (7, 1, TEA)))
-                self.assertEqual(self.tailer.place.next().sequence, 5)
+                self.answer(*batch(7, (5, 2, TEA + bad), (7, 1, TEA)))
+                self.assertEqual(self.tailer.position.next().sequence, 5)
                 for _ in range(2):
                     with self.assertRaisesRegex(Unreadable, "damaged: sequences 5 to 6") as raised:
-                        self.tailer.place.next()
+                        self.tailer.position.next()
                     self.assertEqual(raised.exception.resume, 7)
 
     def test_a_reader_of_the_oldest_message_passes_over_removed_files_only_before_its_first_message(self):
         self.begin("oldest")
         self.answer("reject", "removed", "gone", 8)
         self.answer(*extent(8))
-        self.assertEqual(self.answer(*portion(8, (8, 1, TEA)))[1], f"{LEDGER}:7:")
+        self.assertEqual(self.answer(*batch(8, (8, 1, TEA)))[1], f"{LEDGER}:7:")
         with self.assertRaisesRegex(Unreadable, "removed"):
             self.answer("reject", "removed", "gone", 10)
 
@@ -85,37 +85,37 @@ class Reading(unittest.TestCase):
     def test_an_error_is_final_only_when_no_other_node_can_help(self):
         self.begin(feeds="a:1,b:1")
         self.answer("reject", "removed", "not at a", 8)
-        self.answer(*portion(5, (5, 1, TEA)))
-        self.assertEqual((self.tailer.place.next().sequence, self.tailer.address.host), (5, "b"))
+        self.answer(*batch(5, (5, 1, TEA)))
+        self.assertEqual((self.tailer.position.next().sequence, self.tailer.address.host), (5, "b"))
         self.answer("reject", "damaged", "not at b", 8)
         with self.assertRaisesRegex(Unreadable, "not at b"):
             self.answer("reject", "shutting_down", "bye", 0)
 
     def test_a_reader_leaves_a_node_that_has_less_than_it_has_read(self):
         self.begin(feeds="a:1,b:1")
-        self.answer(*portion(4, end=4))
+        self.answer(*batch(4, end=4))
         self.assertEqual(self.tailer.address.host, "a")
-        self.answer(*portion(4, end=3))
-        self.assertEqual((self.tailer.address.host, self.tailer.trouble), ("b", ""))
+        self.answer(*batch(4, end=3))
+        self.assertEqual((self.tailer.address.host, self.tailer.error_text), ("b", ""))
 
     def test_a_reader_leaves_a_node_that_has_long_had_nothing_new(self):
         self.begin(feeds="a:1,b:1")
-        self.answer(*portion(5, (5, 1, TEA), end=5))
+        self.answer(*batch(5, (5, 1, TEA), end=5))
         for _ in range(EMPTY_ANSWERS_MAX):
             self.assertEqual(self.tailer.address.host, "a")
-            self.answer(*portion(5, end=5))
-        self.assertEqual((self.tailer.address.host, self.tailer.trouble), ("b", ""))
+            self.answer(*batch(5, end=5))
+        self.assertEqual((self.tailer.address.host, self.tailer.error_text), ("b", ""))
 
     def test_a_reader_pauses_and_gets_more_patient_when_all_nodes_were_silent(self):
         self.begin(feeds="a:1,b:1")
-        for now in 0, PATIENCE_MIN:
+        for now in 0, TIMEOUT_MIN:
             self.tailer.ask(now)
-            self.assertEqual((self.tailer.silent(now), self.tailer.trouble), (PATIENCE_MIN, ""))
-            self.tailer.silent(now + PATIENCE_MIN)
-        self.assertEqual(self.tailer.pause_until, 2 * PATIENCE_MIN + PAUSE)
-        self.assertIn("b:1: it does not answer", self.tailer.trouble)
+            self.assertEqual((self.tailer.silent(now), self.tailer.error_text), (TIMEOUT_MIN, ""))
+            self.tailer.silent(now + TIMEOUT_MIN)
+        self.assertEqual(self.tailer.pause_until, 2 * TIMEOUT_MIN + PAUSE)
+        self.assertIn("b:1: it does not answer", self.tailer.error_text)
         self.tailer.ask(100)
-        self.assertEqual(self.tailer.silent(100), 2 * PATIENCE_MIN)
+        self.assertEqual(self.tailer.silent(100), 2 * TIMEOUT_MIN)
 
     def test_what_is_no_start_is_refused(self):
         for start, error in (0, ValueError), (2**63, ValueError), (1.5, TypeError), (None, TypeError):
@@ -149,7 +149,7 @@ class Wire(unittest.TestCase):
                     [2, "news"], 5, [],
                     *([1, "ack", "tea", 2, 9, 1, runs, ""] for runs in ([9], [9, 0], [7, 3], ["9", 1], 9)),
                     [1], [1, "welcome", "tea", 0, 2, {"window_bytes": "all"}],
-                    [1, "welcome", "tea", 0, 2, {"birth": -1}], [True, "bye", "tea"], {"a": 1}):
+                    [1, "welcome", "tea", 0, 2, {"session_epoch": -1}], [True, "bye", "tea"], {"a": 1}):
             with self.subTest(bad), self.assertRaises(wire.Unreadable):
                 wire.decode(msgpack.packb(bad))
         for frame in (b"", b"\xc1", b"\x92\x01", msgpack.packb([1, "bye", "tea"]) + b"\0"):

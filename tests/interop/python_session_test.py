@@ -11,7 +11,7 @@ from session_traces import played
 from session_world import FakeRing, World  # before the package: it says where that is
 from anel import Durable, wire
 from anel.events import Leave, Relink, Returned
-from anel.following import Following
+from anel.redirect import HolderRedirect
 from anel.options import parse_address, parse_nodes
 from anel.producer_state import ProducerState, parse_state
 
@@ -42,17 +42,17 @@ class OnlyInPython(unittest.TestCase):
         world = World().meet()
         world.step(wire.Other("news"))
         world.reject(0, "too_many_sessions")
-        self.assertEqual(world.session.trouble, "too_many_sessions: why; wait, or raise ANEL_SESSIONS on all nodes")
+        self.assertEqual(world.session.error_text, "too_many_sessions: why; wait, or raise ANEL_SESSIONS on all nodes")
 
     def test_a_named_node_is_taken_for_the_holder_if_its_port_leaves_no_doubt(self):
         for named, living, wanted in (("host:1..2", "a:1,b:2", "host:2"), ("host:1", "a:1,b:2", "b:2"),
                                       ("host:2", "a:2,b:2", "b:2"), ("x:2,y:2", "a:1,b:2", "b:2")):
-            following = Following(parse_nodes(named))
-            following.nodes_are({node: parse_address(node) for node in living.split(",")})
-            following.works(0)
+            redirect = HolderRedirect(parse_nodes(named))
+            redirect.nodes_are({node: parse_address(node) for node in living.split(",")})
+            redirect.works(0)
             for _ in range(16):
-                following.acked("b:2", parse_address("host:1"), 1)
-            self.assertEqual(str(following.target), wanted)
+                redirect.acked("b:2", parse_address("host:1"), 1)
+            self.assertEqual(str(redirect.target), wanted)
 
     def test_an_ack_has_one_holder_or_none(self):
         def decoded(*more):
@@ -133,7 +133,7 @@ class Property(unittest.TestCase):
                 for _ in range(5000):
                     if len(world.outcomes) == 200:
                         break
-                    while len(pushed) < 200 and world.session.has_room() and chance.randrange(3):
+                    while len(pushed) < 200 and world.session.has_capacity() and chance.randrange(3):
                         pushed.append(f"m{len(pushed) + 1}")
                         world.push(pushed[-1])
                     ring.turn()

@@ -12,7 +12,7 @@ import sys
 import unittest
 from datetime import datetime, timezone
 
-from harness import BINARIES, PATIENCE, REPOSITORY, SEED, wait_until
+from harness import BINARIES, TIMEOUT, REPOSITORY, SEED, wait_until
 from library_readers import MICROSECOND, READERS, anel
 from ports import free_ports
 from ring import IMPATIENT, Dealer, HttpRing
@@ -33,10 +33,10 @@ class WithARing(unittest.TestCase):
 
     def push(self, *payloads):
         """Makes them durable, in later rounds than all before. Returns the sequence of each."""
-        patient = anel.Options(answer_timeout=PATIENCE)  # a message that is sent again may not learn its sequence
+        patient = anel.Options(answer_timeout=TIMEOUT)  # a message that is sent again may not learn its sequence
         with anel.Client(self.ring.addresses(), options=patient) as client:
             futures = [client.push(payload) for payload in payloads]
-            client.flush(PATIENCE)
+            client.flush(TIMEOUT)
         return [future.result().sequence for future in futures]
 
     def push_files(self, *payloads):
@@ -57,7 +57,7 @@ class WithARing(unittest.TestCase):
         """These are the next messages of each reader, and all fields are the same for all. Returns the messages."""
         first = None
         for reader in readers:
-            messages = [reader.read(PATIENCE) for _ in payloads]
+            messages = [reader.read(TIMEOUT) for _ in payloads]
             first = first or messages
             for message, payload, same in zip(messages, payloads, first):
                 self.assertEqual(message and message.payload, payload, f"{reader}, ANEL_SEED={SEED}")
@@ -68,7 +68,7 @@ class WithARing(unittest.TestCase):
         """Each reader raises this, and stays where it is."""
         for reader in readers * 2:
             with self.assertRaisesRegex(anel.Unreadable, text, msg=reader) as raised:
-                reader.read(PATIENCE)
+                reader.read(TIMEOUT)
             self.assertEqual((raised.exception.code, raised.exception.resume), (code, resume), reader)
 
     def let_them_start(self, readers):
@@ -163,7 +163,7 @@ class Troubles(WithARing):
         self.push(b"a", b"b")
         for reader in readers:
             self.assertEqual(wait_until(lambda: reader.read(0), "a read that never waits gets it").payload, b"a")
-            self.assertEqual((reader.read(PATIENCE).payload, reader.read(0.05), reader.trouble), (b"b", None, ""))
+            self.assertEqual((reader.read(TIMEOUT).payload, reader.read(0.05), reader.trouble), (b"b", None, ""))
 
     def test_a_reader_says_that_no_node_answers_and_goes_on_when_one_is_back(self):
         self.start()
@@ -306,7 +306,7 @@ class Pages(WithARing):
     def test_each_message_has_its_effect_exactly_once_however_often_the_consumer_is_killed(self):
         self.start()
         file = os.path.join(self.ring.folder, "counts.db")
-        database = self.enterContext(contextlib.closing(sqlite3.connect(file, timeout=PATIENCE)))
+        database = self.enterContext(contextlib.closing(sqlite3.connect(file, timeout=TIMEOUT)))
         chance = random.Random(SEED)
         payloads = []
 

@@ -23,7 +23,7 @@ import msgpack
 import zmq
 import zmq.auth
 
-from harness import PATIENCE, TimedOut, wait_until
+from harness import TIMEOUT, TimedOut, wait_until
 from ports import free_ports
 
 SEPARATOR = b"#" * 56
@@ -161,10 +161,10 @@ class Node:
         self.resume()
         self.signal(signal.SIGTERM)
         try:
-            return self.process.wait(PATIENCE)
+            return self.process.wait(TIMEOUT)
         except subprocess.TimeoutExpired:
             self.kill()
-            raise TimedOut(f"node {self.id} did not end within {PATIENCE} s of SIGTERM") from None
+            raise TimedOut(f"node {self.id} did not end within {TIMEOUT} s of SIGTERM") from None
 
 
 class Ring:
@@ -239,7 +239,7 @@ class Ring:
         """For `anel --nodes`."""
         return ",".join(f"127.0.0.1:{node.port}" for node in self.nodes)
 
-    def status(self, node, seconds=PATIENCE):
+    def status(self, node, seconds=TIMEOUT):
         """The node's status as a dict. None: the node has ended or is stopped, or has not answered in time."""
         deadline = time.monotonic() + seconds
         while True:
@@ -297,7 +297,7 @@ class Ring:
     def anel(self, *arguments, **options):
         """Runs the `anel` program; gives back what subprocess.run does."""
         environment = dict(os.environ, ANEL_NODES=self.addresses())
-        return subprocess.run([os.path.join(self.binaries, "anel"), *arguments], env=environment, timeout=PATIENCE,
+        return subprocess.run([os.path.join(self.binaries, "anel"), *arguments], env=environment, timeout=TIMEOUT,
                               capture_output=True, text=True, check=False, **options)
 
     def restore(self, backup):
@@ -323,7 +323,7 @@ class HttpRing(Ring):
         """(status, headers, body) of an answer, whatever its status."""
         request = urllib.request.Request(f"http://127.0.0.1:{self.http[node]}{path}", method=method, headers=headers or {})
         try:
-            with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
+            with urllib.request.urlopen(request, timeout=TIMEOUT) as answer:
                 return answer.status, answer.headers, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.headers, error.read().decode()
@@ -364,7 +364,7 @@ class Dealer:
     def send(self, kind, *fields):
         self.socket.send(msgpack.packb([1, kind, *fields]))
 
-    def receive(self, seconds=PATIENCE):
+    def receive(self, seconds=TIMEOUT):
         """[kind, fields...] of the next reply."""
         if not self.socket.poll(int(seconds * 1000)):
             raise TimedOut(f"no reply within {seconds} s")
@@ -374,7 +374,7 @@ class Dealer:
 
     def hello(self, sent=0):
         """Until the ring answers with something else than a passing trouble. @return that reply."""
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT
         while True:
             self.send("hello", self.client_id, self.instance, sent)
             reply = self.receive()
@@ -388,7 +388,7 @@ class Dealer:
     def push(self, first, messages):
         self.send("push", self.client_id, self.instance, first, messages)
 
-    def receive_ack(self, last, seconds=PATIENCE):
+    def receive_ack(self, last, seconds=TIMEOUT):
         """Acks are cumulative: waits for one that covers `last`."""
         while True:
             reply = self.receive(seconds)

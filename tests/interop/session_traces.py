@@ -31,7 +31,7 @@ class Player(World):
     def __init__(self, nodes=3, claim=None, batch=4, window=64, message_bytes=2**20, stay=0):
         super().__init__(int(nodes), CLAIMS[claim], batch_messages=int(batch), window_messages=int(window),
                          message_bytes=int(message_bytes), stay=bool(stay))
-        self.ring = {"ledger": 5, "birth": 3, "living": ""}
+        self.ring = {"ledger": 5, "session_epoch": 3, "living": ""}
         self.acked, self.log = 0, []
         self.tick()
 
@@ -55,7 +55,7 @@ class Player(World):
             case "welcome" | "meet", last:
                 limits = {name if name == "window_bytes" else f"max_{name}": int(named[name]) for name in named}
                 last = self.acked if last == "all" else int(last)
-                self.step(wire.Welcome("tea", last, 0, wire.Limits(**limits), int(self.ring["birth"])))
+                self.step(wire.Welcome("tea", last, 0, wire.Limits(**limits), int(self.ring["session_epoch"])))
             case "push", *_:
                 self.add(words)
             case "wait", milliseconds:
@@ -74,7 +74,7 @@ class Player(World):
             case ["error?"]:
                 self.log.append(session.reason_code.replace("closed", "unreachable") if session.reason else "none")
             case "says?", word:
-                self.log.append("yes" if word in session.trouble else "no")
+                self.log.append("yes" if word in session.error_text else "no")
             case ["count?"]:
                 self.log.append(f"{session.snapshot.durable}{after(str(session.snapshot.cursor))}")
             case ["wakeup?"]:
@@ -120,7 +120,7 @@ class Player(World):
         assert request[1:3] in ([], ["tea", self.session.instance])
         match request:
             case "hello", _, instance, sent, *more:
-                self.log.append(f"hello {instance} sent={sent} birth={more[0] if more else 0}{after(*more[1:])}")
+                self.log.append(f"hello {instance} sent={sent} session_epoch={more[0] if more else 0}{after(*more[1:])}")
             case "push", _, _, first, messages:
                 self.log.append(" ".join([f"push {first}", *(shown(payload) for _, payload in messages)]))
             case "bye", *_:

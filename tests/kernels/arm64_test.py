@@ -18,7 +18,7 @@ cd /disk && mkdir data
 export ANEL_DATA=data ANEL_NODES=127.0.0.1:5000..5002 ANEL_TOKEN_TIMEOUT_MS=3000
 export ANEL_OUTPUT_BYTES=20000 ANEL_OUTPUT_SECONDS_MIN=0 ANEL_COMPRESS=zstd
 node() { aneld --id $1 --port 500$1 2>>/tmp/node.$1 & }
-send() { seq $1 $2 | anel send --quiet --retry-for 300 -; }
+send() { seq $1 $2 | anel send --quiet --timeout 300 -; }
 trap 'tail /tmp/node.*' EXIT
 node 0; first=$!; node 1; node 2
 send 1 2000

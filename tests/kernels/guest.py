@@ -17,7 +17,7 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
 
-from harness import PATIENCE, REPOSITORY, TimedOut, skip_file  # noqa: E402
+from harness import TIMEOUT, REPOSITORY, TimedOut, skip_file  # noqa: E402
 
 os.environ["PATH"] += ":/usr/sbin:/sbin"
 
@@ -120,7 +120,7 @@ class Guest:
                  "-drive", f"if=virtio,{self.disk}", "-chardev", f"socket,id=port,fd={theirs.fileno()}",
                  "-device", "virtio-serial-pci", "-device", "virtserialport,chardev=port"],
                 cwd=self.folder, pass_fds=[theirs.fileno()])
-        ours.settimeout(5 * PATIENCE)
+        ours.settimeout(5 * TIMEOUT)
         with ours:
             self.port = ours.makefile("rwb")
         return self

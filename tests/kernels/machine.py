@@ -8,7 +8,7 @@ import shlex
 import subprocess
 
 from disk import FILE_SYSTEMS, MARK_BLOCK, Disk
-from guest import PATIENCE, REPOSITORY, Guest, skip_file
+from guest import TIMEOUT, REPOSITORY, Guest, skip_file
 from harness import BINARIES
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -49,7 +49,7 @@ class Machine(Guest):
 
     def run_script(self, name, file_system, until=None, **variables):
         """Runs prelude.sh and then this script. @return what they have reported, by name; "script" is all the rest."""
-        variables |= {"MOUNT": FILE_SYSTEMS[file_system][1], "MARK_BLOCK": MARK_BLOCK, "TIMEOUT": PATIENCE}
+        variables |= {"MOUNT": FILE_SYSTEMS[file_system][1], "MARK_BLOCK": MARK_BLOCK, "TIMEOUT": TIMEOUT}
         settings = "".join(f"{name}={shlex.quote(str(value))}\n" for name, value in variables.items())
         code, lines = self.run(settings + (HERE / "prelude.sh").read_text() + (HERE / name).read_text(), until)
         reports = {"script": Report(code, "\n".join(line for line in lines if not line.startswith("@report ")).encode())}

@@ -20,7 +20,7 @@ import judge  # noqa: E402
 from disk import Cut  # noqa: E402
 from engine import Engine, Node, find_server  # noqa: E402
 from guest import unpack_kernel  # noqa: E402
-from harness import BINARIES, PATIENCE, SEED, enter_namespaces, skip_file, wait_until  # noqa: E402
+from harness import BINARIES, TIMEOUT, SEED, enter_namespaces, skip_file, wait_until  # noqa: E402
 from machine import Machine, Report, install_qemu, own_release, print_table  # noqa: E402
 
 HOSTS = ["192.0.2.1", "192.0.2.2", "192.0.2.3"]  # the first is the guest
@@ -47,7 +47,7 @@ class Sender:
         self.sent, self.answers = 0, folder / "sequences"
         with open(self.answers, "wb") as file:
             self.process = subprocess.Popen(
-                [f"{BINARIES}/anel", "send", "--id", "numbers", "--sequences", "--retry-for", str(10 * PATIENCE), "--nodes",
+                [f"{BINARIES}/anel", "send", "--id", "numbers", "--sequences", "--timeout", str(10 * TIMEOUT), "--nodes",
                  ",".join(f"{host}:5000" for host in HOSTS), "-"], stdin=subprocess.PIPE, stdout=file, bufsize=0)
 
     def acked(self):
@@ -137,7 +137,7 @@ class OneMachine(unittest.TestCase):
         with self.machine:
             self.start_guest(sender.acked())
             sender.process.stdin.close()
-            self.assertEqual(sender.process.wait(PATIENCE), 0)
+            self.assertEqual(sender.process.wait(TIMEOUT), 0)
             for number in (1, 2):
                 data = self.folder / f"data_{number}"
                 wait_until(lambda: anel("read", data, "--sequence", str(sender.sent)).code == 0, "the folder has all")

@@ -42,4 +42,4 @@ mount -o bind /tmp/boot_id /proc/sys/kernel/random/boot_id
 run mount mount_disk && cd /disk || exit 1
 
 export HOME=/disk ANEL_DATA=data ANEL_FORMAT=jsonl ANEL_TOKEN_TIMEOUT_MS=3000 ANEL_SILENCE_MS=600000
-export ANEL_SEGMENT_BYTES=64KiB ANEL_OUTPUT_BYTES=32KiB ANEL_KEEP_BYTES=96KiB ANEL_COMPRESS=zstd
+export ANEL_SEGMENT_BYTES=64KiB ANEL_OUTPUT_BYTES=32KiB ANEL_RETENTION_BYTES=96KiB ANEL_COMPRESS=zstd

@@ -32,7 +32,7 @@ anel watch --reader billing --json >/tmp/reader.out 2>/tmp/reader.log &
 reader=$!
 anel send --id log --follow logs/app.log >/tmp/follower.log 2>&1 &
 follower=$!
-run resume anel send --id orders --resume --file orders --retry-for "$TIMEOUT" && wait_until $reader has_read orders
+run resume anel send --id orders --resume --file orders --timeout "$TIMEOUT" && wait_until $reader has_read orders
 wait_until $follower has_read_log
 stop follower $follower
 stop reader $reader

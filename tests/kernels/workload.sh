@@ -15,13 +15,13 @@ exists() { [ -e "$1" ]; }
 # One message at a time, so that there are many rounds.
 send_slowly() {
     lines plain "$1" "$2" | while read -r line; do echo "$line" && usleep 30000; done |
-        anel send --id plain --sequences --retry-for "$TIMEOUT" - |
+        anel send --id plain --sequences --timeout "$TIMEOUT" - |
         while read -r sequence; do [ "$sequence" = unknown ] || mark acked "$sequence"; done
 }
 
 send_orders() {
     lines orders "$1" "$2" >>orders
-    sequence=$(anel send --id orders --resume --file orders --json --retry-for "$TIMEOUT" | field last_sequence)
+    sequence=$(anel send --id orders --resume --file orders --json --timeout "$TIMEOUT" | field last_sequence)
     mark resumed "$sequence"
 }
 

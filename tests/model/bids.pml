@@ -1,4 +1,4 @@
-/* One node's bids on the volume: placed_bids, bid_files, and of passage who bids when, and who reads.
+/* One node's bids on the volume: spilled_bids, bid_files, and of passage who bids when, and who reads.
  *
  * A bid is a number here, and its bytes are that number in both halves of the file: a process can be stopped between two
  * halves, of a write and of a read. Each epoch has its holder, which closes the rounds with this node's bids; it can sleep

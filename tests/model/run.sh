@@ -58,8 +58,8 @@ breaks|overwritten_while_open|bids|-DPROCESSES=1 -DSPOILS=0 -DOPEN_OVERWRITE|sel
 breaks|mapped_bid|bids|-DSPOILS=0 -DMAPPED|first==bid
 breaks|record_refers_to_bid|bids|-DSPOILS=0 -DRECORD_REFERS|record[0]==decided
 breaks|instance_acked_as_repeat|sessions|-DREPEAT_ACKED|written&
-breaks|no_birth|sessions|-DBYES=1 -DSEQS=1 -DNO_BIRTH|written&
-breaks|birth_not_told|sessions|-DNODES=1 -DBYES=1 -DSEQS=1 -DROUNDS=6 -DNO_BIRTH_TOLD|written&
+breaks|no_session_epoch|sessions|-DBYES=1 -DSEQS=1 -DNO_BIRTH|written&
+breaks|session_epoch_not_told|sessions|-DNODES=1 -DBYES=1 -DSEQS=1 -DROUNDS=6 -DNO_BIRTH_TOLD|written&
 breaks|gap_taken|sessions|-DNO_GAP_CHECK|written&
 breaks|welcome_before_sync|sessions|-DCUTS=1 -DEARLY_WELCOME|acked&
 breaks|push_acked_before_sync|sessions|-DCUTS=1 -DEARLY_ACK|acked&

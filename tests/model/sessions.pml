@@ -44,9 +44,9 @@ Session seen[NODES];           /* each node's table, and how far it applied */
 byte seen_round[NODES];
 byte welcomed[NODES * 2];      /* the birth under which this node serves this instance; 0: it does not */
 byte bid[NODES * 2];           /* what waits at this node of this instance: client sequence, HELLO or BYE; 0: nothing */
-byte bid_birth[NODES * 2];
+byte bid_session_epoch[NODES * 2];
 #if WAKES
-byte copy[NODES * 2], copy_birth[NODES * 2];   /* a copy of a push that is under way with a wake; 0: none */
+byte copy[NODES * 2], copy_session_epoch[NODES * 2];   /* a copy of a push that is under way with a wake; 0: none */
 #endif
 byte written, written_kept;    /* ghosts, sets of messages: in the output; and durable */
 byte acked;
@@ -76,7 +76,7 @@ inline ack_up_to(who, low, high) {
 #else
 #define SAME_BIRTH(a, b) ((a) == (b))
 #endif
-#define BIRTH_FITS(session, entry_birth) SAME_BIRTH(session.birth, entry_birth)
+#define BIRTH_FITS(session, entry_session_epoch) SAME_BIRTH(session.birth, entry_session_epoch)
 #ifdef NO_BIRTH_TOLD
 #define GOES_ON(k, w) true
 #else
@@ -104,7 +104,7 @@ inline ack_up_to(who, low, high) {
 #endif
 
 /* A round that takes what waits at a node of instance w, or what came of it with a wake. */
-inline settle(entry, entry_birth, w) {
+inline settle(entry, entry_session_epoch, w) {
     s = entry;
     if
     :: s == HELLO ->
@@ -117,13 +117,13 @@ inline settle(entry, entry_birth, w) {
         fi
     :: s == BYE ->
         if
-        :: now.instance == w + 1 && now.birth == entry_birth ->
+        :: now.instance == w + 1 && now.birth == entry_session_epoch ->
             round++; now.instance = 0; now.birth = 0; now.last = 0; now.inherited = 0; now.round = 0
         :: else
         fi
     :: else ->
         if
-        :: now.instance == w + 1 && BIRTH_FITS(now, entry_birth) && NOT_INHERITED(now) && CONTINUES ->
+        :: now.instance == w + 1 && BIRTH_FITS(now, entry_session_epoch) && NOT_INHERITED(now) && CONTINUES ->
             round++; now.last = s; now.round = round;
             assert((written & MESSAGE(w, s)) == 0);           /* S3 */
             assert(now.instance == w + 1);                    /* only the present instance writes */
@@ -140,10 +140,10 @@ inline resolve(k, w) {
     s = bid[k * 2 + w];
     if
     :: s != HELLO && s != BYE && seen[k].instance != 0 && seen[k].last >= s &&
-       BIRTH_FITS(seen[k], bid_birth[k * 2 + w]) && NOT_INHERITED(seen[k]) -> ack_up_to(w, (s - 1), s)
+       BIRTH_FITS(seen[k], bid_session_epoch[k * 2 + w]) && NOT_INHERITED(seen[k]) -> ack_up_to(w, (s - 1), s)
     :: else
     fi;
-    bid[k * 2 + w] = 0; bid_birth[k * 2 + w] = 0
+    bid[k * 2 + w] = 0; bid_session_epoch[k * 2 + w] = 0
 }
 
 proctype node(byte k) {
@@ -172,7 +172,7 @@ proctype node(byte k) {
             if :: s = 1 :: SEQS > 1 -> s = 2 :: BYES > byes -> s = BYE; byes++; over[w] = 1 fi;
             if :: s != BYE -> pushed_under[w] = welcomed[k * 2 + w] :: else fi;
             if
-            :: s == BYE -> bid[k * 2 + w] = s; bid_birth[k * 2 + w] = welcomed[k * 2 + w]
+            :: s == BYE -> bid[k * 2 + w] = s; bid_session_epoch[k * 2 + w] = welcomed[k * 2 + w]
             :: s != BYE && !SAME_BIRTH(seen[k].birth, welcomed[k * 2 + w]) -> skip      /* conflict, or retired */
             :: s != BYE && SAME_BIRTH(seen[k].birth, welcomed[k * 2 + w]) && !NOT_INHERITED(seen[k]) -> skip   /* conflict */
             :: s != BYE && SAME_BIRTH(seen[k].birth, welcomed[k * 2 + w]) && NOT_INHERITED(seen[k]) && s <= seen[k].last ->
@@ -181,16 +181,16 @@ proctype node(byte k) {
                 :: else
                 fi
             :: s != BYE && SAME_BIRTH(seen[k].birth, welcomed[k * 2 + w]) && s > seen[k].last && round < ROUNDS ->
-                bid[k * 2 + w] = s; bid_birth[k * 2 + w] = welcomed[k * 2 + w]
+                bid[k * 2 + w] = s; bid_session_epoch[k * 2 + w] = welcomed[k * 2 + w]
             :: else
             fi;
             s = 0 }
     /* the round with this node's bid is decided */
-    :: atomic { bid[k * 2 + w] != 0 && round < ROUNDS -> settle(bid[k * 2 + w], bid_birth[k * 2 + w], w) }
+    :: atomic { bid[k * 2 + w] != 0 && round < ROUNDS -> settle(bid[k * 2 + w], bid_session_epoch[k * 2 + w], w) }
 #if WAKES
     :: atomic { bid[k * 2 + w] != 0 && bid[k * 2 + w] < BYE && copy[k * 2 + w] == 0 ->
-            copy[k * 2 + w] = bid[k * 2 + w]; copy_birth[k * 2 + w] = bid_birth[k * 2 + w] }
-    :: atomic { copy[k * 2 + w] != 0 && round < ROUNDS -> settle(copy[k * 2 + w], copy_birth[k * 2 + w], w) }
+            copy[k * 2 + w] = bid[k * 2 + w]; copy_session_epoch[k * 2 + w] = bid_session_epoch[k * 2 + w] }
+    :: atomic { copy[k * 2 + w] != 0 && round < ROUNDS -> settle(copy[k * 2 + w], copy_session_epoch[k * 2 + w], w) }
 #endif
     /* results are applied; what waits is acked when durable, or refused */
     :: atomic { seen_round[k] < round -> COPY(seen[k], now); seen_round[k] = round }
@@ -198,7 +198,7 @@ proctype node(byte k) {
     /* ends and starts again */
     :: atomic { welcomed[k * 2] + welcomed[k * 2 + 1] != 0 ->
             welcomed[k * 2] = 0; welcomed[k * 2 + 1] = 0; bid[k * 2] = 0; bid[k * 2 + 1] = 0;
-            bid_birth[k * 2] = 0; bid_birth[k * 2 + 1] = 0 }
+            bid_session_epoch[k * 2] = 0; bid_session_epoch[k * 2 + 1] = 0 }
     od
 }
 
@@ -215,7 +215,7 @@ proctype disk() {
             :: k < NODES ->
                 COPY(seen[k], kept); seen_round[k] = round;
                 welcomed[k * 2] = 0; welcomed[k * 2 + 1] = 0; bid[k * 2] = 0; bid[k * 2 + 1] = 0;
-                bid_birth[k * 2] = 0; bid_birth[k * 2 + 1] = 0;
+                bid_session_epoch[k * 2] = 0; bid_session_epoch[k * 2 + 1] = 0;
                 k++
             :: else -> break
             od;

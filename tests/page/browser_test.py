@@ -65,7 +65,7 @@ class Page(unittest.TestCase):
         cells = "[...document.querySelectorAll('#readers tbody tr > *')].map((cell) => cell.textContent).join(' ')"
         self.until(f"/^billing the folder [0-9,]+ 1$/.test({cells}) && !document.getElementById('named').hidden",
                    "the reader is shown")
-        self.ring.anel("reader", "remove", "billing", "--data", self.ring.data)
+        self.ring.anel("reader", "remove", "billing", self.ring.data)
         self.until("document.getElementById('named').hidden", "the table is gone")
 
     def test_a_pushed_message_appears_and_is_text_whatever_it_is(self):

@@ -175,7 +175,7 @@ class Observe(unittest.TestCase):
             'anel_nodes_expected{instance="a"}': "5x66",
             'anel_log_copies{instance="a"}': "3x5 2x60",
             'anel_log_copies_wanted{instance="a"}': "3x66",
-            'anel_troubles{instance="a"}': "0x5 1x60",
+            'anel_warnings{instance="a"}': "0x5 1x60",
             'up{job="anel",instance="a"}': "1x5 0x60",
             'anel_round{instance="a"}': "1+1x66",
             'anel_durable_round{instance="a"}': "1+1x5 6x60",

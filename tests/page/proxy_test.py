@@ -64,7 +64,7 @@ class Proxy(unittest.TestCase):
             proxy = self.start_caddy(ring.http[0])
             wait_until(lambda: self.status(f"{proxy}/readyz") == 200, "the proxy answers")
             self.assertEqual(self.status(f"{proxy}/"), 401)
-            link = ring.anel("status", "--page", "--data", ring.data).stdout.strip()
+            link = ring.anel("status", "--page", ring.data).stdout.strip()
             with self.open(proxy + link[link.rindex("/"):]) as page:
                 self.assertEqual(page.url, f"{proxy}/", "the address bar shows no token")
             self.assertEqual([cookie.secure for cookie in self.jar.cookiejar], [True], "it is never sent without TLS")

@@ -1,9 +1,9 @@
 # Real nodes and commands on loopback. Each file says in its first line what it shows.
-foreach(name addresses clients configuration doctor exact export gaps keys life outside periods places read restart send
+foreach(name addresses clients configuration doctor exact export gaps keys life outside periods cursors read restart send
              sequences terminal)
   anel_test(${name} SANITIZED)
 endforeach()
-anel_test(following SANITIZED)
+anel_test(redirect SANITIZED)
 anel_test(named SANITIZED)
 anel_test(resume SANITIZED)
 anel_test(mirror SANITIZED)

@@ -6,7 +6,7 @@ import sys
 import unittest
 import urllib.request
 
-from common import BINARIES, PATIENCE, PATIENCE_MS, HttpRing, Ring, free_ports, main
+from common import BINARIES, TIMEOUT, TIMEOUT_MS, HttpRing, Ring, free_ports, main
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
 from anel import Client  # noqa: E402
@@ -34,16 +34,16 @@ class Addresses(unittest.TestCase):
             sent = ring.anel("send", "--nodes", node, "from C++")
             self.assertEqual(sent.returncode, 0, sent.stderr)
             with Client(node) as client:
-                client.push(b"from Python").result(PATIENCE)
+                client.push(b"from Python").result(TIMEOUT)
             self.assertEqual(ring.output().messages, [b"from C++", b"from Python"])
-            asked = ring.anel("status", "--healthy", "--timeout-ms", str(PATIENCE_MS), "--nodes", node)
+            asked = ring.anel("status", "--healthy", "--timeout", str(TIMEOUT), "--nodes", node)
             self.assertEqual(asked.returncode, 0, asked.stdout)
             read = ring.anel("read", f"{host}:{feed}")
             self.assertIn("from Python", read.stdout, read.stderr)
-            with urllib.request.urlopen(f"http://{host}:{ring.http[0]}/readyz", timeout=PATIENCE) as answer:
+            with urllib.request.urlopen(f"http://{host}:{ring.http[0]}/readyz", timeout=TIMEOUT) as answer:
                 self.assertEqual(answer.status, 200)
             cluster_port = int(ring.nodes[0].environment["CLUSTER_PORT"])
-            socket.create_connection((host.strip("[]"), cluster_port), timeout=PATIENCE).close()
+            socket.create_connection((host.strip("[]"), cluster_port), timeout=TIMEOUT).close()
 
     def test_a_node_is_reached_over_ipv4(self):
         for settings in ({}, EVERYWHERE):

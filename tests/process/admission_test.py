@@ -9,7 +9,7 @@ import msgpack
 import zmq
 import zmq.auth
 
-from common import PATIENCE, PATIENCE_MS, main, report_figure, wait_until
+from common import TIMEOUT, TIMEOUT_MS, main, report_figure, wait_until
 from parts.readers import RingWithFeeds
 from parts.zmtp import speaks_curve
 
@@ -45,7 +45,7 @@ class Admission(unittest.TestCase):
         client.connect(f"tcp://127.0.0.1:{address}")
         return client
 
-    def ask(self, client, *request, seconds=PATIENCE):
+    def ask(self, client, *request, seconds=TIMEOUT):
         """[kind, fields...] of the answer; None: there is none."""
         try:
             client.send(msgpack.packb([1, *request]), zmq.NOBLOCK)
@@ -66,14 +66,14 @@ class Admission(unittest.TestCase):
 
     def assert_ends(self, monitor):
         begun = time.monotonic()
-        self.assertTrue(monitor.poll(PATIENCE_MS), "the connection ends")
+        self.assertTrue(monitor.poll(TIMEOUT_MS), "the connection ends")
         report_figure("seconds until the connection of a key ends", time.monotonic() - begun, 1)
 
     def test_the_first_certificate_shuts_out_clients_that_have_none(self):
         plain = self.connect(0)
         self.assertEqual(self.ask(plain, "hello", "old", 7, 0)[0], "welcome")
         reader = self.connect(0, port="ANEL_FEED_PORT")
-        self.assertEqual(self.ask(reader, "read", ":0:", 0)[0], "portion")
+        self.assertEqual(self.ask(reader, "read", ":0:", 0)[0], "batch")
         events = {client: client.get_monitor_socket(zmq.EVENT_DISCONNECTED) for client in (plain, reader)}
         secret = self.let_in("alice")
         for client, ended in events.items():

@@ -5,7 +5,7 @@ import os
 import pathlib
 import subprocess
 
-from common import ANELD, PATIENCE, main, wait_until
+from common import ANELD, TIMEOUT, main, wait_until
 from parts.reading import KnownRing, ReadingTest, change, exported, json_rows, lines, numbered, payload_of, run
 
 
@@ -14,7 +14,7 @@ def archive(ring, number):
 
 
 def zstd(*words):
-    return subprocess.run(["zstd", "-q", *words], check=True, stdout=subprocess.PIPE, timeout=PATIENCE).stdout
+    return subprocess.run(["zstd", "-q", *words], check=True, stdout=subprocess.PIPE, timeout=TIMEOUT).stdout
 
 
 def wait_for_archives(ring, *numbers):

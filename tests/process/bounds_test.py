@@ -13,7 +13,7 @@ import unittest
 import msgpack
 
 from parts.attackers import MIB, Attack, endless_message, endless_small_parts, ignores_busy, never_reads, resident
-from common import (ANELD, BINARIES, PATIENCE, REPOSITORY, Dealer, Ring, free_ports, main, push_text, report_figure,
+from common import (ANELD, BINARIES, TIMEOUT, REPOSITORY, Dealer, Ring, free_ports, main, push_text, report_figure,
                     wait_until)
 from parts.zmtp import MORE, Raw, frame
 
@@ -93,7 +93,7 @@ class Bounds(unittest.TestCase):
                 until = time.monotonic() + 6
                 acked = 0
                 while time.monotonic() < until or attack.cut == 0 or acked == 0:
-                    self.assertLess(time.monotonic(), until + PATIENCE, "nobody was cut, or nothing was acked")
+                    self.assertLess(time.monotonic(), until + TIMEOUT, "nobody was cut, or nothing was acked")
                     most = max(most, resident(ring.nodes[0]))
                     acked += self.push_once(honest, acked + 1)
             report_figure("MiB under attack by clients", most / MIB, bound / MIB)
@@ -179,7 +179,7 @@ class Bounds(unittest.TestCase):
             def send_all(number):
                 with crowd[number] as client:
                     for push in [client.push(f"{number} {one} ".ljust(250_000, "x")) for one in range(messages)]:
-                        push.result(5 * PATIENCE)
+                        push.result(5 * TIMEOUT)
             with concurrent.futures.ThreadPoolExecutor(clients) as threads:
                 list(threads.map(send_all, range(clients)))
             self.assertEqual(sorted(tuple(map(int, one.split()[:2])) for one in ring.output().messages),
@@ -249,7 +249,7 @@ class Bounds(unittest.TestCase):
             ring.wait_healthy()
             self.assertEqual(ring.nodes[0].stop(), 0)
             self.with_files(ring, 300)
-            self.assertEqual(ring.nodes[0].process.wait(PATIENCE), 2)
+            self.assertEqual(ring.nodes[0].process.wait(TIMEOUT), 2)
             self.assertIn("may have 300 files open; a node needs at least", ring.log_tail(0))
             self.with_files(ring, 600)
             ring.wait_healthy()

@@ -165,7 +165,7 @@ class Clients(unittest.TestCase):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             with Dealer(ring, 0, "slow", 5) as client:
-                birth = client.hello()[4]["birth"]
+                session_epoch = client.hello()[4]["session_epoch"]
                 client.push(1, pushed)
                 client.receive_ack(2)
             with Dealer(ring, 0, "slow", 6) as other:  # takes the session over, and ends it
@@ -175,9 +175,9 @@ class Clients(unittest.TestCase):
             with Dealer(ring, 2, "slow", 5) as late:  # as if it had lain in the socket of a node that was frozen
                 made_anew = late.hello()
                 self.assertEqual(made_anew[:3], ["welcome", "slow", 0], made_anew)
-                self.assertNotEqual(made_anew[4]["birth"], birth)
+                self.assertNotEqual(made_anew[4]["session_epoch"], session_epoch)
             with Dealer(ring, 1, "slow", 5) as client:  # it heard of no ack, say
-                client.send("hello", "slow", 5, 2, birth)
+                client.send("hello", "slow", 5, 2, session_epoch)
                 self.assertEqual(client.receive()[3], "session_retired")
                 client.push(1, pushed)
                 self.assertEqual(client.receive()[3], "hello_first")
@@ -198,7 +198,7 @@ class Clients(unittest.TestCase):
                 self.assertEqual(client.receive()[3], "hello_first")
 
             def is_refused(seconds):
-                sent = ring.anel("send", "--id", "e", "--retry-for", str(seconds), "e")
+                sent = ring.anel("send", "--id", "e", "--timeout", str(seconds), "e")
                 self.assertEqual(sent.returncode, 1, sent.stderr)
                 return "refused: message 1: 'e': too_many_sessions: " in sent.stderr and sent.stderr
             self.assertIn("what to do: wait, or raise ANEL_SESSIONS on all nodes", try_until(is_refused, "it is told why"))

@@ -8,14 +8,14 @@ import zmq
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
 
-from harness import (BINARIES, PATIENCE, REPOSITORY, SEED, TimedOut, enter_namespaces,  # noqa: E402,F401
+from harness import (BINARIES, TIMEOUT, REPOSITORY, SEED, TimedOut, enter_namespaces,  # noqa: E402,F401
                      report_figure, skip_file, try_until, wait_until)
 from ports import free_ports, free_rows  # noqa: E402,F401
 from ring import (IMPATIENT, Dealer, HttpRing, Output, Ring, end_session, is_stopped, open_bytes,  # noqa: E402,F401
                   output_bytes)
 
 ANELD = os.path.join(BINARIES, "aneld")
-PATIENCE_MS = PATIENCE * 1000
+TIMEOUT_MS = TIMEOUT * 1000
 
 
 def push_text(ring, node, text):
@@ -25,7 +25,7 @@ def push_text(ring, node, text):
             client.linger, client.reconnect_ivl = 0, 10
             client.connect(ring.address(node))
             client.send(text if isinstance(text, bytes) else text.encode())
-            if not client.poll(PATIENCE_MS):
+            if not client.poll(TIMEOUT_MS):
                 return None
             answer = client.recv().split()
             return int(answer[1]) if answer[0] == b"OK" else None

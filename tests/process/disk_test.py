@@ -4,7 +4,7 @@ import os
 import shutil
 import unittest
 
-from common import BINARIES, PATIENCE, Dealer, Ring, main, wait_until
+from common import BINARIES, TIMEOUT, Dealer, Ring, main, wait_until
 from parts.load import Load, arm, check, numbers_in, verify
 
 SHORT_SEGMENTS = {"ANEL_SEGMENT_BYTES": "65536"}  # with a checkpoint after 9 rounds at most
@@ -12,7 +12,7 @@ SHORT_SEGMENTS = {"ANEL_SEGMENT_BYTES": "65536"}  # with a checkpoint after 9 ro
 
 class Disk(unittest.TestCase):
     # --- full ---------------------------------------------------------------------------------------
-    def no_room_for(self, point, settings=None):
+    def no_space_for(self, point, settings=None):
         """All nodes without room, then one after the other with room again."""
         with Ring(BINARIES, nodes=3, settings=settings) as ring, Load(ring) as load:
             ring.wait_healthy()
@@ -33,17 +33,17 @@ class Disk(unittest.TestCase):
             check(self, ring, load)
 
     def test_clients_are_told_disk_full_until_there_is_room_for_a_record(self):
-        self.no_room_for("record.reserve")
+        self.no_space_for("record.reserve")
 
     def test_clients_are_told_disk_full_until_there_is_room_for_the_output(self):
-        self.no_room_for("output.reserve")
+        self.no_space_for("output.reserve")
 
     def test_a_decided_round_and_its_acks_wait_until_there_is_room_for_its_output(self):
         """Although it was reserved: the round waits, and so do its acks."""
-        self.no_room_for("output.write")
+        self.no_space_for("output.write")
 
     def test_clients_are_told_disk_full_until_there_is_room_for_a_segment(self):
-        self.no_room_for("segment.reserve")
+        self.no_space_for("segment.reserve")
 
     def test_another_node_is_granted_the_epoch_when_one_node_has_no_room_for_a_segment(self):
         """The lowest, which calls first each time: another one has to be granted the epoch."""
@@ -66,7 +66,7 @@ class Disk(unittest.TestCase):
             load.finish()
             check(self, ring, load)
 
-    def no_room_for_a_checkpoint(self, point, **options):
+    def no_space_for_a_checkpoint(self, point, **options):
         with Ring(BINARIES, nodes=3, settings=SHORT_SEGMENTS) as ring, Load(ring) as load:
             for node in ring.nodes:
                 wait_until(lambda: ring.status(node.id), "the node answers")
@@ -89,10 +89,10 @@ class Disk(unittest.TestCase):
             check(self, ring, load)
 
     def test_the_ring_goes_on_without_room_for_a_checkpoint_and_writes_one_later(self):
-        self.no_room_for_a_checkpoint("checkpoint.write")
+        self.no_space_for_a_checkpoint("checkpoint.write")
 
     def test_the_ring_goes_on_without_room_for_the_index_and_writes_a_checkpoint_later(self):
-        self.no_room_for_a_checkpoint("index.write")
+        self.no_space_for_a_checkpoint("index.write")
 
     # --- failing ------------------------------------------------------------------------------------
     def failing(self, points, code, message, settings=None, candidate=False, **options):
@@ -115,7 +115,7 @@ class Disk(unittest.TestCase):
             if candidate:
                 load.wait_acks(1)
                 wait_until(lambda: not node.running or ends_as_candidate(), "node 0 calls first")
-            self.assertEqual(node.process.wait(PATIENCE), code)
+            self.assertEqual(node.process.wait(TIMEOUT), code)
             self.assertIn(message, ring.log_tail(0).splitlines()[-1])
             load.wait_acks()
             ring.wait_healthy([1, 2])
@@ -195,7 +195,7 @@ class Disk(unittest.TestCase):
             with Dealer(ring, 0, "silent", 7) as client:
                 self.assertEqual(client.hello()[0], "welcome")
                 client.push(1, [[0, b"once"]])
-                self.assertEqual(ring.nodes[0].process.wait(PATIENCE), code)
+                self.assertEqual(ring.nodes[0].process.wait(TIMEOUT), code)
                 self.assertFalse(client.socket.poll(0), "an ack of what is not durable")
             ring.wait_healthy([1, 2])
             self.assertEqual(ring.output().messages, [b"once"])

@@ -6,7 +6,7 @@ import socket
 import subprocess
 import tempfile
 
-from common import BINARIES, PATIENCE_MS, Ring, free_ports, is_stopped, main, unittest, wait_until
+from common import BINARIES, TIMEOUT_MS, Ring, free_ports, is_stopped, main, unittest, wait_until
 
 ANEL = os.path.join(BINARIES, "anel")
 
@@ -23,8 +23,8 @@ class Doctor(unittest.TestCase):
         settings = {"ID": "0", "PORT": str(self.ports[0]), "CLUSTER_PORT": str(self.ports[1]),
                     "ANEL_DATA": self.folder.name}
         # Of nodes that are not there it always waits for all of that.
-        patience = [] if "--timeout-ms" in arguments else ["--timeout-ms", "500"]
-        done = subprocess.run([ANEL, "doctor", "--json", *patience, *arguments],
+        timeout = [] if "--timeout" in arguments else ["--timeout", "0.5"]
+        done = subprocess.run([ANEL, "doctor", "--json", *timeout, *arguments],
                               env={**clean, **settings, **environment}, capture_output=True, text=True, timeout=120, check=False)
         self.assertNotIn(done.returncode, (-6, -11), done.stderr)
         told = json.loads(done.stdout)
@@ -59,7 +59,7 @@ class Doctor(unittest.TestCase):
             ring.wait_healthy()
             environment = {key: value for key, value in ring.nodes[1].environment.items()
                            if key in ("ID", "PORT", "CLUSTER_PORT") or key.startswith("ANEL_")}
-            code, found, told = self.ask("--timeout-ms", str(PATIENCE_MS), "--nodes", ring.addresses(), **environment)
+            code, found, told = self.ask("--timeout", str(TIMEOUT), "--nodes", ring.addresses(), **environment)
             self.assert_finding(found["client port"], "ok", "node 1 runs")
             self.assert_finding(found["cluster port"], "ok", "node 1 runs")
             self.assert_finding(found["node 0"], "ok", "operational")
@@ -74,14 +74,14 @@ class Doctor(unittest.TestCase):
             ring.nodes[2].kill()
             ring.nodes[0].pause()
             wait_until(lambda: is_stopped(ring.nodes[0]), "node 0 is stopped")
-            code, found, _ = self.ask("--timeout-ms", "500", **environment)
+            code, found, _ = self.ask("--timeout", "0.5", **environment)
             self.assertNotIn("node 2", found)
             self.assert_finding(found["node 0"], "fail", "does not answer", "paused")
             self.assertEqual(code, 3)
 
     def test_doctor_fails_on_a_port_that_another_program_uses(self):
         with socket.create_server(("127.0.0.1", self.ports[0])):
-            code, found, _ = self.ask("--timeout-ms", "300")
+            code, found, _ = self.ask("--timeout", "0.3")
         self.assert_finding(found["client port"], "fail", "Address already in use", "ss -ltnp")
         self.assertEqual(code, 3)
 
@@ -93,7 +93,7 @@ class Doctor(unittest.TestCase):
     def test_doctor_learns_from_the_nodes_how_many_are_expected(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_NODES_EXPECTED": "3"}) as ring:
             def found():
-                return self.ask("--timeout-ms", str(PATIENCE_MS), ANEL_DATA=ring.data)[1]
+                return self.ask("--timeout", str(TIMEOUT), ANEL_DATA=ring.data)[1]
             wait_until(lambda: found().get("node 0", {}).get("level") == "ok", "the node answers")
             self.assert_finding(found()["nodes"], "warn", "1 of 3 running")
 
@@ -145,7 +145,7 @@ class Doctor(unittest.TestCase):
         self.assertEqual(done.returncode, done.stdout.count("warn  power cut"), done.stdout + done.stderr)
         for line in done.stdout.splitlines():
             self.assertRegex(line, r"^(ok  |warn|fail)  [a-z0-9 ]+ \S.*: .+$")
-        for wrong, words in ((["--port", "x"], "allowed: "), (["--nodes", "x"], "host:port"), (["--timeout-ms", "0"], "allowed"),
+        for wrong, words in ((["--port", "x"], "allowed: "), (["--nodes", "x"], "host:port"), (["--timeout", "0"], "allowed"),
                              (["--config", "/gone.toml"], "/gone.toml")):
             done = subprocess.run([ANEL, "doctor", *wrong], capture_output=True, text=True, timeout=60, check=False)
             self.assertEqual(done.returncode, 2, wrong)

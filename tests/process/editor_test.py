@@ -25,7 +25,7 @@ def crc32c(data):
     return crc ^ 0xffffffff
 
 
-def mend_checksums(ring, edit_entry=lambda entry: None):
+def fix_checksums(ring, edit_entry=lambda entry: None):
     """After a change of the same length in output.000001.txt. Text between two rounds becomes a gap."""
     output = output_bytes(ring.data)
     entries = [list(entry) for entry in ENTRY.iter_unpack(ring.index(1).read_bytes())]
@@ -69,7 +69,7 @@ class Editor(SigningTest):
             true = ring.file(1).read_bytes()
             for message in numbered(1, 6):
                 ring.file(1).write_bytes(true.replace(message, b"pay 90000"))
-                mend_checksums(ring)
+                fix_checksums(ring)
                 self.assertIn(b"pay 90000", self.must("read", ring.data))
                 self.assertEqual(self.assert_only_heads_find(ring, "sequences 1 to 6: a message was changed"),
                                  {"vouched": [(7, 14)], "differing": [(1, 6)]})
@@ -81,7 +81,7 @@ class Editor(SigningTest):
     def test_a_change_inside_an_archive_is_found(self):
         ring = self.signed_ring()
         change(ring.file(1), b"message 3", b"pay 90000")
-        mend_checksums(ring)
+        fix_checksums(ring)
         subprocess.run(["zstd", "-q", "--rm", ring.file(1)], check=True)
         self.assert_only_heads_find(ring, "sequences 1 to 6: a message was changed")
 
@@ -126,7 +126,7 @@ class Editor(SigningTest):
 
     def test_a_series_that_leads_readers_around_a_file_is_found(self):
         ring = self.signed_ring()
-        path = pathlib.Path(ring.data, ".anel", "series.2")
+        path = pathlib.Path(ring.data, ".anel", "manifest.2")
         series = bytearray(path.read_bytes())
         struct.pack_into("<Q", series, 16, 2**40)  # where file 2 begins, so that file 1 seems to have its text too
         struct.pack_into("<I", series, 72, crc32c(series[:72]))
@@ -135,7 +135,7 @@ class Editor(SigningTest):
         ring.file(2).write_bytes(FORGED)
         printed = run("verify", ring.data, "--heads", self.heads, "--public-key", self.public)
         self.assertEqual(printed[0], 1)
-        self.assertIn(b"NOT AS SIGNED: .anel/series is out of order", printed[1])
+        self.assertIn(b"NOT AS SIGNED: .anel/manifest is out of order", printed[1])
 
     def test_an_index_that_has_a_sequence_twice_is_found(self):
         ring = self.signed_ring()
@@ -143,7 +143,7 @@ class Editor(SigningTest):
         first, second, _ = [entry for entry in entries if entry[COUNT]]
         entries[entries.index(second) + 1] = [4, *first[1:]]  # a round without messages now has 1 and 2 as 4 and 5
         ring.index(1).write_bytes(b"".join(ENTRY.pack(*entry) for entry in entries))
-        mend_checksums(ring)
+        fix_checksums(ring)
         self.assert_fails(run("verify", ring.data, "--quiet"), 1, "index/1 is damaged")
 
     def test_text_at_either_end_that_has_no_sequence_is_named(self):
@@ -191,11 +191,11 @@ class Editor(SigningTest):
             line = b"message %d\n" % sequence
             ring.file(1).write_bytes(true.replace(line + SEPARATOR, line + inserted))
             ring.index(1).write_bytes(index)
-            mend_checksums(ring, pass_over_it)
+            fix_checksums(ring, pass_over_it)
             self.assertNotIn(b"pay 900", self.must("read", ring.data))
             self.assert_only_heads_find(ring, why + " the output has text that is no signed message")
         ring.index(1).write_bytes(index)
-        mend_checksums(ring)
+        fix_checksums(ring)
         self.assert_only_heads_find(ring, "1 to 6: .*not what a ring writes")
 
     def test_text_that_readers_take_from_the_journal_is_compared_with_the_file(self):
@@ -233,7 +233,7 @@ class Editor(SigningTest):
         ring = self.signed_ring()
         held = shutil.copy(self.heads / "checkpoint", self.desk / "held")
         change(ring.file(1), b"message 3", b"pay 90000")
-        mend_checksums(ring)
+        fix_checksums(ring)
         self.assert_caught(ring.data, "sequences 1 to 14: a message was changed", held)
         self.kept(6).unlink()
         self.assert_caught(ring.data, "sequences 1 to 12: a message was changed")

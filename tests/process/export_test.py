@@ -3,7 +3,7 @@
 import json
 import os
 
-from common import PATIENCE, main, wait_until
+from common import TIMEOUT, main, wait_until
 from parts.reading import FORMATS, KnownRing, ReadingTest, exported, held_at_open, json_rows, run
 
 
@@ -42,12 +42,12 @@ class Export(ReadingTest):
         ring.rotate()
         self.assertEqual(export.stdout.readline(), b"output.000002.jsonl: 2 rows\n")
         export.terminate()
-        self.assertEqual(export.wait(PATIENCE), 0)
+        self.assertEqual(export.wait(TIMEOUT), 0)
 
     def test_an_exported_file_is_complete_once_it_has_its_name_however_often_export_is_killed(self):
         ring = self.enterContext(KnownRing())
         count = 40_000
-        self.must("send", "--nodes", ring.addresses(), "--count", count, "x" * 80)
+        self.must("send", "--nodes", ring.addresses(), "--repeat", count, "x" * 80)
         ring.rotate()
         ring.rows.mkdir()
         for _ in range(5):
@@ -69,7 +69,7 @@ class Export(ReadingTest):
             export = self.start("export", ring.data, ring.rows)
             wait_for_it()
             export.terminate()
-        self.assertEqual(export.wait(PATIENCE), 1)
+        self.assertEqual(export.wait(TIMEOUT), 1)
 
     def test_a_target_whose_last_row_has_another_sequence_or_time_is_refused(self):
         ring = self.filled(1)

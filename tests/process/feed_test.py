@@ -15,7 +15,7 @@ import unittest
 import msgpack
 import zmq
 
-from common import (ANELD, IMPATIENT, PATIENCE, PATIENCE_MS, SEED, is_stopped, main, push_text, report_figure,
+from common import (ANELD, IMPATIENT, TIMEOUT, TIMEOUT_MS, SEED, is_stopped, main, push_text, report_figure,
                     wait_until)
 from parts.attackers import MIB, resident
 from parts.load import Load, read_output
@@ -39,7 +39,7 @@ class FeedRing(RingWithFeeds):
             reader.linger = 0
             reader.connect(self.feed(node))
             reader.send(msgpack.packb([1, "read", *fields]))
-            if not reader.poll(PATIENCE_MS):
+            if not reader.poll(TIMEOUT_MS):
                 raise AssertionError(f"the feed of node {node} does not answer")
             return msgpack.unpackb(reader.recv())
 
@@ -118,18 +118,18 @@ class Feeds(unittest.TestCase):
                     wait_until(lambda reader=reader: reader.error or len(reader.payloads) >= len(messages),
                                "Python too")
                     reader.ending = True
-                    reader.join(PATIENCE)
+                    reader.join(TIMEOUT)
                     self.assertIsNone(reader.error)
                     self.assertTrue(reader.payloads == messages)
 
     def test_a_reader_that_dies_inside_a_round_goes_on_with_the_next_message(self):
         def by_threads(nodes, start):
             with anel.Reader(nodes, start=start) as reader:
-                return reader.read(PATIENCE)
+                return reader.read(TIMEOUT)
 
         async def by_asyncio(nodes, start):
             async with anel.aio.Reader(nodes, start=start) as reader:
-                return await reader.read(PATIENCE)
+                return await reader.read(TIMEOUT)
 
         with FeedRing(1) as ring:
             ring.wait_healthy()
@@ -144,7 +144,7 @@ class Feeds(unittest.TestCase):
     def test_a_feed_cannot_have_the_port_for_clients(self):
         with FeedRing(1) as ring:
             taken = dict(ring.nodes[0].environment, ANEL_FEED_PORT=ring.nodes[0].environment["PORT"])
-            done = subprocess.run([ANELD], env=taken, capture_output=True, text=True, timeout=PATIENCE, check=False)
+            done = subprocess.run([ANELD], env=taken, capture_output=True, text=True, timeout=TIMEOUT, check=False)
         self.assertEqual(done.returncode, 2)
         self.assertIn("feed_port", done.stderr)
 
@@ -164,7 +164,7 @@ class Feeds(unittest.TestCase):
             good = msgpack.packb([1, "read", START, 1000])
             with ring.context.socket(zmq.DEALER) as stranger:
                 stranger.linger = 0
-                stranger.sndtimeo = PATIENCE_MS
+                stranger.sndtimeo = TIMEOUT_MS
                 stranger.connect(ring.feed(0))
                 for bad in [good[:length] for length in range(1, len(good))] + [b"\x93" + b"x" * 1000]:
                     stranger.send(bad)
@@ -184,7 +184,7 @@ class Feeds(unittest.TestCase):
                 for _ in range(200):
                     reader.send(msgpack.packb([1, "read", START, 2**63]))
             with anel.Reader([ring.feed(0)]) as modest:
-                self.assertTrue([modest.read(PATIENCE).payload for _ in range(20)] == ring.output().messages)
+                self.assertTrue([modest.read(TIMEOUT).payload for _ in range(20)] == ring.output().messages)
             report_figure("MiB beside readers that ask and do not read", resident(ring.nodes[0]) / MIB, 300)
             for reader in greedy:
                 reader.close()
@@ -220,7 +220,7 @@ class Feeds(unittest.TestCase):
                         crowd[place] = one_of_the_crowd()
                 return answer_to("127.0.0.9")[1:3] == ["reject", "too_many_readers"]
             wait_until(crowd_has_all_it_can_get, "the crowd's address is sent to another node")
-            self.assertEqual(answer_to("127.0.0.1")[1], "portion")
+            self.assertEqual(answer_to("127.0.0.1")[1], "batch")
 
     def test_idle_readers_hear_that_the_node_lives(self):
         with FeedRing(1) as ring:
@@ -228,7 +228,7 @@ class Feeds(unittest.TestCase):
             push_text(ring, 0, "one")
             cursor = ring.ask(0, ":1:", 0)[2]
             started = time.monotonic()
-            self.assertEqual(ring.ask(0, cursor, 1000), [1, "portion", cursor, 1, []])
+            self.assertEqual(ring.ask(0, cursor, 1000), [1, "batch", cursor, 1, []])
             self.assertGreater(time.monotonic() - started, 0.5)
 
 

@@ -96,7 +96,7 @@ class Follow(Sending):
             return lines + self.write(3)
         for written in 0, 2, 3, 5:
             self.follow()
-            self.kill_with_a_portion_open(self.sender, give, written)
+            self.kill_with_a_batch_open(self.sender, give, written)
             self.rotate()
             self.write(1)
         self.follow()
@@ -186,7 +186,7 @@ class Follow(Sending):
         os.truncate(self.log, 0)
         self.follow()
         self.assertIn("app.log-20260131 has appeared, and is not read", self.said())
-        self.kill_with_a_portion_open(self.sender, lambda: self.write(2, expected=False), 0)
+        self.kill_with_a_batch_open(self.sender, lambda: self.write(2, expected=False), 0)
         os.truncate(self.log, 0)
         self.write(3)
         self.follow()
@@ -295,7 +295,7 @@ class Follow(Sending):
 
     def test_a_follower_waits_for_its_ring_and_misses_no_rotation_meanwhile(self):
         self.ring.nodes[0].kill()
-        self.sender = self.start("--retry-for", "0.1")
+        self.sender = self.start("--timeout", "0.1")
         wait_until(lambda: "waiting for the ring" in self.said(), "it says that it waits")
         self.rotate()
         self.write(2)

@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from common import BINARIES, PATIENCE_MS, HttpRing, Ring, enter_namespaces, main, wait_until
+from common import BINARIES, TIMEOUT_MS, HttpRing, Ring, enter_namespaces, main, wait_until
 from parts.load import Load, check, numbers_in, verify
 
 SHORT_SEGMENTS = {"ANEL_SEGMENT_BYTES": "65536"}  # with a checkpoint after 9 rounds at most
@@ -149,13 +149,13 @@ class FullDisk(unittest.TestCase):
                 self.assertEqual(ring.get("/readyz", node.id)[0::2],
                                  (503, "operational: the data folder has no room; the log says what is used up\n"))
                 self.assertEqual(ring.get("/healthz", node.id)[0], 200)
-            healthy = ring.anel("status", "--healthy", "--timeout-ms", str(PATIENCE_MS))
+            healthy = ring.anel("status", "--healthy", "--timeout", str(TIMEOUT))
             self.assertEqual(healthy.returncode, 1)
             self.assertEqual(healthy.stdout.count("the data folder has no room"), 3)
             disk.clear()
             ring.wait_healthy()
             self.assertEqual(ring.get("/readyz")[0], 200)
-            self.assertEqual(ring.anel("status", "--healthy", "--timeout-ms", str(PATIENCE_MS)).returncode, 0)
+            self.assertEqual(ring.anel("status", "--healthy", "--timeout", str(TIMEOUT)).returncode, 0)
 
     def test_a_full_disk_gives_no_new_epoch_and_all_goes_on_when_there_is_room(self):
         with SmallDisk(48) as disk, Ring(BINARIES, folder=disk.folder) as ring, Load(ring, on_demand=True) as load:

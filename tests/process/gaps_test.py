@@ -6,7 +6,7 @@ import os
 import pathlib
 import shutil
 
-from common import PATIENCE, main
+from common import TIMEOUT, main
 from parts.reading import (FORMATS, KnownRing, ReadingTest, change, exported, json_rows, lines, numbered, payload_of,
                            run)
 
@@ -167,7 +167,7 @@ class Histories(ReadingTest):
         self.assert_refused(ring, taken_back, "sequence 10")
         self.assert_fails(run("export", ring.data, ring.rows), 1, "from sequence 7 on.*name a new folder")
         for watch in watches:
-            self.assertEqual((watch.communicate(timeout=PATIENCE)[0], watch.returncode), (b"", 1))
+            self.assertEqual((watch.communicate(timeout=TIMEOUT)[0], watch.returncode), (b"", 1))
         self.assert_reads(ring, [], numbered(1, 12))
         return kept
 

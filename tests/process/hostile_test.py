@@ -10,7 +10,7 @@ import unittest
 import msgpack
 import zmq
 
-from common import BINARIES, PATIENCE_MS, SEED, Dealer, Ring, main, push_text, report_figure
+from common import BINARIES, TIMEOUT_MS, SEED, Dealer, Ring, main, push_text, report_figure
 
 
 LIMITS = {"ANEL_MESSAGE_BYTES": "16384"}  # a push may have 65,536 bytes
@@ -121,7 +121,7 @@ class Hostile(unittest.TestCase):
                 events = stranger.get_monitor_socket(zmq.EVENT_DISCONNECTED)
                 stranger.connect("tcp://" + zero["nodes"])
                 self.say(stranger, forged)
-                self.assertTrue(events.poll(PATIENCE_MS), "the node keeps the connection of a stranger")
+                self.assertTrue(events.poll(TIMEOUT_MS), "the node keeps the connection of a stranger")
                 stranger.disable_monitor()
                 events.close(0)
         self.assert_goes_on(epoch)

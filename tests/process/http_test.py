@@ -14,13 +14,13 @@ import msgpack
 import zmq
 
 from parts.attackers import Attack, endless_request
-from common import (PATIENCE, PATIENCE_MS, REPOSITORY, Dealer, free_ports, is_stopped, main, push_text,
+from common import (TIMEOUT, TIMEOUT_MS, REPOSITORY, Dealer, free_ports, is_stopped, main, push_text,
                     report_figure, wait_until)
 from parts.http_ring import HttpRing, wait_picture
 from parts.load import read_output
 
 OPERATIONS = REPOSITORY / "docs" / "OPERATIONS.md"
-FEED_FIGURES = ("connections", "waiting", "round", "answers_total", "bytes_total", "refused_total", "dropped_total")
+FEED_METRICS = ("connections", "waiting", "round", "answers_total", "bytes_total", "refused_total", "dropped_total")
 
 
 class Http(unittest.TestCase):
@@ -77,7 +77,7 @@ class Http(unittest.TestCase):
             with self.subTest(bind=bind), HttpRing(1, **settings) as ring:
                 ring.wait_healthy()
                 self.assertEqual(ring.get("/healthz")[0], 200)
-                with socket.create_connection(("127.0.0.2", ring.nodes[0].port), timeout=PATIENCE):
+                with socket.create_connection(("127.0.0.2", ring.nodes[0].port), timeout=TIMEOUT):
                     pass
                 with socket.socket() as elsewhere:
                     refused = elsewhere.connect_ex(("127.0.0.2", ring.http[0]))
@@ -86,7 +86,7 @@ class Http(unittest.TestCase):
     def test_a_viewer_on_another_machine_needs_the_token(self):
         with HttpRing(1) as ring:
             ring.wait_healthy()
-            link = ring.anel("status", "--page", "--data", ring.data).stdout.strip()
+            link = ring.anel("status", "--page", ring.data).stdout.strip()
             token = link.partition("?token=")[2]
             self.assertEqual(link, f"http://127.0.0.1:{ring.http[0]}/?token={token}")
             self.assertRegex(token, r"^[0-9a-f]{32}$")
@@ -105,7 +105,7 @@ class Http(unittest.TestCase):
             self.assertEqual(ring.get("/status", headers={"Host": f"localhost:{ring.http[0]}"})[0], 200)
             with open(os.path.join(ring.data, ".anel", "page.token"), "w", encoding="ascii"):
                 pass
-            self.assertIn("page.token is too short", ring.anel("status", "--page", "--data", ring.data).stderr)
+            self.assertIn("page.token is too short", ring.anel("status", "--page", ring.data).stderr)
             self.assertEqual(ring.get("/", headers={"Host": "anel.example.org", "Cookie": "anel_token="})[0], 401)
             for mode, expected in (("no-cors", 403), ("navigate", 200)):
                 site = {"Sec-Fetch-Site": "cross-site", "Sec-Fetch-Mode": mode}
@@ -159,14 +159,14 @@ class Http(unittest.TestCase):
 
             def figure(name):
                 return ring.metrics()[f"anel_feed_{name}"]
-            self.assertEqual([figure(name) for name in FEED_FIGURES], [0] * len(FEED_FIGURES))
+            self.assertEqual([figure(name) for name in FEED_METRICS], [0] * len(FEED_METRICS))
             reader = ring.context.socket(zmq.DEALER)
             reader.linger = 0
             reader.connect(f"tcp://127.0.0.1:{feed_port}")
 
             def ask(frame):
                 reader.send(frame)
-                self.assertTrue(reader.poll(PATIENCE_MS), "the feed answers")
+                self.assertTrue(reader.poll(TIMEOUT_MS), "the feed answers")
                 return msgpack.unpackb(reader.recv())
             _, _, cursor, _, [[last_round, *_, data]] = ask(msgpack.packb([1, "read", ":0:", 1000]))
             self.assertEqual(data, output)
@@ -176,7 +176,7 @@ class Http(unittest.TestCase):
             wait_until(lambda: {name: figure(name) for name in counted} == counted, "all of it is counted")
             reader.send(msgpack.packb([1, "read", cursor, 1000]))
             wait_until(lambda: figure("waiting") == 1, "it waits for more")
-            self.assertTrue(reader.poll(PATIENCE_MS), "and is told that there is none")
+            self.assertTrue(reader.poll(TIMEOUT_MS), "and is told that there is none")
             wait_until(lambda: figure("waiting") == 0, "nobody waits")
             reader.close()
             wait_until(lambda: figure("connections") == 0, "the reader has gone")
@@ -231,7 +231,7 @@ class Http(unittest.TestCase):
     def test_many_browsers_and_a_frozen_node_cannot_keep_a_health_check_waiting(self):
         with HttpRing(2) as ring, contextlib.ExitStack() as connections:
             def connect():
-                return connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=PATIENCE))
+                return connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=TIMEOUT))
             ring.wait_healthy()
             ring.nodes[1].pause()  # each new picture waits for it
             for _ in range(6):
@@ -267,7 +267,7 @@ class Http(unittest.TestCase):
     def test_a_request_has_a_limit_of_time_and_of_size_and_a_bad_one_gets_a_line(self):
         with HttpRing(1) as ring:
             def answer_to(request):
-                with socket.create_connection(("127.0.0.1", ring.http[0]), timeout=PATIENCE) as one:
+                with socket.create_connection(("127.0.0.1", ring.http[0]), timeout=TIMEOUT) as one:
                     one.sendall(request)
                     head, _, body = one.recv(65536).decode().partition("\r\n\r\n")
                     return int(head.split()[1]), body
@@ -284,7 +284,7 @@ class Http(unittest.TestCase):
     def test_a_health_check_after_a_burst_of_unfinished_requests_is_answered_at_once(self):
         with HttpRing(1) as ring, contextlib.ExitStack() as connections:
             def ask(request):
-                one = connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=PATIENCE))
+                one = connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=TIMEOUT))
                 one.sendall(request)
                 return one
             ring.wait_healthy()

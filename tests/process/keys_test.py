@@ -13,7 +13,7 @@ import urllib.request
 import zmq
 from zmq.utils.monitor import recv_monitor_message
 
-from common import PATIENCE, PATIENCE_MS, free_ports, main, try_until, wait_until
+from common import TIMEOUT, TIMEOUT_MS, free_ports, main, try_until, wait_until
 from parts.keys import RingWithKeys
 from parts.zmtp import Raw
 
@@ -22,7 +22,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import anel  # noqa: E402
 from anel.key import read_key  # noqa: E402
 
-PATIENT = "--timeout-ms", str(PATIENCE_MS)
+LONG_TIMEOUT = "--timeout", str(TIMEOUT)
 
 
 class Keys(unittest.TestCase):
@@ -30,7 +30,7 @@ class Keys(unittest.TestCase):
         with RingWithKeys(nodes=2) as ring:
             ring.wait_healthy()
             with anel.Client(ring.addresses()) as old:
-                old.send("in time", timeout=PATIENCE)
+                old.send("in time", timeout=TIMEOUT)
                 ring.anel_key("new", "alice")
                 for node in 0, 1:
                     ring.wait_needs_keys(node)
@@ -42,12 +42,12 @@ class Keys(unittest.TestCase):
                 wait_until(lambda: feed.read(0.1) is None and "this ring needs a key" in feed.trouble,
                            "the feed needs a key")
 
-            self.assertIn('"durable":1', ring.send("--key", ring.key("alice"), "by the command", seconds=PATIENCE))
+            self.assertIn('"durable":1', ring.send("--key", ring.key("alice"), "by the command", seconds=TIMEOUT))
             with anel.Client(ring.addresses(), key=ring.key("alice")) as client:
                 client.send("by the library")
-            self.assertIn("wrong_name", ring.send("--key", ring.key("alice"), "--id", "bob", "never", seconds=PATIENCE))
+            self.assertIn("wrong_name", ring.send("--key", ring.key("alice"), "--id", "bob", "never", seconds=TIMEOUT))
             with anel.Reader(ring.feed(0), key=ring.key("alice")) as feed:
-                wait_until(lambda: feed.read(PATIENCE).payload == b"by the library", "Python reads with a key")
+                wait_until(lambda: feed.read(TIMEOUT).payload == b"by the library", "Python reads with a key")
             self.assertIn("this ring needs a key", ring.anel("read", ring.feed(0)).stderr)
             self.assertEqual(ring.anel("read", ring.feed(0), "--key", ring.key("alice"), "--raw", "-n", "1").stdout,
                              "by the library\n")
@@ -59,11 +59,11 @@ class Keys(unittest.TestCase):
         for bind, warnings in ("localhost", 0), ("*", 1):
             with self.subTest(bind), RingWithKeys(nodes=1, settings={"ANEL_BIND": bind}) as ring:
                 ring.wait_healthy()
-                self.assertEqual(ring.anel("status", "--timeout-ms", str(PATIENCE_MS)).stdout.count(
+                self.assertEqual(ring.anel("status", "--timeout", str(TIMEOUT)).stdout.count(
                     "anyone on the network may push"), warnings)
                 ring.anel_key("new", "alice")
                 ring.wait_needs_keys(0)
-                self.assertNotIn("anyone", ring.anel("status", *PATIENT, "--data", ring.data).stdout)
+                self.assertNotIn("anyone", ring.anel("status", *LONG_TIMEOUT, ring.data).stdout)
                 self.assertEqual(ring.log_tail(0).count("anyone who can reach"), warnings)
                 ring.anel_key("remove", "alice", "--open")
                 ring.wait_serves_everybody(0)
@@ -76,9 +76,9 @@ class Keys(unittest.TestCase):
         elsewhere = os.path.join(ring.folder, "elsewhere")
         os.makedirs(elsewhere, exist_ok=True)
         for command in (("send", "--nodes", f"{ring.addresses()},{gone}", "never"), ("rotate",), ("read", ring.feed(0)),
-                        ("status", *PATIENT), ("doctor", elsewhere, *PATIENT)):
+                        ("status", *LONG_TIMEOUT), ("doctor", elsewhere, *LONG_TIMEOUT)):
             def says_it(seconds):
-                limit = ("--retry-for", str(seconds)) if command[0] in ("send", "rotate") else ()
+                limit = ("--timeout", str(seconds)) if command[0] in ("send", "rotate") else ()
                 done = ring.anel(*command, *limit, *given, cwd=elsewhere)
                 return done.returncode != 0 and words in done.stdout + done.stderr
             try_until(says_it, f"anel {command[0]} says that {words}")
@@ -101,7 +101,7 @@ class Keys(unittest.TestCase):
             ring.wait_healthy()
             other = os.path.join(ring.folder, "other")
             os.mkdir(other)
-            ring.anel("key", "new", "alice", "--data", other, cwd=ring.folder).check_returncode()
+            ring.anel("key", "new", "alice", other, cwd=ring.folder).check_returncode()
             self.everybody_is_told(ring, "this ring has no keys", ring.key("alice"))
             wait_until(lambda: "refused 127.0.0.1: this ring has no keys" in ring.log_tail(0, 100), "the log names them")
 
@@ -112,16 +112,16 @@ class Keys(unittest.TestCase):
                 ring.wait_needs_keys(node)
             ring.wait_healthy()
             without_keys.wait_healthy()
-            for access in ("--data", ring.data), ("--key", ring.key("alice")):
-                self.assertEqual(ring.anel("status", "--healthy", *PATIENT, *access).returncode, 0, access)
-            self.assertRegex(ring.anel("doctor", ring.data, *PATIENT).stdout, r"ok +node 1 .*operational")
-            self.assertEqual(without_keys.anel("status", "--healthy", *PATIENT, "--data", ring.data).returncode, 0)
+            for access in (ring.data,), ("--key", ring.key("alice")):
+                self.assertEqual(ring.anel("status", "--healthy", *LONG_TIMEOUT, *access).returncode, 0, access)
+            self.assertRegex(ring.anel("doctor", ring.data, *LONG_TIMEOUT).stdout, r"ok +node 1 .*operational")
+            self.assertEqual(without_keys.anel("status", "--healthy", *LONG_TIMEOUT, ring.data).returncode, 0)
             with ring.context.socket(zmq.DEALER) as client:
                 client.linger = 0
                 client.curve_serverkey, client.curve_publickey, client.curve_secretkey = ring.status_keys()
                 client.connect(ring.address(0))
                 client.send(b"never")
-                self.assertTrue(client.poll(PATIENCE_MS))
+                self.assertTrue(client.poll(TIMEOUT_MS))
                 self.assertIn(b"may only ask for the status", client.recv())
 
     def test_a_node_whose_key_pair_is_replaced_serves_the_clients_of_the_new_one(self):
@@ -130,7 +130,7 @@ class Keys(unittest.TestCase):
             ring.wait_served("alice")
             other = pathlib.Path(ring.folder, "other")
             other.mkdir()
-            ring.anel("key", "new", "bob", "--data", str(other), cwd=ring.folder).check_returncode()
+            ring.anel("key", "new", "bob", str(other), cwd=ring.folder).check_returncode()
             for name in "clients/bob.key", "server.key", "server.key_secret":
                 shutil.copy(other / ".anel" / name, os.path.join(ring.data, ".anel", name))
             with anel.Client(ring.addresses(), key=ring.key("bob")) as client:
@@ -144,7 +144,7 @@ class Keys(unittest.TestCase):
             os.remove(secret)
             wait_until(lambda: f"cannot read {secret}" in ring.log_tail(0), "the node says so")
             self.assertTrue(ring.status(0)["taking_pushes"], "it still has the pair")
-            self.assertIn(f"cannot read {secret}", ring.anel("key", "new", "bob", "--data", ring.data, cwd=ring.folder).stderr)
+            self.assertIn(f"cannot read {secret}", ring.anel("key", "new", "bob", ring.data, cwd=ring.folder).stderr)
             self.assertFalse(os.path.exists(secret))
             self.assertIn("server.key_secret is missing", ring.anel("doctor", ring.data).stdout)
 
@@ -243,7 +243,7 @@ class Keys(unittest.TestCase):
                     self.assertIs(client, alice)
             self.assertIn("\"durable\":0", ring.send("--key", ring.key("reader"), "never"))
             with anel.Reader(ring.feed(1), key=ring.key("reader")) as feed:
-                wait_until(lambda: b"from bob" in feed.read(PATIENCE).payload, "the reader gets the message")
+                wait_until(lambda: b"from bob" in feed.read(TIMEOUT).payload, "the reader gets the message")
 
             ring.stop()
             ring.start()
@@ -274,10 +274,10 @@ class Keys(unittest.TestCase):
                 self.assertTrue(client.poll(30_000))
             ring.anel_key("remove", "alice")
             for _, events in idle:
-                self.assertTrue(events.poll(PATIENCE_MS))
+                self.assertTrue(events.poll(TIMEOUT_MS))
             for client, events in silent:
                 client.send(b"")  # as ZMQ_PROBE_ROUTER does
-                self.assertTrue(events.poll(PATIENCE_MS), "its first message ends a connection, whatever it says")
+                self.assertTrue(events.poll(TIMEOUT_MS), "its first message ends a connection, whatever it says")
 
     def test_deleting_the_last_key_lets_nobody_in_and_only_open_does(self):
         with RingWithKeys(nodes=1) as ring:
@@ -287,7 +287,7 @@ class Keys(unittest.TestCase):
             wait_until(lambda: "does not let this key in" in ring.send("--key", ring.key("alice"), "late"), "alice is out")
             ring.wait_needs_keys(0)
             wait_until(lambda: "none is served" in ring.log_tail(0), "the node says so")
-            self.assertIn("none is served", ring.anel("key", "list", "--data", ring.data).stdout)
+            self.assertIn("none is served", ring.anel("key", "list", ring.data).stdout)
             ring.anel_key("new", "bob")
             ring.anel_key("remove", "bob", "--open")
             ring.wait_serves_everybody(0)
@@ -329,7 +329,7 @@ class Keys(unittest.TestCase):
     def test_a_key_with_a_rate_is_slowed_down_and_loses_nothing(self):
         with RingWithKeys(nodes=1) as ring:
             ring.anel_key("new", "alice", "--rate", "500000")
-            self.assertEqual(ring.anel("key", "list", "--data", ring.data).stdout,
+            self.assertEqual(ring.anel("key", "list", ring.data).stdout,
                              "alice: may push, read as alice, alice/*; 500000 bytes per second at each node\n")
             lines = [f"{number:01000}" for number in range(2000)]
             begun = time.monotonic()

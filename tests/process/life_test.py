@@ -6,7 +6,7 @@ import subprocess
 import time
 import unittest
 
-from common import BINARIES, IMPATIENT, PATIENCE, PATIENCE_MS, Dealer, HttpRing, Ring, is_stopped, main, push_text, wait_until
+from common import BINARIES, IMPATIENT, TIMEOUT, TIMEOUT_MS, Dealer, HttpRing, Ring, is_stopped, main, push_text, wait_until
 
 
 class Life(unittest.TestCase):
@@ -45,7 +45,7 @@ class Life(unittest.TestCase):
             with self.subTest(name), ring:
                 ring.wait_healthy()
                 ring.nodes[0].signal(signal.Signals[name])
-                self.assertEqual(ring.nodes[0].process.wait(PATIENCE), 0)
+                self.assertEqual(ring.nodes[0].process.wait(TIMEOUT), 0)
                 self.assertRegex(ring.log_tail(0), f"(?s)told to stop by {name}.*left the ring")
 
     def test_a_node_under_nohup_ignores_sighup(self):
@@ -88,7 +88,7 @@ class Life(unittest.TestCase):
             self.check_output(ring, acked)
 
     def push_until_acked(self, client, first, batch):
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT
         last = first + len(batch) - 1
         while True:
             client.push(first, batch)
@@ -158,7 +158,7 @@ class Life(unittest.TestCase):
 
     def test_a_ring_that_has_lost_two_of_three_nodes_is_degraded_and_its_last_node_is_ready(self):
         with HttpRing(BINARIES, nodes=3) as ring:
-            ask = ("status", "--timeout-ms", str(PATIENCE_MS), "--nodes", f"127.0.0.1:{ring.nodes[0].port}")
+            ask = ("status", "--timeout", str(TIMEOUT), "--nodes", f"127.0.0.1:{ring.nodes[0].port}")
             ring.wait_healthy()
             self.assertIn("ring: healthy", ring.anel(*ask).stdout)
             for node in ring.nodes[1:]:
@@ -230,7 +230,7 @@ class Life(unittest.TestCase):
             status = ring.status(0)
         self.assertEqual(
             set(status),
-            {"node", "incarnation", "version", "state", "taking_pushes", "refuses_because", "troubles",
+            {"node", "incarnation", "version", "state", "taking_pushes", "refuses_because", "warnings",
              "ledger", "epoch", "coordinator", "members", "incarnations",
              "nodes_expected", "segment", "round", "sequence", "durable_round", "holder", "parked", "pending_messages",
              "pending_bytes", "sessions", "clients", "connections", "connections_max", "memory_bytes",

@@ -9,7 +9,7 @@ import shutil
 import signal
 import subprocess
 
-from common import ANELD, PATIENCE, SEED, main, wait_until
+from common import ANELD, TIMEOUT, SEED, main, wait_until
 from parts.reading import KnownRing, ReadingTest, change, numbered, run
 
 
@@ -35,7 +35,7 @@ class Mirror(ReadingTest):
     def stop(self, mirror):
         """@return what it has said"""
         mirror.terminate()
-        said = mirror.communicate(timeout=PATIENCE)[1].decode()
+        said = mirror.communicate(timeout=TIMEOUT)[1].decode()
         self.assertEqual(mirror.returncode, 0, said)
         return said
 
@@ -103,8 +103,8 @@ class Mirror(ReadingTest):
         for _ in range(80):
             ring.write([b"x" * 1000])
         ring.rotate()
-        self.must("prune", ring.data, "--keep-bytes", "65536")
-        self.assertFalse(pathlib.Path(ring.data, ".anel", "series.2").exists())
+        self.must("prune", ring.data, "--retention-bytes", "65536")
+        self.assertFalse(pathlib.Path(ring.data, ".anel", "manifest.2").exists())
         self.assertEqual(self.copy_once(ring), "")
 
     def test_files_that_were_removed_or_cut_come_back(self):
@@ -148,7 +148,7 @@ class Mirror(ReadingTest):
             self.assertEqual("earlier.1" in self.copy_once(ring), turn == 1)
             ring.stop()
             subprocess.run(f"rm -r {ring.data}/.anel/journal {ring.data}/.anel/checkpoint {ring.data}/.anel/index "
-                           f"{ring.data}/.anel/series.2 {ring.data}/output.txt && mv {ring.file(1)} {ring.data}/output.txt && "
+                           f"{ring.data}/.anel/manifest.2 {ring.data}/output.txt && mv {ring.file(1)} {ring.data}/output.txt && "
                            f"cp -rT {snapshot} {ring.data}", shell=True, check=True)
         self.assertIn(b"lost", texts(ring.rows / "earlier.1")["output.000001.txt"])
 
@@ -161,7 +161,7 @@ class Mirror(ReadingTest):
         self.assert_fails(run("mirror", other.data, ring.rows), 2, "another anel mirror")
         self.assert_fails(run("read", ring.rows), 2, "only the text that anel mirror has copied")
         self.assertEqual([run("doctor", "--file-system", folder)[0] for folder in (ring.data, ring.rows)], [0, 3])
-        node = subprocess.run([ANELD, "--data", ring.rows], capture_output=True, text=True, timeout=PATIENCE, check=False)
+        node = subprocess.run([ANELD, "--data", ring.rows], capture_output=True, text=True, timeout=TIMEOUT, check=False)
         self.assertEqual(node.returncode, 12)
         self.assertIn("the copy that anel mirror keeps", node.stderr)
 

@@ -9,7 +9,7 @@ import signal
 import subprocess
 import urllib.request
 
-from common import ANELD, PATIENCE, REPOSITORY, free_ports, main, wait_until
+from common import ANELD, TIMEOUT, REPOSITORY, free_ports, main, wait_until
 from library_readers import READERS, anel
 from parts.reading import ANEL, KnownRing, ReadingTest, lines, numbered, run
 
@@ -18,7 +18,7 @@ BIG = [b"x" * 40_000]
 
 class Named(ReadingTest):
     def places(self, data):
-        listed = json.loads(self.must("reader", "list", "--data", data, "--json"))["readers"]
+        listed = json.loads(self.must("reader", "list", data, "--json"))["readers"]
         return {one["name"]: one["sequence"] for one in listed}
 
     def test_a_name_cannot_begin_beyond_the_end(self):
@@ -37,22 +37,22 @@ class Named(ReadingTest):
                          (0, lines(numbered(1, 3)), "anel watch: the reader billing is new, and begins with sequence 1\n"))
         self.assertEqual(run("read", ring.feed(0), *billing, "-n", 1, "--count", 2), (0, lines(numbered(4, 5)), ""))
         self.assertEqual(self.must("read", ring.data, *billing, "--cursor", ":1:", "--count", 1), b"message 2\n")
-        self.assertRegex(self.must("reader", "list", "--data", ring.data).decode(), r"\nbilling +5 +3 +-\n")
+        self.assertRegex(self.must("reader", "list", ring.data).decode(), r"\nbilling +5 +3 +-\n")
         for where in ring.places():
             watch = self.start("watch", where, *billing)
             ring.write([b"one more"])
             end = ring.status(0)["sequence"]
             wait_until(lambda: self.places(ring.data) == {"billing": end}, "the running reader has told its place")
             watch.send_signal(signal.SIGINT)
-            self.assertEqual(watch.wait(PATIENCE), 0)
+            self.assertEqual(watch.wait(TIMEOUT), 0)
         watch = self.start("watch", ring.feed(0), *billing)
         ring.write([b"the last"])
         self.assertEqual(watch.stdout.readline(), b"the last\n")
-        self.must("reader", "remove", "billing", "--data", ring.data)
+        self.must("reader", "remove", "billing", ring.data)
         ring.write([b"too late"])
-        self.assertEqual(watch.wait(PATIENCE), 1)
+        self.assertEqual(watch.wait(TIMEOUT), 1)
         self.assertIn(b"the reader billing was removed", watch.stderr.read())
-        self.assert_fails(run("reader", "remove", "billing", "--data", ring.data), 2, "has no reader 'billing'")
+        self.assert_fails(run("reader", "remove", "billing", ring.data), 2, "has no reader 'billing'")
         self.assert_fails(run("read", ring.data, "--reader", "../x"), 2, "allowed: 1 to 40 letters")
 
     def test_each_library_repeats_what_it_was_not_done_with_and_leaves_nothing_out(self):
@@ -67,40 +67,40 @@ class Named(ReadingTest):
                 return reader
             with self.subTest(name):
                 first = opened(start=2)
-                self.assertEqual(first.read(PATIENCE).sequence, 2)
+                self.assertEqual(first.read(TIMEOUT).sequence, 2)
                 self.assertEqual(self.places(ring.data)[name], 1)
                 second = opened(start="end")
-                self.assertEqual([second.read(PATIENCE).sequence for _ in range(2)], [2, 3])
-                self.assertTrue(second.done(PATIENCE))
+                self.assertEqual([second.read(TIMEOUT).sequence for _ in range(2)], [2, 3])
+                self.assertTrue(second.done(TIMEOUT))
                 self.assertEqual(self.places(ring.data)[name], 3)
                 third = opened()
-                self.assertEqual(third.read(PATIENCE).sequence, 4)
+                self.assertEqual(third.read(TIMEOUT).sequence, 4)
                 wait_until(lambda: third.read(0.05) or self.places(ring.data)[name] == 4, "it tells its place by itself")
-                self.must("reader", "remove", name, "--data", ring.data)
+                self.must("reader", "remove", name, ring.data)
                 with self.assertRaises(anel.Unreadable) as raised:
-                    first.done(PATIENCE)
+                    first.done(TIMEOUT)
                 self.assertEqual(raised.exception.code, "name_refused")
                 with self.assertRaisesRegex(ValueError, "no name for a reader"):
                     kind(ring.feed(0), name="a/b")
 
     def test_a_reader_holds_back_retention_and_is_shown_everywhere(self):
         port, = free_ports(1)
-        ring = self.enterContext(KnownRing(ANEL_KEEP_BYTES="100KiB", ANEL_HTTP_PORT=str(port)))
+        ring = self.enterContext(KnownRing(ANEL_RETENTION_BYTES="100KiB", ANEL_HTTP_PORT=str(port)))
         self.must("read", ring.feed(0), "--reader", "billing")
         for _ in range(5):
             ring.write(BIG)
-        wait_until(lambda: ring.status(0)["troubles"], "the node says that retention is held back")
+        wait_until(lambda: ring.status(0)["warnings"], "the node says that retention is held back")
         self.assertTrue(ring.file(1).exists())
         status = ring.anel("status")
         self.assertEqual(status.returncode, 1)
         self.assertIn("reader billing: 5 messages behind, after sequence 0\n", status.stdout)
         self.assertIn("the reader billing has not read output.000001.txt", status.stdout)
-        with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=PATIENCE) as answer:
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=TIMEOUT) as answer:
             self.assertIn(b'anel_reader_behind_messages{reader="billing"} 5\n', answer.read())
-        code, _, said = run("prune", ring.data, "--keep-bytes", "64KiB")
+        code, _, said = run("prune", ring.data, "--retention-bytes", "64KiB")
         self.assertEqual((code, "anel reader remove billing" in said), (1, True), said)
         self.assertEqual(self.must("read", ring.data, "--reader", "billing", "--raw"), lines(5 * BIG))
-        wait_until(lambda: not ring.file(3).exists() and not ring.status(0)["troubles"], "retention goes on")
+        wait_until(lambda: not ring.file(3).exists() and not ring.status(0)["warnings"], "retention goes on")
         self.assertTrue(ring.file(4).exists())
         self.must("verify", ring.data)
 
@@ -111,10 +111,10 @@ class Named(ReadingTest):
             ring.rotate()
         self.must("export", ring.data, ring.rows)
         self.assert_fails(run("prune", ring.data), 2, "no limit is set")
-        self.assert_fails(run("prune", ring.data, "--keep-bytes", 20), 2, "allowed: bytes from 65536")
-        prune = ["prune", ring.data, "--keep-bytes", "64KiB"]
+        self.assert_fails(run("prune", ring.data, "--retention-bytes", 20), 2, "allowed: bytes from 65536")
+        prune = ["prune", ring.data, "--retention-bytes", "64KiB"]
         trial = self.must(*prune, "--dry-run", "--json")
-        self.assertEqual([(one["file"], one["last"]) for one in json.loads(trial)["removed"]],
+        self.assertEqual([(one["file"], one["last_sequence"]) for one in json.loads(trial)["removed"]],
                          [("output.000001.txt", 1), ("output.000002.txt", 2)])
         self.assertEqual(self.must(*prune, "--json"), trial)
         self.assertEqual(sorted(pathlib.Path(ring.data).glob("output.0*")), [ring.file(3)])
@@ -123,26 +123,26 @@ class Named(ReadingTest):
         os.remove(ring.rows / "output.000002.jsonl")
         self.assertIn("make an empty file", run("export", ring.data, ring.rows)[2])
 
-        page = (REPOSITORY / "docs" / "KEEPING.md").read_text(encoding="utf-8")
+        page = (REPOSITORY / "docs" / "RETENTION.md").read_text(encoding="utf-8")
         commands = re.findall(r"^anel (?:prune|reader|read) .*", page, re.MULTILINE)
         self.assertGreater(len(commands), 3)
         for command in commands:
-            subprocess.run(command.replace("anel", ANEL, 1), shell=True, cwd=ring.folder, check=True, timeout=PATIENCE,
+            subprocess.run(command.replace("anel", ANEL, 1), shell=True, cwd=ring.folder, check=True, timeout=TIMEOUT,
                            env={"ANEL_DATA": ring.data}, capture_output=True)
 
     def test_prune_takes_limits_from_the_environment_only_if_it_is_given_none(self):
         ring = self.enterContext(KnownRing())
         ring.write(2 * BIG)
         ring.rotate()
-        limit = {"ANEL_KEEP_BYTES": "64KiB"}
-        self.must("prune", ring.data, "--keep-days", 30, env=limit)
+        limit = {"ANEL_RETENTION_BYTES": "64KiB"}
+        self.must("prune", ring.data, "--retention-days", 30, env=limit)
         self.assertTrue(ring.file(1).exists())
         self.must("prune", ring.data, env=limit)
         self.assertFalse(ring.file(1).exists())
 
     def test_files_of_a_few_lines_count_with_the_blocks_that_they_take(self):
         ring = self.filled(8)
-        self.must("prune", ring.data, "--keep-bytes", "64KiB")
+        self.must("prune", ring.data, "--retention-bytes", "64KiB")
         self.assertEqual([ring.file(number).exists() for number in (1, 3)], [False, True])
 
     def test_retention_waits_for_an_export_with_a_name(self):
@@ -153,10 +153,10 @@ class Named(ReadingTest):
             ring.write(2 * BIG)
             ring.rotate()
         ring.write(numbered(5, 5))
-        self.assertIn("the reader rows has not read output.000001.txt", run("prune", ring.data, "--keep-bytes", "64KiB")[2])
+        self.assertIn("the reader rows has not read output.000001.txt", run("prune", ring.data, "--retention-bytes", "64KiB")[2])
         self.must(*export)
         self.assertEqual(self.places(ring.data), {"rows": 4})
-        self.must("prune", ring.data, "--keep-bytes", "64KiB")
+        self.must("prune", ring.data, "--retention-bytes", "64KiB")
         self.must(*export)
         self.assert_fails(run(*export[:-1], "a/b"), 2, "allowed: 1 to 40 letters")
 
@@ -173,11 +173,11 @@ class Named(ReadingTest):
     def test_a_limit_switches_new_files_on(self):
         def settings(*flags):
             return subprocess.run([ANELD, "--print-config", *flags], capture_output=True, text=True, check=False, env={})
-        self.assertIn("\noutput_bytes = 1048576 ", settings("--keep-bytes", "8MiB").stdout)
-        self.assertIn("\noutput_bytes = 500 ", settings("--keep-bytes", "8MiB", "--output-bytes", "500").stdout)
-        self.assertIn("\noutput_bytes = 0 ", settings("--keep-bytes", "0").stdout)
-        self.assertIn("\noutput_seconds = 86400 ", settings("--keep-days", "30").stdout)
-        self.assertIn("needs a new file each day", settings("--keep-days", "30", "--output-seconds", "90000").stderr)
+        self.assertIn("\noutput_bytes = 1048576 ", settings("--retention-bytes", "8MiB").stdout)
+        self.assertIn("\noutput_bytes = 500 ", settings("--retention-bytes", "8MiB", "--output-bytes", "500").stdout)
+        self.assertIn("\noutput_bytes = 0 ", settings("--retention-bytes", "0").stdout)
+        self.assertIn("\noutput_seconds = 86400 ", settings("--retention-days", "30").stdout)
+        self.assertIn("needs a new file each day", settings("--retention-days", "30", "--output-seconds", "90000").stderr)
 
     def test_names_go_back_with_a_backup_and_move_to_the_first_machine_only(self):
         ring = self.filled(0)
@@ -194,7 +194,7 @@ class Named(ReadingTest):
     def test_a_name_belongs_to_the_key_that_made_it(self):
         ring = self.filled(0)
         for name in ("alice", "bob"):
-            self.must("key", "new", name, "--data", ring.data, cwd=ring.folder)
+            self.must("key", "new", name, ring.data, cwd=ring.folder)
 
         def read_as(name):
             return run("read", ring.feed(0), "--reader", "billing", "--key", f"{name}.key_secret", "--raw", cwd=ring.folder)

@@ -66,7 +66,7 @@ class Names(unittest.TestCase):
     def test_a_name_that_does_not_exist_is_named_and_costs_the_others_nothing(self):
         with NamedRing(1) as ring:
             ring.wait_healthy()
-            sent = ring.anel("send", "--nodes", "nobody.test:5000", "--retry-for", "1", "x")
+            sent = ring.anel("send", "--nodes", "nobody.test:5000", "--timeout", "1", "x")
             self.assertEqual(sent.returncode, 1, sent.stderr)
             self.assertIn("the name 'nobody.test' cannot be resolved: ", sent.stderr)
             begun = time.monotonic()

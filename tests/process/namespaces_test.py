@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from common import ANELD, BINARIES, PATIENCE, Ring, enter_namespaces, free_ports, main, push_text, wait_until
+from common import ANELD, BINARIES, TIMEOUT, Ring, enter_namespaces, free_ports, main, push_text, wait_until
 from parts.keys import RingWithKeys
 from parts.readers import ANEL
 from parts.reading import FORMATS, ReadingTest, exported, lines, numbered, payload_of
@@ -40,7 +40,7 @@ class Namespaces(unittest.TestCase):
             ring.wait_healthy()
             with open(f"/proc/{node.pid}/task/{node.pid}/children", encoding="ascii") as file:
                 os.kill(int(file.read().split()[0]), signal.SIGTERM)
-            self.assertEqual(node.process.wait(PATIENCE), 0)
+            self.assertEqual(node.process.wait(TIMEOUT), 0)
 
     def test_doctor_and_read_name_an_output_that_is_a_mount_of_its_own(self):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-mount-"))
@@ -50,7 +50,7 @@ class Namespaces(unittest.TestCase):
         self.addCleanup(subprocess.run, ["umount", output], check=True)
 
         def run(*words):
-            return subprocess.run([ANEL, *words], capture_output=True, text=True, timeout=PATIENCE, check=False)
+            return subprocess.run([ANEL, *words], capture_output=True, text=True, timeout=TIMEOUT, check=False)
         doctor = run("doctor", "--port", str(free_ports(1)[0]), folder)
         self.assertRegex(doctor.stdout, f"(?m)^fail +volume .*{output} is a mount of its own.*the whole folder {folder}")
         self.assertEqual(doctor.returncode, 3)
@@ -120,7 +120,7 @@ class ReadOnly(ReadingTest):
             watch = self.start("watch", mounted, "--raw", "--sequence", "14..16")
             self.assertEqual(watch.stdout.readline(), b"message 14\n")
             ring.write(numbered(15, 16))
-            self.assertEqual((watch.stdout.read(), watch.wait(PATIENCE)), (lines(numbered(15, 16)), 0))
+            self.assertEqual((watch.stdout.read(), watch.wait(TIMEOUT)), (lines(numbered(15, 16)), 0))
             ring.nodes[0].kill()
             self.assertEqual(self.must("read", mounted, "--raw", "--since", "-1d"), lines(numbered(1, 16)))
             self.must("export", mounted, ring.rows)

@@ -52,7 +52,7 @@ class Files(unittest.TestCase):
     def test_rotate_fails_if_no_node_answers(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.nodes[0].kill()
-            done = ring.anel("rotate", "--retry-for", "0.2")
+            done = ring.anel("rotate", "--timeout", "0.2")
             self.assertEqual(done.returncode, 1)
             self.assertRegex(done.stderr, r"^anel rotate: .*may not be finished\n$")
 
@@ -63,7 +63,7 @@ class Files(unittest.TestCase):
                 ring.anel_key("new", name)
             ring.wait_served("alice")
             for key in [], ["--key", ring.key("alice")]:
-                try_until(lambda seconds: "anel key new rotate" in ring.anel("rotate", "--retry-for", str(seconds), *key).stderr,
+                try_until(lambda seconds: "anel key new rotate" in ring.anel("rotate", "--timeout", str(seconds), *key).stderr,
                           "it is refused")
             self.assertEqual(len(files(ring)), 1)
             self.must(ring, "rotate", "--key", ring.key("rotate"))

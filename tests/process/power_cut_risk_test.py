@@ -20,7 +20,7 @@ class PowerCutRisk(unittest.TestCase):
         with Ring(BINARIES, nodes=1, folder=top / "disk") as ring:
             ring.wait_healthy()
             push_text(ring, 0, "served")
-            status = ring.anel("status", "--timeout-ms", "60000")
+            status = ring.anel("status", "--timeout", "60")
             self.assertEqual((status.returncode, status.stdout.splitlines()[-1]), (0, "ring: healthy"))
             return ring.log_tail(0, 1000), ring.anel("doctor", ring.data).stdout, status.stdout
 

@@ -7,7 +7,7 @@ import pathlib
 import signal
 import tempfile
 
-from common import PATIENCE, free_ports, main, wait_until
+from common import TIMEOUT, free_ports, main, wait_until
 from parts.load import read_output
 from parts.reading import FORMATS, KnownRing, ReadingTest, json_rows, lines, numbered, run
 
@@ -48,7 +48,7 @@ class Options(ReadingTest):
     def test_json_has_the_sequence_the_round_and_the_time_of_the_ring(self):
         for ring in self.rings:
             rows = json_rows(self.everywhere(ring, "--json")[1])
-            self.assertEqual([(row["sequence"], row["container"], row["message"].encode()) for row in rows],
+            self.assertEqual([(row["sequence"], row["node"], row["message"].encode()) for row in rows],
                              [(sequence, 0, text) for sequence, text in enumerate(numbered(1, 14), 1)])
             rounds = [(row["round"], time_of(row)) for row in rows]
             self.assertEqual(rounds[::2], rounds[1::2])
@@ -115,7 +115,7 @@ class Options(ReadingTest):
             for sequence in 1, 6, 14:
                 self.assert_reads(ring, ["--cursor", rows[sequence - 1]["cursor"]], numbered(sequence + 1, 14))
             self.assertEqual(json.loads(self.everywhere(ring, "--position", "--json")[1]),
-                             {"oldest": 1, "last": 14, "cursor": rows[-1]["cursor"]})
+                             {"oldest_sequence": 1, "last_sequence": 14, "cursor": rows[-1]["cursor"]})
 
     def test_a_reader_with_a_cursor_does_not_end_where_the_feed_of_another_ring_ends(self):
         other = self.filled(0)
@@ -186,7 +186,7 @@ class Scripts(ReadingTest):
                 self.assertEqual(watch.stdout.readline(), message + b"\n")
                 self.ring.rotate()
             watch.send_signal(signal.SIGINT)
-            self.assertEqual((*watch.communicate(timeout=PATIENCE), watch.returncode), (b"", b"", 0))
+            self.assertEqual((*watch.communicate(timeout=TIMEOUT), watch.returncode), (b"", b"", 0))
             self.ring.write([b"meanwhile"])
             self.assertEqual(self.must("watch", where, "--raw", "--cursor-file", self.cursor, "--count", 1),
                              b"meanwhile\n")
@@ -198,7 +198,7 @@ class Scripts(ReadingTest):
         with KnownRing(ANEL_DATA=folder) as ring:
             for message in numbered(1, 4):
                 ring.write([message])
-            self.assertEqual((watch.communicate(timeout=PATIENCE)[0], watch.returncode), (lines(numbered(2, 3)), 0))
+            self.assertEqual((watch.communicate(timeout=TIMEOUT)[0], watch.returncode), (lines(numbered(2, 3)), 0))
 
     def test_a_watch_that_waits_for_the_first_start_of_a_ring_shows_its_first_message(self):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-later-"))
@@ -208,7 +208,7 @@ class Scripts(ReadingTest):
         with KnownRing(ANEL_DATA=folder) as ring:
             ring.write([b"first"])
             watch.send_signal(signal.SIGCONT)
-            self.assertEqual(watch.communicate(timeout=PATIENCE)[0], b"first\n")
+            self.assertEqual(watch.communicate(timeout=TIMEOUT)[0], b"first\n")
 
     def test_a_run_that_finds_nothing_to_show_leaves_the_messages_to_the_next_run(self):
         self.ring.write(numbered(1, 3))
@@ -227,7 +227,7 @@ class Scripts(ReadingTest):
         begun = [reader.stdout.read(1) for reader in readers]
         self.ring.write([b"later"])
         for reader, first in zip(readers, begun):
-            self.assertTrue(first + reader.communicate(timeout=PATIENCE)[0] == lines(messages))
+            self.assertTrue(first + reader.communicate(timeout=TIMEOUT)[0] == lines(messages))
             self.assertEqual(reader.returncode, 0)
 
     def test_a_watch_on_a_quiet_ring_ends_when_its_pipe_is_closed(self):
@@ -235,7 +235,7 @@ class Scripts(ReadingTest):
         for watch in [self.start("watch", where, "--raw", "-n", 1) for where in self.ring.places()]:
             self.assertEqual(watch.stdout.readline(), b"ready\n")
             watch.stdout.close()
-            self.assertEqual((watch.wait(PATIENCE), watch.stderr.read()), (-signal.SIGPIPE, b""))
+            self.assertEqual((watch.wait(TIMEOUT), watch.stderr.read()), (-signal.SIGPIPE, b""))
 
     def test_output_that_cannot_be_written_is_no_success_and_does_not_move_the_cursor(self):
         full = self.enterContext(open("/dev/full", "wb"))
@@ -255,7 +255,7 @@ class Scripts(ReadingTest):
         words = ["read", self.ring.data, "--cursor-file", self.cursor]
         self.assert_fails(run(*words), 2, "another reader is using it")
         watch.terminate()
-        self.assertEqual(watch.wait(PATIENCE), 0)
+        self.assertEqual(watch.wait(TIMEOUT), 0)
         self.assertEqual(self.must(*words), b"")
 
     def test_a_signal_ends_a_watch_whose_pipe_is_full(self):
@@ -263,7 +263,7 @@ class Scripts(ReadingTest):
         watch = self.start("watch", self.ring.data, "--from", "start", "--cursor-file", self.cursor, bufsize=0)
         watch.stdout.read(1)
         watch.terminate()
-        self.assertEqual(watch.wait(PATIENCE), 1)
+        self.assertEqual(watch.wait(TIMEOUT), 1)
         self.assertTrue(self.must("read", self.ring.data, "--cursor-file", self.cursor) == read_output(self.ring))
 
     def test_a_signal_before_the_end_is_no_success(self):
@@ -271,7 +271,7 @@ class Scripts(ReadingTest):
         reader = self.start("read", self.ring.data)
         reader.stdout.readline()
         reader.terminate()
-        said = reader.communicate(timeout=PATIENCE)[1]
+        said = reader.communicate(timeout=TIMEOUT)[1]
         self.assertEqual(reader.returncode, 1)
         self.assertRegex(said, b"stopped before the end|cannot be written")  # the signal may end a write
 

@@ -7,7 +7,7 @@ import shutil
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from common import PATIENCE, main, wait_until
+from common import TIMEOUT, main, wait_until
 from parts.load import Load
 from parts.readers import RingWithFeeds
 from parts.reading import ReadingTest, exported, held_at_open, lines, numbered, payload_of, run
@@ -21,7 +21,7 @@ class Removal(ReadingTest):
             wait_for_it()
             for number in range(1, removed + 1):
                 ring.file(number).unlink()
-        out, said = command.communicate(timeout=PATIENCE)
+        out, said = command.communicate(timeout=TIMEOUT)
         return command.returncode, out, said.decode()
 
     def each_moment(self):

@@ -46,7 +46,7 @@ class Resume(Sending):
         self.send()
         self.assert_all()
 
-    def test_the_count_of_the_ledger_may_end_anywhere_in_a_portion_with_empty_and_long_lines(self):
+    def test_the_count_of_the_ledger_may_end_anywhere_in_a_batch_with_empty_and_long_lines(self):
         self.setUp(ANEL_MESSAGE_BYTES="1024")
         lines = [b"", b"a" * 1024, b"b" * 2049, b"", b"last"]
         messages = [b"", b"a" * 1024, b"b" * 1024, b"b" * 1024, b"b", b"", b"last"]
@@ -56,7 +56,7 @@ class Resume(Sending):
             sender.stdin.write(given + b"first\n")
             self.expected += [b"first"]
             self.wait_for_all()
-            self.kill_with_a_portion_open(sender, lambda: sender.stdin.write(text_of(lines)) and messages, written)
+            self.kill_with_a_batch_open(sender, lambda: sender.stdin.write(text_of(lines)) and messages, written)
             self.assertRegex(self.said(), r"standard input: line \d+ is longer than a message, .* pieces of 1024 bytes")
             given += b"first\n" + text_of(lines)
             if written:
@@ -86,7 +86,7 @@ class Resume(Sending):
 
     def test_a_stream_that_stays_open_and_lacks_the_old_lines_is_refused(self):
         self.send(mode=STREAM, given=b"one\ntwo\n")
-        sender = self.start("--retry-for", "0.5", mode=STREAM)
+        sender = self.start("--timeout", "0.5", mode=STREAM)
         sender.stdin.write(b"one\n")
         self.assertIn(sender.wait(), (2, 1))  # 1: on a busy machine the ring was too slow for that time
         self.assertEqual(self.ring.output().messages, [b"one", b"two"])
@@ -144,7 +144,7 @@ class Resume(Sending):
 
     def test_the_messages_of_a_stranger_are_not_taken_for_lines_that_were_in_flight(self):
         sender = self.start_welcomed(mode=STREAM)
-        self.kill_with_a_portion_open(sender, lambda: sender.stdin.write(b"a\nb\nc\n") and [b"a", b"b", b"c"], 0)
+        self.kill_with_a_batch_open(sender, lambda: sender.stdin.write(b"a\nb\nc\n") and [b"a", b"b", b"c"], 0)
         self.send("stranger", mode=())
         self.assertIn("may write up to 3 twice", self.send(mode=STREAM, given=b"a\nb\nc\n", code=2))
 
@@ -193,7 +193,7 @@ class Resume(Sending):
         os.mkdir(self.ring.data)
         self.ring.start()
         self.write(2)
-        try_until(lambda seconds: "is a node of another ring" in self.send("--retry-for", str(seconds), code=1),
+        try_until(lambda seconds: "is a node of another ring" in self.send("--timeout", str(seconds), code=1),
                   "the node has answered", seconds=0.2)
         self.restart_at("acked", self.said())
         self.assert_all()
@@ -203,14 +203,14 @@ class Resume(Sending):
         self.ring.nodes[0].kill()
         sender.stdin.write(text_of(self.write(2)))
         wait_until(lambda: self.state()["portions"], "the lines are noted")
-        self.assertIn("nothing was sent", self.send("--retry-for", "0.1", "--state", "../other", code=1))
+        self.assertIn("nothing was sent", self.send("--timeout", "0.1", "--state", "../other", code=1))
         sender.terminate()
         self.assertEqual(sender.wait(), 3)
         self.assertIn("2 messages have no ack", self.said())
 
     def test_options_that_make_no_sense_get_one_line(self):
         self.write(1)
-        for arguments in (["--resume", "text"], ["--resume", "--count", "2"], ["--state", "file", "text"],
+        for arguments in (["--resume", "text"], ["--resume", "--repeat", "2"], ["--state", "file", "text"],
                           ["--resume", "--restart-at", "0"], ["--follow", "."], ["--finished", "-"],
                           ["--resume", "--file", "missing"], ["--resume", "--state", "app.log"]):
             self.assertTrue(re.fullmatch(r"anel send: .*\n", self.send(*arguments, mode=(), code=2)), self.said())

@@ -5,7 +5,7 @@ import os
 import re
 import subprocess
 
-from common import BINARIES, PATIENCE, Ring, enter_namespaces, main, try_until, wait_until
+from common import BINARIES, TIMEOUT, Ring, enter_namespaces, main, try_until, wait_until
 from full_disk_test import SmallDisk
 from parts.load import Load, verify
 from parts.readers import RingWithFeeds
@@ -15,7 +15,7 @@ MIB = 1024 * 1024
 LIMIT = 4 * MIB
 FILE = LIMIT // 8
 JOURNAL = 8 * FILE * 3 // 2  # eight segments with the space that they reserve ahead
-SETTINGS = {"ANEL_KEEP_BYTES": str(LIMIT)}
+SETTINGS = {"ANEL_RETENTION_BYTES": str(LIMIT)}
 
 
 def used_bytes(disk):
@@ -53,7 +53,7 @@ class Retention(ReadingTest):
             links = subprocess.run(["ls", "-l", f"/proc/{node.process.pid}/fd"], capture_output=True, text=True, check=False)
             return re.findall(r"output.*\(deleted\)", links.stdout)
 
-        with RingWithFeeds(3, settings={"ANEL_KEEP_BYTES": "64KiB"}) as ring:
+        with RingWithFeeds(3, settings={"ANEL_RETENTION_BYTES": "64KiB"}) as ring:
             ring.wait_healthy()
             self.must("read", ring.feed(1))
             for _ in range(6):
@@ -74,11 +74,11 @@ class Retention(ReadingTest):
                     pusher.limit = 0
 
                 def is_named(seconds):
-                    said = run("send", "--nodes", ring.addresses(), "--retry-for", seconds, "-", input=b"x" * 900_000)[2]
+                    said = run("send", "--nodes", ring.addresses(), "--timeout", seconds, "-", input=b"x" * 900_000)[2]
                     return "disk_full" in said and "anel reader remove forgotten" in said
                 try_until(is_named, "the refusal names the reader", seconds=0.3)
                 self.must("read", ring.data, "--reader", "forgotten", "--count", 1)  # a place needs no room
-                self.must("reader", "remove", "forgotten", "--data", ring.data)
+                self.must("reader", "remove", "forgotten", ring.data)
                 load.wait_acks()
                 load.finish()
             verify(self, ring)
@@ -86,7 +86,7 @@ class Retention(ReadingTest):
     def test_a_reader_that_cannot_write_the_folder_is_sent_to_a_feed_before_it_prints(self):
         ring = self.filled(0)
         done = subprocess.run(["unshare", "--mount", "sh", "-c", 'mount -o bind,ro "$1" "$1" && "$0" read "$1" --reader a',
-                               ANEL, ring.data], capture_output=True, timeout=PATIENCE, check=False)
+                               ANEL, ring.data], capture_output=True, timeout=TIMEOUT, check=False)
         self.assert_fails((done.returncode, done.stdout, done.stderr.decode()), 1, "read-only.*ANEL_FEED_PORT")
 
 

@@ -13,7 +13,7 @@ from parts.load import Load, arm, check, read_output, verify
 from parts.readers import ANEL, Program, RingWithFeeds
 
 # Where a holder or whoever enters the new file may stand: before, in and behind everything that gives it its name.
-PLACES = ("output.prepared", "rotate.sealed", "grant.before_link", "grant.linked", "series.write", "output.before_rename",
+PLACES = ("output.prepared", "rotate.sealed", "grant.before_link", "grant.linked", "manifest.write", "output.before_rename",
           "output.renamed")
 
 

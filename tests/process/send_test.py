@@ -74,8 +74,8 @@ class Command(unittest.TestCase):
 
     def test_the_wait_for_input_is_no_wait_for_an_ack(self):
         self.ring.nodes[0].kill()
-        sender = self.start("--retry-for", "1", "-")
-        time.sleep(1.5)  # the input is quiet for longer than --retry-for
+        sender = self.start("--timeout", "1", "-")
+        time.sleep(1.5)  # the input is quiet for longer than --timeout
         begun = time.monotonic()
         sender.communicate(b"late\n", timeout=60)
         self.assertGreaterEqual(time.monotonic() - begun, 1)
@@ -114,9 +114,9 @@ class Command(unittest.TestCase):
 
     def test_input_that_cannot_be_read_again_is_not_repeated(self):
         for arguments in ["--file", "/dev/stdin"], ["-"]:
-            done = self.ring.anel("send", "--count", "3", *arguments, input="one\n")
+            done = self.ring.anel("send", "--repeat", "3", *arguments, input="one\n")
             self.assertEqual(done.returncode, 2)
-            self.assertRegex(done.stderr, r"^anel send: --count: .*\n$")
+            self.assertRegex(done.stderr, r"^anel send: --repeat: .*\n$")
         self.assertEqual(self.ring.output().messages, [])
 
 

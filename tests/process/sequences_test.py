@@ -9,7 +9,7 @@ import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from common import BINARIES, PATIENCE, REPOSITORY, Ring, main, wait_until
+from common import BINARIES, TIMEOUT, REPOSITORY, Ring, main, wait_until
 
 sys.path.insert(0, os.path.join(REPOSITORY, "client", "python"))
 
@@ -30,7 +30,7 @@ def bursts(name, end):
 def by_command(ring, node, end):
     """Like the two functions below. @return {text: its sequence, or None}"""
     command = [os.path.join(BINARIES, "anel"), "send", "--nodes", ring.addresses(), "--first-node", str(node),
-               "--timestamp", str(BURST // 2), "--retry-for", str(PATIENCE), "--sequences", "-"]
+               "--timestamp", str(BURST // 2), "--timeout", str(TIMEOUT), "--sequences", "-"]
     texts = []
     with tempfile.TemporaryFile() as printed:
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=printed, bufsize=0) as sender:
@@ -47,7 +47,7 @@ def by_threads(ring, node, end):
     with anel.Client(ring.addresses(), options=anel.Options(first_node=node)) as client:
         for burst in bursts(f"threads-{node}", end):
             futures = {text: client.push(text, time) for text, time in burst}
-            told |= {text: future.result(PATIENCE).sequence for text, future in futures.items()}
+            told |= {text: future.result(TIMEOUT).sequence for text, future in futures.items()}
     return told
 
 
@@ -57,7 +57,7 @@ def by_asyncio(ring, node, end):
         async with anel.aio.Client(ring.addresses(), options=anel.Options(first_node=node)) as client:
             for burst in bursts(f"asyncio-{node}", end):
                 futures = {text: await client.push(text, time) for text, time in burst}
-                told |= {text: (await asyncio.wait_for(future, PATIENCE)).sequence for text, future in futures.items()}
+                told |= {text: (await asyncio.wait_for(future, TIMEOUT)).sequence for text, future in futures.items()}
         return told
     return asyncio.run(push())
 

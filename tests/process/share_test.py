@@ -7,7 +7,7 @@ import shutil
 import subprocess
 import uuid
 
-from common import PATIENCE, enter_namespaces, main, skip_file, wait_until
+from common import TIMEOUT, enter_namespaces, main, skip_file, wait_until
 from parts.readers import ANEL
 from parts.reading import KnownRing, ReadingTest, lines, numbered
 
@@ -49,7 +49,7 @@ class Share(ReadingTest):
                 wait_for(201)
             finally:
                 watch.terminate()
-            self.assertEqual((watch.communicate(timeout=PATIENCE)[1], watch.returncode), (b"", 0))
+            self.assertEqual((watch.communicate(timeout=TIMEOUT)[1], watch.returncode), (b"", 0))
 
     def test_a_backup_into_a_share_is_whole(self):
         ring = self.filled(2)

@@ -6,7 +6,7 @@ import random
 import shutil
 import socket
 
-from common import PATIENCE, free_ports, main, wait_until
+from common import TIMEOUT, free_ports, main, wait_until
 from parts.reading import FORMATS, change, numbered, run
 from parts.signing import SigningTest, head_in, leaves_of, root_of
 
@@ -28,7 +28,7 @@ class Heads(SigningTest):
             self.assert_passes(ring.data, vouched=[(7, 17)], unvouched=[(1, 6), (18, 18)])
             for sequence, where in zip((7, 12, 16, 17), 2 * ring.places()):
                 self.assertEqual(self.proved(sequence, where), leaves[sequence - 1])
-            prove = [ring.data, "--heads", self.heads, "--wait", 0]
+            prove = [ring.data, "--heads", self.heads, "--timeout", 0]
             self.assert_fails(run("prove", 6, *prove), 1, "to 6 cannot be read")
             self.assert_fails(run("prove", 18, *prove), 1, "no head .* covers sequence 18")
 
@@ -39,12 +39,12 @@ class Heads(SigningTest):
             ring.rotate()
             ring.write([b"message %d" % first, random.Random(first).randbytes(70_000).hex().encode()])
         wait_until(lambda: not any(ring.file(number).exists() for number in (1, 2, 3)), "all files are archives")
-        run("prune", ring.data, "--keep-bytes", "64KiB")
+        run("prune", ring.data, "--retention-bytes", "64KiB")
         self.assertEqual(self.must("read", ring.data, "--position").split()[0], b"3")
         self.sign(ring.feed(0))
         self.assert_passes(ring.data, vouched=[(3, 8)], unvouched=[(1, 2)])
         self.assertIn(b"message 3\n", self.proved(3, ring.data))
-        run("prune", ring.data, "--keep-bytes", "64KiB")
+        run("prune", ring.data, "--retention-bytes", "64KiB")
         self.assert_passes(ring.data, vouched=[(7, 8)], unvouched=[(1, 6)])
 
     def test_an_auditor_can_check_a_backup_and_is_told_that_the_text_files_alone_are_not_enough(self):
@@ -70,7 +70,7 @@ class Heads(SigningTest):
         self.assert_fails(run("prove", 4, ring.data, "--heads", self.heads), 1, "never signed.*begins with 5")
         self.assert_fails(run(*self.signing(ring.data), "--first", 1), 2, "begins with 5")
         ring.file(1).unlink()
-        self.assertEqual(json.loads(self.sign(ring.feed(0), "--json", heads=self.desk / "late"))["first"], 7)
+        self.assertEqual(json.loads(self.sign(ring.feed(0), "--json", heads=self.desk / "late"))["first_sequence"], 7)
 
     def test_a_signer_follows_across_kills_and_its_name_holds_what_it_has_not_signed(self):
         ring = self.filled(0)
@@ -91,11 +91,11 @@ class Heads(SigningTest):
         ring.write(numbered(12, 12))
         self.assertEqual((self.signed(), self.place_of(ring, "slow")), (11, 11))
         signer.terminate()
-        self.assertEqual(signer.wait(PATIENCE), 0)
+        self.assertEqual(signer.wait(TIMEOUT), 0)
         self.assertEqual(self.place_of(ring, "slow"), self.signed())
 
     def place_of(self, ring, name):
-        readers = json.loads(self.must("reader", "list", "--data", ring.data, "--json"))["readers"]
+        readers = json.loads(self.must("reader", "list", ring.data, "--json"))["readers"]
         return {reader["name"]: reader["sequence"] for reader in readers}.get(name)
 
     def test_a_signer_goes_on_after_an_adoption_but_not_after_a_restore_that_lacks_what_it_has_signed(self):
@@ -115,7 +115,7 @@ class Heads(SigningTest):
         newest = (self.heads / "checkpoint").read_bytes()
         restore("old")
         ring.write([b"other"] * 6)
-        self.assertEqual(signer.wait(PATIENCE), 1)
+        self.assertEqual(signer.wait(TIMEOUT), 1)
         self.assert_fails(run(*self.signing(ring.data)), 1, "restored.*begin a new tree with another folder")
         self.assertEqual((self.heads / "checkpoint").read_bytes(), newest)
         self.assertEqual(self.assert_caught(ring.data, "sequences 7 to 12")["vouched"], [(1, 6)])

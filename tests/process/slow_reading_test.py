@@ -5,7 +5,7 @@ import os
 import pathlib
 import time
 
-from common import PATIENCE, free_ports, is_stopped, main, wait_until
+from common import TIMEOUT, free_ports, is_stopped, main, wait_until
 from parts.http_ring import HttpRing
 from parts.load import arm, read_output
 from parts.reading import KnownRing, ReadingTest, held_at_open
@@ -36,7 +36,7 @@ class Slow(ReadingTest):
             arm(ring, 0, "segment.sync=stop@2")  # the first round has the client's hello
             ring.wait_healthy()
             watch = self.start("watch", ring.data, "--raw", "--sequence", 1)
-            self.start("send", "--nodes", ring.addresses(), "--retry-for", PATIENCE, "pay")
+            self.start("send", "--nodes", ring.addresses(), "--timeout", TIMEOUT, "pay")
             wait_until(lambda: is_stopped(node), "the node is about to sync")
             self.assertIn(b"pay", read_output(ring))
             self.assertEqual(self.must("read", ring.data), b"")
@@ -44,7 +44,7 @@ class Slow(ReadingTest):
             if killed:
                 arm(ring, 0, "")
             node.resume()
-            self.assertEqual(watch.communicate(timeout=PATIENCE)[0], b"pay\n")
+            self.assertEqual(watch.communicate(timeout=TIMEOUT)[0], b"pay\n")
 
     def test_a_watch_tries_another_node_when_one_has_long_had_nothing_new(self):
         """On several machines, that one may be cut off from the others."""
@@ -76,7 +76,7 @@ class Slow(ReadingTest):
             time.sleep(LONG_WORK_S)
         for name, screen, shown, piped in commands:
             self.assertRegex(all_of(screen).decode(), rf"\A(\r\x1b\[Kanel {name}: [\w.]+, \d+ %|\r\x1b\[K)+(?<=K)\Z")
-            self.assertEqual((shown.wait(PATIENCE), piped.wait(PATIENCE), piped.stderr.read()), (0, 0, b""))
+            self.assertEqual((shown.wait(TIMEOUT), piped.wait(TIMEOUT), piped.stderr.read()), (0, 0, b""))
 
 
 if __name__ == "__main__":

@@ -16,7 +16,7 @@ import urllib.request
 
 import zmq
 
-from common import (ANELD, BINARIES, PATIENCE, PATIENCE_MS, Output, Ring, free_ports, free_rows, main, output_bytes,
+from common import (ANELD, BINARIES, TIMEOUT, TIMEOUT_MS, Output, Ring, free_ports, free_rows, main, output_bytes,
                     push_text, unittest, wait_until)
 
 ANEL = os.path.join(BINARIES, "anel")
@@ -39,7 +39,7 @@ class Watching(unittest.TestCase):
         cls.ring.wait_healthy()
 
     def watch(self, *arguments, **options):
-        command = [ANEL, "status", "--watch", "--interval-ms", "50", "--timeout-ms", str(PATIENCE_MS),
+        command = [ANEL, "status", "--watch", "--interval-ms", "50", "--timeout", str(TIMEOUT),
                    "--nodes", self.ring.addresses(), *arguments]
         process = subprocess.Popen(command, **options)
         self.addCleanup(process.wait)
@@ -132,13 +132,13 @@ class Scripts(unittest.TestCase):
         """Runs `anel up` with a client for each node, until condition(port of the last node) holds. @return its JSON"""
         ports = free_ports(nodes)
         with subprocess.Popen([ANEL, "up", "--json", "--nodes", str(nodes), "--clients", str(nodes), "--interval-ms", "50",
-                               "--linger-ms", "0", "--data", folder, "--base-port", str(ports[0])],
+                               "--linger-ms", "0", folder, "--base-port", str(ports[0])],
                               stdout=subprocess.PIPE, text=True) as up:
             try:
                 wait_until(lambda: up.poll() is not None or condition(ports[-1]), "the ring has written enough")
             finally:
                 up.send_signal(signal.SIGINT)
-            told = up.communicate(timeout=PATIENCE)[0]
+            told = up.communicate(timeout=TIMEOUT)[0]
         self.assertEqual(up.returncode, 0)
         return json.loads(told)
 
@@ -152,7 +152,7 @@ class Scripts(unittest.TestCase):
 
         def takes_text(port):
             with context.socket(zmq.REQ) as client:
-                client.linger, client.rcvtimeo = 0, PATIENCE_MS
+                client.linger, client.rcvtimeo = 0, TIMEOUT_MS
                 client.connect(f"tcp://127.0.0.1:{port}")
                 client.send(b"at the last node")
                 return client.recv().startswith(b"OK")
@@ -166,7 +166,7 @@ class Scripts(unittest.TestCase):
     def test_a_ring_that_is_up_shows_itself_in_a_browser(self):
         with tempfile.TemporaryDirectory() as folder:
             clients, http = free_rows(2, 2)
-            up = subprocess.Popen([ANEL, "up", "--nodes", "2", "--clients", "0", "--quiet", "--data", folder,
+            up = subprocess.Popen([ANEL, "up", "--nodes", "2", "--clients", "0", "--quiet", folder,
                                    "--base-port", str(clients), "--http-base-port", str(http)], stderr=subprocess.PIPE, text=True)
             self.addCleanup(up.wait)
             self.addCleanup(up.send_signal, signal.SIGINT)
@@ -190,7 +190,7 @@ class Scripts(unittest.TestCase):
                                 ([rows[0], 65535], "http-base-port 65535: 2 consecutive ports between 1 and 65535 are needed"),
                                 (overlapping, rf"http-base-port {rows[0] + 1}: its ports overlap those of --base-port {rows[0]}")):
                 arguments = [word for flag, port in zip(flags, ports) for word in (flag, str(port))]
-                done = subprocess.run([ANEL, "up", "--nodes", "2", "--data", f"{folder}/ring", *arguments],
+                done = subprocess.run([ANEL, "up", "--nodes", "2", f"{folder}/ring", *arguments],
                                       capture_output=True, text=True, timeout=60, check=False)
                 self.assertEqual(done.returncode, 2, done.stderr)
                 self.assertRegex(done.stderr, rf"^anel up: --{told}.*\n$")

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "ring/core/node.hpp"
-#include "ring/core/token/placed_bids.hpp"
+#include "ring/core/token/spilled_bids.hpp"
 #include "tests/simulation/mail.hpp"
 #include "tests/simulation/network.hpp"
 #include "tests/simulation/site.hpp"

@@ -21,7 +21,7 @@ void Host::perform(Action& action) {
                        if (is_judged()) judge_.replied(node_id_, reply.reply);
                        mail_.reply(reply.connection, reply.reply);
                    },
-                   [&](LookWhoLives&) { outcomes_.push_back(living_nodes()); },
+                   [&](ReadRegister&) { outcomes_.push_back(living_nodes()); },
                    [&](Beat&) { ++site_.beats; },
                    [&](SignOff&) { site_.living.erase(self_); },
                    [&](MakeDurable& make) {
@@ -54,7 +54,7 @@ void Host::perform_send(const SendControl& send) {
 void Host::perform_link(SendLink& send) {
     sync(false);
     if (auto* token = std::get_if<Token>(&send.message)) {
-        if (send.place_bid) place_bid(*token, node_id_, *this);
+        if (send.spill_bid) spill_bid(*token, node_id_, *this);
         if (is_judged()) judge_.token_sent(self_, *token);
         world_.count("tokens");
     }

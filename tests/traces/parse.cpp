@@ -10,9 +10,9 @@ namespace {
 SessionChange change_of(const Term& term) {
     SessionChange change{term.text("client"), std::nullopt, {}};
     if (!term.has("retired")) {
-        Session session{};
+        SessionEntry session{};
         session.instance = {term.number("instance")};
-        session.birth = {term.number("birth")};
+        session.session_epoch = {term.number("session_epoch")};
         session.inherited = {term.number("inherited")};
         session.last = {term.number("last")};
         session.sequence = {term.number("sequence")};
@@ -53,16 +53,16 @@ Bid bid_of(const Term& term) {
     Bytes frames;
     for (const auto& entry : term.items("entries")) {
         if (entry.has("bytes")) {
-            bid.entries.push_back({{entry.number("birth")}, static_cast<std::uint32_t>(entry.number("bytes"))});
+            bid.entries.push_back({{entry.number("session_epoch")}, static_cast<std::uint32_t>(entry.number("bytes"))});
             continue;
         }
         const auto frame = frame_of(entry.at("frame"));
-        bid.entries.push_back({{entry.number("birth")}, static_cast<std::uint32_t>(frame.size())});
+        bid.entries.push_back({{entry.number("session_epoch")}, static_cast<std::uint32_t>(frame.size())});
         frames.insert(frames.end(), frame.begin(), frame.end());
     }
     if (!frames.empty()) bid.chunks.push_back(Blob::of(std::move(frames)));
     if (term.has("placed")) {
-        bid.placed = PlacedBytes{term.at("placed").number("bytes"), term.at("placed").number("hash")};
+        bid.spilled = SpilledBytes{term.at("placed").number("bytes"), term.at("placed").number("hash")};
     }
     return bid;
 }
@@ -181,7 +181,7 @@ Bytes frame_of(const Term& term) {
     const auto client = term.text("client");
     const Instance instance{term.number("instance")};
     if (kind == "hello") {
-        return encode(HelloRequest{client, instance, {term.number("sent")}, {term.number("birth")}});
+        return encode(HelloRequest{client, instance, {term.number("sent")}, {term.number("session_epoch")}});
     }
     if (kind == "bye") return encode(ByeRequest{client, instance});
     if (kind == "status") return encode(StatusRequest{});
@@ -217,7 +217,7 @@ Input input_of(const Term& term) {
     }
     if (kind == "leave") return LeaveAsked{};
     if (kind == "durable") return BecameDurable{{term.number("round")}};
-    if (kind == "room_found") return RoomFound{};
+    if (kind == "room_found") return FreeSpaceFound{};
     if (kind == "living") {
         LivingNodes found{{}, term.number("beats")};
         for (const auto& node : term.items("nodes")) found.nodes.insert({node.as_number()});

@@ -24,7 +24,7 @@ Term term_of(const Input& input) {
             },
             [](const LeaveAsked&) { return Term{"leave"}; },
             [](const BecameDurable& durable) { return Term{"durable"}("round", durable.round); },
-            [](const RoomFound&) { return Term{"room_found"}; },
+            [](const FreeSpaceFound&) { return Term{"room_found"}; },
             [](const LivingNodes& found) {
                 std::vector<Term> nodes;
                 for (const auto node : found.nodes) nodes.push_back(Term{std::to_string(node.value)});
@@ -63,13 +63,13 @@ Term term_of(const Action& action) {
             [](const CloseLink& close) { return Term{"close"}("link", close.link); },
             [](const SendLink& send) {
                 Term term{"send_link"};
-                term("link", send.link)("message", term_of(send.message)).flag("place_bid", send.place_bid);
+                term("link", send.link)("message", term_of(send.message)).flag("spill_bid", send.spill_bid);
                 return term;
             },
             [](const ReplyClient& reply) {
                 return Term{"reply"}("to", term_of(reply.connection))("reply", term_of(reply.reply));
             },
-            [](const LookWhoLives&) { return Term{"look_who_lives"}; },
+            [](const ReadRegister&) { return Term{"look_who_lives"}; },
             [](const Beat&) { return Term{"beat"}; },
             [](const SignOff&) { return Term{"sign_off"}; },
             [](const AskGrant& ask) { return Term{"ask_grant"}("highest", ask.highest_named)("applied", ask.applied); },
@@ -83,7 +83,7 @@ Term term_of(const Action& action) {
                 return rotate.new_output ? term("new_output", *rotate.new_output) : term;
             },
             [](const WriteCheckpoint&) { return Term{"write_checkpoint"}; },
-            [](const LookForRoom& look) { return Term{"look_for_room"}("bytes", look.bytes); },
+            [](const CheckFreeSpace& refresh) { return Term{"check_free_space"}("bytes", refresh.bytes); },
             [](const ReadSegmentState& read) { return Term{"read_words"}("segment", read.segment); },
             [](const Stop&) { return Term{"stop"}; },
         },

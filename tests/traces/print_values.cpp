@@ -26,7 +26,7 @@ Term term_of_change(const SessionChange& change) {
     term("client", change.client_id);
     if (change.session) {
         const auto& session = *change.session;
-        term("instance", session.instance)("birth", session.birth);
+        term("instance", session.instance)("session_epoch", session.session_epoch);
         if (session.inherited.value > 0) term("inherited", session.inherited);
         term("last", session.last);
         term("sequence", session.sequence)("round", session.round)("wall", session.wall_us);
@@ -44,7 +44,7 @@ Term term_of_entries(const Bid& bid) {
     std::size_t offset = 0;
     for (const auto& entry : bid.entries) {
         if (bid.is_away()) {
-            entries.push_back(Term{}("birth", entry.birth)("bytes", std::uint64_t{entry.bytes}));
+            entries.push_back(Term{}("session_epoch", entry.session_epoch)("bytes", std::uint64_t{entry.bytes}));
             continue;
         }
         while (chunk < bid.chunks.size() && offset >= bid.chunks[chunk].size()) {
@@ -53,7 +53,8 @@ Term term_of_entries(const Bid& bid) {
         }
         if (chunk == bid.chunks.size()) break;
         Term term;
-        term("birth", entry.birth)("frame", term_of_frame(bid.chunks[chunk].bytes().subspan(offset, entry.bytes)));
+        term("session_epoch", entry.session_epoch)(
+            "frame", term_of_frame(bid.chunks[chunk].bytes().subspan(offset, entry.bytes)));
         entries.push_back(std::move(term));
         offset += entry.bytes;
     }
@@ -63,7 +64,7 @@ Term term_of_entries(const Bid& bid) {
 Term term_of_bid(const Bid& bid) {
     Term term;
     term("node", bid.node)("entries", term_of_entries(bid));
-    if (bid.placed) term("placed", Term{}("bytes", bid.placed->bytes)("hash", bid.placed->hash));
+    if (bid.spilled) term("placed", Term{}("bytes", bid.spilled->bytes)("hash", bid.spilled->hash));
     return term;
 }
 
@@ -233,7 +234,7 @@ Term term_of_frame(BytesView frame) {
             [](const HelloRequest& hello) {
                 Term term{"hello"};
                 term("client", hello.client_id)("instance", hello.instance)("sent", hello.sent);
-                if (hello.birth.value != 0) term("birth", hello.birth);
+                if (hello.session_epoch.value != 0) term("session_epoch", hello.session_epoch);
                 return term;
             },
             [](const PushRequest& push) {
@@ -259,7 +260,7 @@ Term term_of(const ClientReply& reply) {
         Overloaded{
             [](const Welcome& welcome) {
                 return Term{"welcome"}("client", welcome.client_id)("last", welcome.last)("node", welcome.node)(
-                    "birth", welcome.birth);
+                    "session_epoch", welcome.session_epoch);
             },
             [](const Ack& ack) {
                 Term term{"ack"};

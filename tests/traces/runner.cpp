@@ -66,7 +66,7 @@ private:
         bool looks = false;
         for (const auto& action : node_->step(input, now_)) {
             text += print(action) + "\n";
-            looks = looks || std::holds_alternative<LookWhoLives>(action);
+            looks = looks || std::holds_alternative<ReadRegister>(action);
         }
         return looks ? text + step(living_) : text;
     }

@@ -10,9 +10,9 @@
 namespace anel::testing {
 
 /// The deadline of every wait. It is only there to end a hang, and says nothing about how quick anything should be.
-inline constexpr std::chrono::seconds patience{60};
+inline constexpr std::chrono::seconds timeout{60};
 /// The same for options of sockets.
-inline constexpr int patience_ms = static_cast<int>(std::chrono::milliseconds{patience}.count());
+inline constexpr int timeout_ms = static_cast<int>(std::chrono::milliseconds{timeout}.count());
 
 /// Asks `condition` until it holds. Asserts nothing, so other threads than the test's may call it too.
 /// @return false: the deadline has passed.
@@ -23,7 +23,7 @@ template <class Condition>
         // The clock is read first, so a thread that stood still until after the deadline asks once more.
         const auto waited = std::chrono::steady_clock::now() - begun;
         if (condition()) return true;
-        if (waited > patience) return false;
+        if (waited > timeout) return false;
         // Most waits are over at once, and some tests have thousands of them.
         if (waited < std::chrono::milliseconds{10}) std::this_thread::yield();
         else std::this_thread::sleep_for(std::chrono::microseconds{100});
@@ -35,7 +35,7 @@ template <class Condition>
 template <class Condition>
 void wait_until(const Condition& condition, std::source_location caller = std::source_location::current()) {
     if (comes_true(condition)) return;
-    BOOST_FAIL(caller.file_name() << ":" << caller.line() << ": waited " << patience.count() << " s in vain");
+    BOOST_FAIL(caller.file_name() << ":" << caller.line() << ": waited " << timeout.count() << " s in vain");
 }
 
 /// The value of a future. Fails the test as wait_until() does.

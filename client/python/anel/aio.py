@@ -71,8 +71,8 @@ class Client(Shell):
         session = self._session
         if self._closing:
             raise session.refusal.again()
-        if self._line or self._cycle_is_due or not session.has_room():
-            await self._wait_in_line(lambda: session.has_room() or self._ended)
+        if self._line or self._cycle_is_due or not session.has_capacity():
+            await self._wait_in_line(lambda: session.has_capacity() or self._ended)
         # From here on nothing is awaited, so nothing can be cancelled.
         session.check(len(message) - wire.MESSAGE_OVERHEAD)
         self._pushed += 1

@@ -136,17 +136,17 @@ class Backlog:
 
     def cut_before(self, sequence: int) -> None:
         """Cuts a batch, so that this client sequence is the first of one. Does nothing if it is not here."""
-        place = self.find(sequence)
-        if place is not None and self.batches[place].first != sequence:
-            self.cut(place, sequence - self.batches[place].first)
+        index = self.find(sequence)
+        if index is not None and self.batches[index].first != sequence:
+            self.cut(index, sequence - self.batches[index].first)
 
-    def cut(self, place: int, count: int) -> None:
+    def cut(self, index: int, count: int) -> None:
         """Makes two batches of one. The first keeps `count` messages."""
-        batch = self.batches[place]
-        self.batches.insert(place + 1, batch.split_after(count))
+        batch = self.batches[index]
+        self.batches.insert(index + 1, batch.split_after(count))
         self.numbered += 1 if batch.first else 0
-        self.next += 1 if place < self.next else 0
-        self.skipped += 1 if place < self.skipped else 0
+        self.next += 1 if index < self.next else 0
+        self.skipped += 1 if index < self.skipped else 0
         self._recount_in_flight()
 
     def resend_from(self, sequence: int) -> None:
@@ -155,8 +155,8 @@ class Backlog:
         If there is none, because the sequence is above all that was sent, what was never sent goes next.
         """
         self.cut_before(sequence)
-        place = self.find(sequence)
-        self.next = self.numbered if place is None else place
+        index = self.find(sequence)
+        self.next = self.numbered if index is None else index
         self.skipped = min(self.skipped, self.next)
         self._recount_in_flight()
 
@@ -197,23 +197,23 @@ class Backlog:
         self.acked = last
         return done
 
-    def refuse(self, place: int, outcome: Outcome) -> list[Settled]:
+    def refuse(self, index: int, outcome: Outcome) -> list[Settled]:
         """Removes one message that was refused for good, and gives its client sequence to the next one.
 
         No other node has seen this sequence or a higher one (`sent_before` is false), so nobody can mix the two up.
         """
-        assert not self.batches[place].sent_before and len(self.batches[place].messages) == 1
-        if place < self.numbered:
-            self.take_back(self.batches[place].first)
-        return self._remove(place, 1, repeat(outcome))
+        assert not self.batches[index].sent_before and len(self.batches[index].messages) == 1
+        if index < self.numbered:
+            self.take_back(self.batches[index].first)
+        return self._remove(index, 1, repeat(outcome))
 
     def refuse_one(self, sequence: int, outcome: Outcome) -> list[Settled]:
         """Like refuse(), for the message with this client sequence, which must be here."""
         self.cut_before(sequence)
         self.cut_before(sequence + 1)
-        place = self.find(sequence)
-        assert place is not None
-        return self.refuse(place, outcome)
+        index = self.find(sequence)
+        assert index is not None
+        return self.refuse(index, outcome)
 
     def settle_sent(self, outcome: Outcome) -> list[Settled]:
         """Removes the messages that have client sequences."""
@@ -225,12 +225,12 @@ class Backlog:
         settled = self.settle_sent(sent)
         return settled + self._remove(0, len(self.batches), repeat(unsent))
 
-    def _remove(self, place: int, count: int, outcomes: Iterator[Outcome]) -> list[Settled]:
-        gone = self.batches[place : place + count]
-        del self.batches[place : place + count]
+    def _remove(self, index: int, count: int, outcomes: Iterator[Outcome]) -> list[Settled]:
+        gone = self.batches[index : index + count]
+        del self.batches[index : index + count]
         self.numbered -= sum(1 for batch in gone if batch.first)
-        self.next -= min(count, max(0, self.next - place))
-        self.skipped -= min(count, max(0, self.skipped - place))
+        self.next -= min(count, max(0, self.next - index))
+        self.skipped -= min(count, max(0, self.skipped - index))
         self._recount_in_flight()
         self.messages -= sum(len(batch.messages) for batch in gone)
         self.bytes -= sum(batch.size for batch in gone)

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple, Union
 
 from . import wire
 from .backlog import Settled
-from .following import Following
+from .redirect import HolderRedirect
 from .options import Address
 from .outcome import Error, Lost
 
@@ -21,8 +21,8 @@ class Claim(NamedTuple):
 
     is_probe: bool  # it only finds out whether the session has this instance, and ends. Otherwise it takes it over
     instance: int
-    birth: int = 0  # of the session that is probed; 0: any
-    cursor: wire.Place = wire.Place()
+    session_epoch: int = 0  # of the session that is probed; 0: any
+    cursor: wire.ClientCursor = wire.ClientCursor()
     former_ledgers: frozenset[int] = frozenset()
 
 
@@ -30,9 +30,9 @@ class SessionState(NamedTuple):
     """What a Producer learns from its session."""
 
     welcomed: bool  # until then, `birth` and `durable` are not those of the ledger
-    birth: int
+    session_epoch: int
     durable: int  # the `last` of the first welcome, or of the last ack
-    cursor: wire.Place
+    cursor: wire.ClientCursor
     former_ledgers: frozenset[int]
     ended: Error | None
 
@@ -78,7 +78,7 @@ class Terms(NamedTuple):
     acked: int
     packed_bytes_max: int
     node: Address
-    following: Following  # it is lent, too
+    redirect: HolderRedirect  # it is lent, too
 
 
 class Returned(NamedTuple):

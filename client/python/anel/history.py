@@ -13,14 +13,14 @@ from .route import Route
 
 
 class History:
-    def __init__(self, route: Route, known: wire.Place, former_ledgers: frozenset[int]) -> None:
+    def __init__(self, route: Route, known: wire.ClientCursor, former_ledgers: frozenset[int]) -> None:
         """route: it learns the living nodes of this client's ring, and of no other."""
         self.known = known  # after the last message that was acked
         self._route = route
         self._ledger = known.ledger  # the ledger of the last node of this ring; 0 until a node has reported it
         self._living: Sequence[str] = ()  # the nodes that the last node of this ring has reported
         self.former_ledgers = former_ledgers  # it has left these for another one, and never goes back
-        self._doubt: tuple[float, int] | None = None  # the time and `failures_in_row` when a node first lacked `known`
+        self._suspected_loss: tuple[float, int] | None = None  # the time and `failures_in_row` when a node first lacked `known`
         self._lacking: set[Address] = set()  # the nodes that have said that they lack it, or are of another ring
 
     def why_foreign(self, ring: wire.Nodes) -> str:
@@ -30,7 +30,7 @@ class History:
         through a tunnel, and that node calls itself 127.0.0.1:5000, which on the client's machine is a ring of its own.
         """
         if not self.known.ledger:
-            self.known = wire.Place(ring.ledger)
+            self.known = wire.ClientCursor(ring.ledger)
         is_former = ring.ledger in self.former_ledgers
         if self.known.is_related(ring.ledger) and not is_former:
             self._ledger, self._living = ring.ledger, ring.nodes
@@ -42,22 +42,22 @@ class History:
         return f"{self._route.node} {what}: it has ledger {ring.ledger:016x}, and this client {self.known.ledger:016x}"
 
     def acked(self, ack: wire.Ack) -> None:
-        self.known = wire.Place(self._ledger, ack.sequence, ack.hash)
+        self.known = wire.ClientCursor(self._ledger, ack.sequence, ack.hash)
 
-    def follow_ledger(self) -> None:
+    def switch_ledger(self) -> None:
         """Makes the ledger of the present node the client's own, if `anel repair --adopt` has begun it."""
         if self._ledger != self.known.ledger:
             self.former_ledgers |= {self.known.ledger}
             self.known = self.known._replace(ledger=self._ledger)
             self._route.learn(self._living)
 
-    def note_lacking(self) -> None:
+    def record_lacking(self) -> None:
         """The client cannot continue at the present node, however long it waits."""
         self._lacking.add(self._route.node)
 
-    def forget_doubt(self) -> None:
+    def forget_suspected_loss(self) -> None:
         """A node has the place, or may have it. So what the others have said before counts no longer."""
-        self._doubt = None
+        self._suspected_loss = None
         self._lacking.clear()
 
     def is_lost(self, now: float, loss_timeout: float) -> bool:
@@ -67,14 +67,14 @@ class History:
         waits for a named node only up to the loss time-out.
         """
         route = self._route
-        since, at = self._doubt = self._doubt or (now, route.failures_in_row)
-        self.note_lacking()
+        since, at = self._suspected_loss = self._suspected_loss or (now, route.failures_in_row)
+        self.record_lacking()
         all_tried = route.failures_in_row + 1 >= at + len(route.nodes)
         return all_tried and (self._lacking.issuperset(route.named) or now >= since + loss_timeout)
 
     def accept_loss(self, first: int | None) -> None:
         """first: the ledger sequence from which on all is gone, if the node knows it."""
-        self.follow_ledger()
+        self.switch_ledger()
         # What is left of its messages is still shown, if only without a hash, because an older backup may come next.
-        self.known = wire.Place(self._ledger, first - 1 if first else 0)
-        self.forget_doubt()
+        self.known = wire.ClientCursor(self._ledger, first - 1 if first else 0)
+        self.forget_suspected_loss()

@@ -30,7 +30,7 @@ _READABLE = int(zmq.POLLIN)
 _EVENT_HEAD = struct.Struct("=Hi")
 _MECHANISM_MISMATCH = 0x11000002  # the value of an event, in zmq.h
 _GREETING_HEAD = bytes.fromhex("ff00000000000000017f03")  # signature and major version
-_GREETING_PATIENCE = 0.3  # s
+_GREETING_TIMEOUT = 0.3  # s
 
 
 class Link:
@@ -145,10 +145,10 @@ def _greets_with_curve(endpoint: str) -> bool | None:
     the node, before it has sent its own. But a node tells its mechanism to anybody who waits for it.
     """
     host, _, port = endpoint.removeprefix("tcp://").rpartition(":")
-    until = monotonic() + _GREETING_PATIENCE
+    until = monotonic() + _GREETING_TIMEOUT
     greeting = b""
     try:
-        with create_connection((host.strip("[]"), int(port)), _GREETING_PATIENCE) as node:
+        with create_connection((host.strip("[]"), int(port)), _GREETING_TIMEOUT) as node:
             node.sendall(_GREETING_HEAD)
             while len(greeting) < 64:
                 node.settimeout(max(0.0, until - monotonic()))

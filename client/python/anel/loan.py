@@ -17,7 +17,7 @@ from .events import Relink, Returned, Terms, Tick
 from .link import Link, LinkEvent
 from .outcome import Durable, Outcome
 
-PATIENCE = 0.01  # s that a caller waits for its ack, before the client's thread does it
+TIMEOUT = 0.01  # s that a caller waits for its ack, before the client's thread does it
 Sent = tuple[bytes, "queue.SimpleQueue[Outcome]"]  # a packed message, and where its caller waits for the outcome
 Answer = LinkEvent | Tick | Relink  # Tick: none has come yet. Relink: nobody knows what was sent and read
 _INTERRUPTED = Relink("a send was interrupted")
@@ -61,14 +61,14 @@ class Loan:
             self._hand_back(sent, _INTERRUPTED)
             raise
 
-    def note_call(self) -> None:
+    def record_call(self) -> None:
         """Somebody needs the client's thread. If that is a signal handler which has interrupted the caller, the link
         cannot come back before it has its answer, so a recall must not wait.
         """
         if self.sent is not None and self._caller == threading.get_ident():
             self._handed_back.put(None)
 
-    def recall(self, patience: float) -> tuple[Returned, Answer]:
+    def recall(self, timeout: float) -> tuple[Returned, Answer]:
         """For the client's thread. @return what the session must be told, in this order.
 
         A caller gets `patience` seconds to hand the link back. It may be unable to: a signal handler that has
@@ -79,7 +79,7 @@ class Loan:
         if self.sent is None:
             return Returned(self._ack, None), Tick()
         with suppress(queue.Empty):
-            self._handed_back.get(timeout=patience)
+            self._handed_back.get(timeout=timeout)
         with self._lock:
             answer = self._answer
             self.is_written_off = answer is None
@@ -88,15 +88,15 @@ class Loan:
     def _exchange(self, sent: Sent) -> None:
         terms, (message, told) = self._terms, sent
         acked = terms.acked if self._ack is None else self._ack.last
-        terms.following.works(monotonic())
+        terms.redirect.works(monotonic())
         self._link.send(wire.push(terms.client_id, terms.instance, acked + 1, [message]))
-        answer = self._link.next_answer(PATIENCE)
+        answer = self._link.next_answer(TIMEOUT)
         if isinstance(answer, wire.Ack) and answer.last == acked + 1 and answer.client_id == terms.client_id:
             now = monotonic()
-            terms.following.acked(answer.holder, terms.node, now)
-            terms.following.pauses(now)
+            terms.redirect.acked(answer.holder, terms.node, now)
+            terms.redirect.pauses(now)
             with self._lock:
-                is_done = not self._is_recalled and terms.following.target is None  # a move is the session's work
+                is_done = not self._is_recalled and terms.redirect.target is None  # a move is the session's work
                 if is_done:
                     self._ack, self.sent = answer, None
             if is_done:

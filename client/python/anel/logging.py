@@ -34,7 +34,7 @@ def _records(count: int) -> str:
     return "1 record" if count == 1 else f"{count} records"
 
 
-class _Courier(Client):
+class _Forwarder(Client):
     """The client of a handler in one process. It counts the records that it could not deliver, and says so."""
 
     def __init__(self, nodes: list[str], key: Any, options: Options, away_after: float) -> None:
@@ -62,13 +62,13 @@ class _Courier(Client):
             self._accept(message, None, timeout)
             return None
         except TimeoutError as error:
-            self._note_away()
+            self._report_away()
             return error
         except Refused as error:
             if error.code == "would_block":
-                self._note_away()
+                self._report_away()
             self._dropped += 1
-            self._note_loss(error)
+            self._report_loss(error)
             return error
 
     def wait_for_acks(self, timeout: float) -> None:
@@ -91,14 +91,14 @@ class _Courier(Client):
         now = monotonic()
         self._waits_since = min(self._waits_since, now) if self.unsettled else inf
         if now - self._waits_since >= self._away_after:
-            self._note_away()
+            self._report_away()
 
-    def _note_away(self) -> None:
+    def _report_away(self) -> None:
         if not self.is_away:
             self.is_away = True
             _say(f"the ring is away, and records wait in memory: {self._why_no_ack()}")
 
-    def _note_loss(self, error: Error) -> None:
+    def _report_loss(self, error: Error) -> None:
         self._why = str(error)
         if error.code not in self._codes_said and not self._is_giving_up:
             self._codes_said.add(error.code)
@@ -107,7 +107,7 @@ class _Courier(Client):
     def _settle(self, tokens: list[Token], outcomes: list[Outcome]) -> None:
         self._waits_since = inf
         if not isinstance(outcomes[0], Durable):
-            self._note_loss(outcomes[0])
+            self._report_loss(outcomes[0])
         elif self.is_away:
             self.is_away = False
             self._codes_said.clear()
@@ -115,7 +115,7 @@ class _Courier(Client):
         super()._settle(tokens, outcomes)
 
     def _post_failed(self, error: Error) -> None:
-        """`_note_loss` has said it."""
+        """`_report_loss` has said it."""
 
     def _warn(self, text: str) -> None:
         _say(text)
@@ -160,7 +160,7 @@ class Handler(logging.Handler):
         self._key = None if key is None else read_key(key)  # now, because a worker may run as another user
         self._options = options if isinstance(options, Options) else Options(**options)
         self._wait, self._when_away, self._timeout = wait, when_away, timeout
-        self._courier: _Courier | None = None
+        self._forwarder: _Forwarder | None = None
         super().__init__(level)
 
     def handle(self, record: logging.LogRecord) -> Any:
@@ -177,47 +177,47 @@ class Handler(logging.Handler):
                 _say(f"could not deliver 1 record, which was logged while Python was ending: {text}")
                 return
             message = packed(text.encode(errors="backslashreplace"), None)
-            courier = self._present_courier()
+            forwarder = self._present_forwarder()
         except RecursionError:
             raise
         except Exception:
             self.handleError(record)
             return
-        timeout = {"block": None, "raise": self._timeout, "drop": 0 if courier.is_away else self._timeout}
+        timeout = {"block": None, "raise": self._timeout, "drop": 0 if forwarder.is_away else self._timeout}
         # In these two cases no hook at exit will come: it has run, or the process will be terminated, as a Pool does.
         wait = self._wait or _at_exit.is_exiting() or multiprocessing.current_process().daemon
-        error = courier.deliver(message, timeout[self._when_away], wait=wait)
+        error = forwarder.deliver(message, timeout[self._when_away], wait=wait)
         if error is not None and self._when_away == "raise":
             raise error
 
     def flush(self) -> None:
         """Waits until all records have their outcome, for `timeout` seconds at most, and not if the ring is away."""
-        if self._courier is not None:
-            self._courier.wait_for_acks(self._timeout)
+        if self._forwarder is not None:
+            self._forwarder.wait_for_acks(self._timeout)
 
     def close(self) -> None:
         """Delivers what is left, or says how much it could not.
 
         A later record starts a new client, because `dictConfig` closes all handlers, even those that stay in use.
         """
-        if self._courier is not None:
-            self._courier.dismiss(self._timeout)
+        if self._forwarder is not None:
+            self._forwarder.dismiss(self._timeout)
         super().close()
 
-    def _present_courier(self) -> _Courier:
-        courier = self._courier
-        if courier is not None and courier.can_serve:
-            return courier
+    def _present_forwarder(self) -> _Forwarder:
+        forwarder = self._forwarder
+        if forwarder is not None and forwarder.can_serve:
+            return forwarder
         self.acquire()
         try:
-            if self._courier is None or not self._courier.can_serve:
-                self._courier = _Courier(self._nodes, self._key, self._options, self._timeout)
-                self._dismiss_at_exit(self._courier)
+            if self._forwarder is None or not self._forwarder.can_serve:
+                self._forwarder = _Forwarder(self._nodes, self._key, self._options, self._timeout)
+                self._dismiss_at_exit(self._forwarder)
                 # A child of a fork server forgets its hooks after it has imported the program, which may have logged.
-                _at_exit.register_after_fork(self._courier, self._dismiss_at_exit)
-            return self._courier
+                _at_exit.register_after_fork(self._forwarder, self._dismiss_at_exit)
+            return self._forwarder
         finally:
             self.release()
 
-    def _dismiss_at_exit(self, courier: _Courier) -> None:
-        _at_exit.Finalize(None, courier.dismiss, (self._timeout,), exitpriority=_LAST)
+    def _dismiss_at_exit(self, forwarder: _Forwarder) -> None:
+        _at_exit.Finalize(None, forwarder.dismiss, (self._timeout,), exitpriority=_LAST)

@@ -13,7 +13,7 @@ _SEPARATOR = b"#" * 56 + b"\n"  # ends a round in the format `classic`
 _CLASSIC = re.compile(rb"Container (\d{1,20}) \nMensagem: ([^\n]*)\n")
 _VALUE = rb'(_base64)?":"([^"\\]*(?:\\.[^"\\]*)*)"'  # follows the name of a key
 _JSONL = re.compile(
-    rb'\{"sequence":(\d{1,20}),"round":\d{1,20},"time":"[^"]+","container":(\d{1,20}),"client' + _VALUE
+    rb'\{"sequence":(\d{1,20}),"round":\d{1,20},"time":"[^"]+","node":(\d{1,20}),"client' + _VALUE
     + rb',"client_sequence":(\d{1,20}),"timestamp":(-?\d{1,19}),"message' + _VALUE + rb"\}\n"
 )
 _ESCAPE = re.compile(rb'\\(?:([nrt\\"])|x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|)')
@@ -26,7 +26,7 @@ class Message(NamedTuple):
     sequence: int
     round: int
     time: datetime  # of its round, by the ring's clock
-    container: int  # the node that took it
+    node: int  # the node that took it
     payload: bytes  # byte for byte as it was pushed
     cursor: str  # a reader that starts here continues after this message
     client_id: str | None = None

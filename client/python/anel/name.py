@@ -1,4 +1,4 @@
-"""Decides what a reader with a name tells the folder that keeps its place (docs/KEEPING.md). No socket, no clock."""
+"""Decides what a reader with a name tells the folder that keeps its place (docs/RETENTION.md). No socket, no clock."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ class Name(Asker):
             raise ValueError(f"'{name}' is no name for a reader; allowed: 1 to 40 letters, digits, '.', '_' and '-', "
                              "beginning with a letter or a digit")
         super().__init__(feeds, self)
-        self.has_looked = False
-        self.place: Cursor | None = None  # as the folder has told it last; None: it has no such name
+        self.has_fetched = False
+        self.committed: Cursor | None = None  # as the folder has told it last; None: it has no such name
         self.done: Cursor | None = None  # all up to here is handled
         self.told: Cursor | None = None  # the last `done` that was answered
         self._name = name
@@ -31,23 +31,23 @@ class Name(Asker):
     @property
     def has_news(self) -> bool:
         """Whether an answer is owed, or the folder has an older place."""
-        return self._asked_at is not None or bool(self.done and self.place and self.place.sequence < self.done.sequence)
+        return self._asked_at is not None or bool(self.done and self.committed and self.committed.sequence < self.done.sequence)
 
     def request(self) -> list[Any]:
         self._asked = self.done
-        return [VERSION, "keep", self._name, str(self.done or ""), int(self.place is None)]
+        return [VERSION, "commit", self._name, str(self.done or ""), int(self.committed is None)]
 
     def take(self, answer: Any) -> bool:
         match answer:
-            case [1, "kept", str(place), int(is_copy)]:
-                found = Cursor.parse(place) if place else None
+            case [1, "committed", str(committed), int(is_copy)]:
+                found = Cursor.parse(committed) if committed else None
                 if is_copy and len(self._feeds) > 1:
                     # On several machines the first feed keeps the name. One that was made at each machine that the
                     # reader ever came to would hold back their retention for good.
                     self._feeds = self._feeds[:1]
                     self.visit += 1
                 else:
-                    self.has_looked, self.place, self.told = True, found, self._asked
+                    self.has_fetched, self.committed, self.told = True, found, self._asked
                 return True
         raise ValueError("an answer of another kind")
 

@@ -189,7 +189,7 @@ class Producer:
             session = self._client.snapshot
             self._advance_to(session)  # what the last run has pushed may have been written since the probe
             *tried, instance = self._state.tried
-            self._save(self._state._replace(instance=instance, birth=session.birth, is_reset=False, tried=tuple(tried)))
+            self._save(self._state._replace(instance=instance, session_epoch=session.session_epoch, is_reset=False, tried=tuple(tried)))
             self._next, self._is_resumed = self._state.durable + 1, True
 
     def _next_claim(self, probes: list[int]) -> Claim:
@@ -197,8 +197,8 @@ class Producer:
         instance = probes[0] if probes else new_instance()
         if not probes:
             self._save(state._replace(tried=(*state.tried, instance)[-TRIED_MAX:]))
-        birth = state.birth if instance == state.instance else 0
-        return Claim(bool(probes), instance, birth, state.cursor, state.former_ledgers)
+        session_epoch = state.session_epoch if instance == state.instance else 0
+        return Claim(bool(probes), instance, session_epoch, state.cursor, state.former_ledgers)
 
     def _advance_to(self, session: SessionState) -> None:
         if session.ended and not session.welcomed:

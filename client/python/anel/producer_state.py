@@ -6,7 +6,7 @@ import zlib
 from typing import NamedTuple
 
 from .outcome import ResumeError
-from .wire import Place
+from .wire import ClientCursor
 
 VERSION = 1
 
@@ -23,15 +23,15 @@ class ProducerState(NamedTuple):
     durable: int = 0  # so many messages of the program are durable at least
     last: int = 0  # the client sequence of the last of them
     instance: int = 0  # the last one that was welcomed; 0: none, so nothing was pushed
-    birth: int = 0
+    session_epoch: int = 0
     is_reset: bool = False  # `durable` is what a person has decided, whatever the ring has
-    cursor: Place = Place()
+    cursor: ClientCursor = ClientCursor()
     tried: tuple[int, ...] = ()  # instances that may have taken the session over, and have pushed nothing
     former_ledgers: frozenset[int] = frozenset()
 
     def __str__(self) -> str:
         ledger, sequence, digest = self.cursor
-        numbers = [VERSION, self.durable, self.last, self.instance, self.birth, int(self.is_reset), ledger, sequence,
+        numbers = [VERSION, self.durable, self.last, self.instance, self.session_epoch, int(self.is_reset), ledger, sequence,
                    int(digest or "0", 16), len(self.tried), *self.tried, *sorted(self.former_ledgers)]
         return _with_crc(" ".join(map(str, numbers)))
 
@@ -48,9 +48,9 @@ def parse_state(text: str) -> ProducerState:
         if int(version) > VERSION:
             why = f"the state has version {version}, and this library reads up to {VERSION}: upgrade it"
             raise ResumeError("state_newer", why)
-        durable, last, instance, birth, is_reset, ledger, sequence, digest, tried, *rest = map(int, words)
+        durable, last, instance, session_epoch, is_reset, ledger, sequence, digest, tried, *rest = map(int, words)
     except ValueError:
         raise ResumeError("state_damaged", "the state is damaged, or is something else") from None
-    cursor = Place(ledger, sequence, f"{digest:016x}" if digest else "")
-    return ProducerState(durable, last, instance, birth, bool(is_reset), cursor, tuple(rest[:tried]),
+    cursor = ClientCursor(ledger, sequence, f"{digest:016x}" if digest else "")
+    return ProducerState(durable, last, instance, session_epoch, bool(is_reset), cursor, tuple(rest[:tried]),
                          frozenset(rest[tried:]))

@@ -128,7 +128,7 @@ class ReaderShell:
     @property
     def last_error(self) -> Error | None:
         """Why no node has answered lately, with the code `unreachable`; None if all is well."""
-        text = self._tailer.trouble or (self._name.trouble if self._name else "")
+        text = self._tailer.error_text or (self._name.error_text if self._name else "")
         return Error("unreachable", text) if text else None
 
     def close(self) -> None:
@@ -146,10 +146,10 @@ class ReaderShell:
             else:
                 if self._name:
                     self._pass(self._name)
-                if message := self._tailer.place.next():
+                if message := self._tailer.position.next():
                     break
                 wait = self._cycle(self._reading)
-                if message := self._tailer.place.next():
+                if message := self._tailer.position.next():
                     break
             if (left := until - monotonic()) <= 0:
                 return
@@ -161,7 +161,7 @@ class ReaderShell:
         check_process(self._process)
         until = math.inf if timeout is None else monotonic() + timeout
         if (name := self._name) and name.told:
-            name.done = self._tailer.place.given
+            name.done = self._tailer.position.given
             while name.told != name.done:
                 wait = self._cycle(self._naming)
                 if name.told != name.done and monotonic() >= until:
@@ -171,12 +171,12 @@ class ReaderShell:
 
     def _take_name(self, name: Name) -> float:
         """One step of the start: it asks for the place of the name, finds where to begin, and then keeps that."""
-        if not name.has_looked:
+        if not name.has_fetched:
             wait = self._cycle(self._naming)
-            if name.place:
-                self._tailer.resume(name.place)
+            if name.committed:
+                self._tailer.resume(name.committed)
             return wait
-        name.done = self._tailer.place.begun
+        name.done = self._tailer.position.begun
         return self._cycle(self._naming if name.done else self._reading)
 
     def _pass(self, name: Name) -> None:
@@ -184,7 +184,7 @@ class ReaderShell:
         if monotonic() < self._pass_at:
             return
         self._pass_at = monotonic() + PASS_EVERY
-        name.done = self._tailer.place.given
+        name.done = self._tailer.position.given
         if name.has_news and self._naming.cycle() == 0 and name.has_news:
             self._naming.cycle()
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import Iterator, Sequence
 
-from .following import Following
+from .redirect import HolderRedirect
 from .options import Address, Options, parse_address
 
 
@@ -20,14 +20,14 @@ class Route:
         """named: the addresses that the user gave."""
         self.named = list(named)
         self.nodes = list(named)  # named and learned nodes, in the order in which they are tried
-        self.following = Following(self.named)
+        self.redirect = HolderRedirect(self.named)
         self.failures_in_row = 0  # links in a row without an ack, or a welcome with nothing left to do
-        self._place = options.first_node % len(named)  # in `nodes`
+        self._index = options.first_node % len(named)  # in `nodes`
         self._stays = options.stay
 
     @property
     def node(self) -> Address:
-        return self.nodes[self._place]
+        return self.nodes[self._index]
 
     def learn(self, living: Sequence[str]) -> None:
         """Adds the nodes that a node reports, so that a client with one address survives the loss of that node.
@@ -37,30 +37,30 @@ class Route:
         """
         present, nodes = self.node, list(self.named)
         addresses = dict(_readable(living))
-        self.following.nodes_are({} if self._stays else addresses)
+        self.redirect.nodes_are({} if self._stays else addresses)
         learned = [node for node in addresses.values() if node not in self.named]
         for count, node in enumerate(learned):
             nodes += [self.named[(count - 1) % len(self.named)], node] if count else [node]
         if present not in nodes:
             nodes.append(present)
-        is_in_place = self._place < len(nodes) and nodes[self._place] == present
-        self.nodes, self._place = nodes, self._place if is_in_place else nodes.index(present)
+        is_unmoved = self._index < len(nodes) and nodes[self._index] == present
+        self.nodes, self._index = nodes, self._index if is_unmoved else nodes.index(present)
 
     def fail_over(self) -> int:
         """Takes the next node. A client that could not follow the holder returns to the node that it came from.
 
         @return how often all nodes have failed.
         """
-        back = self.following.way_back(self.node)
-        self._place = self.nodes.index(back) if back in self.nodes else (self._place + 1) % len(self.nodes)
+        back = self.redirect.way_back(self.node)
+        self._index = self.nodes.index(back) if back in self.nodes else (self._index + 1) % len(self.nodes)
         self.failures_in_row += 1
         return self.failures_in_row // len(self.nodes)
 
-    def follow_holder(self, now: float) -> bool:
+    def redirect_to_holder(self, now: float) -> bool:
         """Takes the holder, if a move is due. @return whether it did."""
-        target = self.following.target
+        target = self.redirect.target
         if target is None or target not in self.nodes:
             return False
-        self.following.leaves(self.node, now)
-        self._place = self.nodes.index(target)
+        self.redirect.leaves(self.node, now)
+        self._index = self.nodes.index(target)
         return True

@@ -11,7 +11,7 @@ from . import wire
 from .events import Abandon, Action, Connected, Disconnected, Event, Leave, Opening, Relink, Returned, Send, State
 from .events import SessionState, Terms, Tick, Welcomed
 from .outcome import Closed, Lost, Refused, Unknown, durables
-from .sender import Sender
+from .session_link import SessionLink
 
 HELLOS_IN_ROW_MAX = 3
 BUSY = "the node takes no more messages for now"
@@ -24,7 +24,7 @@ ADVICE = {  # what people can do about refusals that are not final
 }
 
 
-class Session(Sender):
+class Session(SessionLink):
     """One client id and instance, which speaks to one node at a time. Times are seconds of a monotonic clock."""
 
     snapshot: SessionState | None = None  # only with a claim. Each step replaces it, so other threads may read it
@@ -40,7 +40,7 @@ class Session(Sender):
         self.backlog.extend(messages, tokens, self.options.batch_messages, self._batch_bytes)
 
     @property
-    def trouble(self) -> str:
+    def error_text(self) -> str:
         """Why there is no progress; empty if all is well."""
         return self.reason if self.reason_code == "closed" else f"{self.reason_code}: {self.reason}"
 
@@ -52,7 +52,7 @@ class Session(Sender):
         if self.has_ended or self._leave_requested:
             raise self.refusal.again()
 
-    def has_room(self) -> bool:
+    def has_capacity(self) -> bool:
         return self.backlog.messages < self.options.window_messages and self.backlog.bytes < self.options.window_bytes
 
     def wants_step(self) -> bool:
@@ -69,10 +69,10 @@ class Session(Sender):
         """None: the session has work, or must see the next ack itself."""
         if not self.is_idle() or self.backlog.messages or self._leave_requested:
             return None
-        if self.link_timing != self.timing or self._following.target is not None:
+        if self.link_timing != self.timing or self._redirect.target is not None:
             return None
         packed_bytes_max = min(self._message_bytes + wire.MESSAGE_OVERHEAD, self._batch_bytes - wire.PUSH_OVERHEAD)
-        return Terms(self.client_id, self.instance, self.backlog.acked, packed_bytes_max, self.node, self._following)
+        return Terms(self.client_id, self.instance, self.backlog.acked, packed_bytes_max, self.node, self._redirect)
 
     def step(self, event: Event, now: float) -> list[Action]:
         """Handles one event. @return what the shell must do, in this order."""
@@ -113,7 +113,7 @@ class Session(Sender):
                 if self.state not in (State.WAITING, State.CONNECTING):
                     self._on_reply(event, now)
         if self._claim:
-            self.snapshot = SessionState(self._was_welcomed, self._birth, self.backlog.acked, self._history.known,
+            self.snapshot = SessionState(self._was_welcomed, self._session_epoch, self.backlog.acked, self._history.known,
                                          self._history.former_ledgers, self.refusal if self.has_ended else None)
         actions, self._actions = self._actions, []
         return actions
@@ -141,14 +141,14 @@ class Session(Sender):
                     self._end(self.refusal, self.refusal)
 
     def _on_welcome(self, welcome: wire.Welcome, now: float) -> None:
-        self._following.arrived()
+        self._redirect.arrived()
         self._set_limits(welcome.limits)
         backlog = self.backlog
-        if self._birth_to_name() not in (0, welcome.birth):
+        if self._session_epoch_to_name() not in (0, welcome.session_epoch):
             text = "what was sent belongs to a session that has ended"
             self._lose_session(wire.Reject(self.client_id, 0, "session_retired", text), now)
             return
-        self._birth = welcome.birth
+        self._session_epoch = welcome.session_epoch
         if backlog.sent == 0 or self._claim and not self._was_welcomed:
             # The session is new, or an earlier instance has written to it. Our numbers follow those that it has.
             backlog.acked = backlog.assigned = welcome.last
@@ -160,8 +160,8 @@ class Session(Sender):
             gone = backlog.acked - welcome.last
             self._lose_history(f"the last {gone} messages that were acked are no longer in the ledger", None, now)
             return
-        self._history.follow_ledger()
-        self._history.forget_doubt()
+        self._history.switch_ledger()
+        self._history.forget_suspected_loss()
         if self._claim and not self._was_welcomed:
             # Every later hello names the birth, even if nothing was pushed. Otherwise the client could take the session
             # back from a stranger, and its numbers would begin elsewhere.
@@ -181,7 +181,7 @@ class Session(Sender):
         backlog.skip_to_next()
         # A refusal stays while messages wait: a node with a full disk, for example, welcomes and then refuses again.
         if backlog.messages == 0 or self.reason_code == "closed":
-            self._no_trouble()
+            self._clear_error()
         if backlog.messages == 0:
             self._route.failures_in_row = 0
         self.state = State.PUSHING
@@ -199,10 +199,10 @@ class Session(Sender):
         self._hellos_in_row = 0
         self._final_refusals = 0
         self._stalls = 0
-        self._no_trouble()
-        self._following.acked(ack.holder, self.node, now)
+        self._clear_error()
+        self._redirect.acked(ack.holder, self.node, now)
         if self.backlog.messages == 0:
-            self._following.pauses(now)
+            self._redirect.pauses(now)
         if self._proves_fast(now):  # only a new socket can have another time for heartbeats
             self._relink("the link is not slow", now)
             return
@@ -215,7 +215,7 @@ class Session(Sender):
             self.backlog.skip_numbers(returned.ack.last)
         if returned.sent is not None:
             self.backlog.add_sent(*returned.sent)
-            self._following.works(now)
+            self._redirect.works(now)
             self._expect_answer(now)
             self._expect_progress(now)
         if returned.ack is not None:
@@ -223,14 +223,14 @@ class Session(Sender):
 
     def _on_busy(self, busy: wire.Busy, now: float) -> None:
         if self.state in (State.GREETING, State.LEAVING):
-            self._history.forget_doubt()
+            self._history.forget_suspected_loss()
             self._fail_over(BUSY, now, "busy")
         elif self.backlog.find(busy.first) is not None:
             self.backlog.resend_from(busy.first)
             asked = min(max(busy.retry_after_ms, 1) / 1000, self.timing.answer_timeout)
             self._pause_until = now + asked
             self.state = State.PAUSED
-            self._note_trouble(BUSY, "busy")
+            self._record_error(BUSY, "busy")
 
     def _on_reject(self, reject: wire.Reject, now: float) -> None:
         code, text = reject.code, reject.text
@@ -256,12 +256,12 @@ class Session(Sender):
             else:
                 self._greet(now)
         else:  # a code that is not known here is not final, either
-            self._history.forget_doubt()
+            self._history.forget_suspected_loss()
             self._fail_over("; ".join(filter(None, [text, ADVICE.get(code)])), now, code)
 
     def _pass_over(self, text: str, now: float) -> None:
         """Leaves a node at which the client cannot continue, however long it waits."""
-        self._history.note_lacking()
+        self._history.record_lacking()
         self._fail_over(f"{text}; {ADVICE['other_ledger']}", now, "other_ledger")
 
     def _lose_session(self, reject: wire.Reject, now: float) -> None:
@@ -289,7 +289,7 @@ class Session(Sender):
             return
         self._actions.append(Lost(code, text, first, self._history.known.sequence))
         self._history.accept_loss(first)
-        self._no_trouble()
+        self._clear_error()
         self._actions += self.backlog.settle_sent(Unknown(code, text))
         self._renew_instance(now)
 
@@ -301,13 +301,13 @@ class Session(Sender):
             self._end(Unknown(reject.code, reject.text), error)
             return
         backlog = self.backlog
-        place = backlog.find(reject.sequence)
-        if place is None or backlog.batches[place].sent_before:
+        index = backlog.find(reject.sequence)
+        if index is None or backlog.batches[index].sent_before:
             self._retry_elsewhere(error, now)
             return
-        first = backlog.batches[place].first
-        if first == reject.sequence and len(backlog.batches[place].messages) > 1:
-            backlog.cut(place, len(backlog.batches[place].messages) // 2)
+        first = backlog.batches[index].first
+        if first == reject.sequence and len(backlog.batches[index].messages) > 1:
+            backlog.cut(index, len(backlog.batches[index].messages) // 2)
         else:
             self._actions += backlog.refuse_one(reject.sequence, error)
         backlog.resend_from(first)

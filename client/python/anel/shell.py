@@ -185,7 +185,7 @@ class Shell:
         self._step(Abandon(self._session.reason_code, f"gave up: {reason}"))
 
     def _why_no_ack(self) -> str:
-        return self._with_node(self._session.trouble) or NO_ACK
+        return self._with_node(self._session.error_text) or NO_ACK
 
     def _with_node(self, reason: str) -> str:
         return f"{reason} (now at {self._session.node})" if reason else ""
@@ -210,7 +210,7 @@ class Shell:
                 if isinstance(action.outcomes[0], Error):
                     self._failed += len(action.tokens)
                 self._settle(action.tokens, action.outcomes)
-                self._note(action.outcomes[0])
+                self._record(action.outcomes[0])
                 self._pending -= len(action.tokens)
                 self._changed_now()
             case Lost():
@@ -229,7 +229,7 @@ class Shell:
             case Welcomed() | Ended():
                 self._changed_now()
 
-    def _note(self, outcome: Durable | Error) -> None:
+    def _record(self, outcome: Durable | Error) -> None:
         if isinstance(outcome, Error) and not self._errors:
             self._errors.append(outcome.again())
 

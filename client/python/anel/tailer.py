@@ -17,10 +17,10 @@ Start = Union[str, int, datetime]  # "oldest", "end" or a cursor; a sequence; a 
 
 VERSION = 1
 HEARTBEAT = 1.0  # s; a live node answers within this time
-PATIENCE_MIN, PATIENCE_MAX = 3 * HEARTBEAT, 60 * HEARTBEAT
+TIMEOUT_MIN, TIMEOUT_MAX = 3 * HEARTBEAT, 60 * HEARTBEAT
 PAUSE = 0.5  # s, after every node has failed
 EMPTY_ANSWERS_MAX = 5  # each takes a heartbeat
-PORTION_BYTES = 256 * 1024
+BATCH_BYTES = 256 * 1024
 FINAL = ("malformed", "other_ledger", "other_history", "name_refused", "removed", "damaged")
 
 _EPOCH = datetime.fromtimestamp(0, timezone.utc)
@@ -46,7 +46,7 @@ class Cursor(NamedTuple):
         return f"{self.ledger}:{self.sequence}:{self.hash}"
 
 
-class Place:
+class Position:
     """Where a reader is. It finds its start, has a node check that cursor, and then reads on from there."""
 
     def __init__(self, start: Start) -> None:
@@ -92,7 +92,7 @@ class Place:
     def request(self) -> list[Any]:
         if self._cursor is None or self._removed:
             return [VERSION, "find", (self._since - _EPOCH) // _MICROSECOND if self._since else 0, 0, 0]
-        return [VERSION, "read", str(self._cursor), PORTION_BYTES if self.begun else 0]
+        return [VERSION, "read", str(self._cursor), BATCH_BYTES if self.begun else 0]
 
     def take(self, answer: Any) -> bool:
         """Takes the answer to request().
@@ -102,12 +102,12 @@ class Place:
         """
         asked = self.request()[1]
         match answer:
-            case [1, "extent", str(ledger), _, int(oldest), int(end), int(first), _, _, _] if asked == "find":
-                self._take_extent(ledger, oldest, end, first)
+            case [1, "bounds", str(ledger), _, int(oldest), int(end), int(first), _, _, _] if asked == "find":
+                self._take_bounds(ledger, oldest, end, first)
                 return True
-            case [1, "portion", str(after), int(end), list(rounds)] if asked == "read":
+            case [1, "batch", str(after), int(end), list(rounds)] if asked == "read":
                 cursor = Cursor.parse(after)
-                self._take_portion(cursor, [_round_text(one) for one in rounds])
+                self._take_batch(cursor, [_round_text(one) for one in rounds])
                 self._empty_answers = 0 if rounds else (self._empty_answers + 1) % EMPTY_ANSWERS_MAX
                 return end >= cursor.sequence and bool(rounds or self._empty_answers)
         raise ValueError("an answer of another kind")
@@ -118,7 +118,7 @@ class Place:
             raise error
         self._removed = error
 
-    def _take_extent(self, ledger: str, oldest: int, end: int, first: int) -> None:
+    def _take_bounds(self, ledger: str, oldest: int, end: int, first: int) -> None:
         if self._cursor is None:
             if isinstance(self._start, int):
                 first = self._start
@@ -131,7 +131,7 @@ class Place:
                 raise removed  # the next messages lie in a hole, after older ones that are still there
             self._cursor = Cursor(self._cursor.ledger, oldest - 1)
 
-    def _take_portion(self, after: Cursor, rounds: list[RoundText]) -> None:
+    def _take_batch(self, after: Cursor, rounds: list[RoundText]) -> None:
         assert self._cursor is not None
         ends = [self._cursor.sequence, *(one.last for one in rounds)]
         has_gap = ends != [*(one.first - 1 for one in rounds), after.sequence]
@@ -174,12 +174,12 @@ class Asker:
 
     def __init__(self, feeds: list[Address], questions: Questions) -> None:
         self._questions = questions
-        self.trouble = ""
+        self.error_text = ""
         self.visit = 0  # grows whenever a node is left; each visit needs a new connection
         self.pause_until = 0.0  # nothing is asked before this time
         self._feeds = feeds
         self._asked_at: float | None = None  # None: no answer is owed
-        self._patience = PATIENCE_MIN  # it grows while no node answers, because links may be slow
+        self._timeout = TIMEOUT_MIN  # it grows while no node answers, because links may be slow
         self._failures = 0  # in this lap
         self._refusal: Unreadable | None = None  # the first final error of this lap
 
@@ -198,8 +198,8 @@ class Asker:
     def answered(self, frame: bytes, now: float) -> None:
         """@raise Unreadable"""
         assert self._asked_at is not None
-        if now - self._asked_at < PATIENCE_MIN / 2:
-            self._patience = PATIENCE_MIN
+        if now - self._asked_at < TIMEOUT_MIN / 2:
+            self._timeout = TIMEOUT_MIN
         self._asked_at = None
         try:
             match msgpack.unpackb(frame, unicode_errors="replace"):
@@ -210,7 +210,7 @@ class Asker:
                 case answer:
                     if not self._questions.take(answer) and len(self._feeds) > 1:
                         self.visit += 1  # this node may be cut off from the others
-                    self._failures, self._refusal, self.trouble = 0, None, ""
+                    self._failures, self._refusal, self.error_text = 0, None, ""
                     return
         except (ValueError, TypeError, OverflowError, msgpack.UnpackException):
             why = "it does not answer as a feed does; is this its ANEL_FEED_PORT?"
@@ -219,16 +219,16 @@ class Asker:
     def silent(self, now: float) -> float:
         """Nothing has come. @return how many seconds more to wait for it.   @raise Unreadable"""
         assert self._asked_at is not None
-        if (left := self._asked_at + self._patience - now) > 0:
+        if (left := self._asked_at + self._timeout - now) > 0:
             return left
         if self._failures + 1 == len(self._feeds):
-            self._patience = min(2 * self._patience, PATIENCE_MAX)
+            self._timeout = min(2 * self._timeout, TIMEOUT_MAX)
         self.failed("it does not answer", now)
         return 0
 
     def failed(self, why: str, now: float) -> None:
         """Leaves the present node. @raise Unreadable"""
-        trouble = f"no node answers; the last one: {self.address}: {why}"
+        error_text = f"no node answers; the last one: {self.address}: {why}"
         self.visit += 1
         self._asked_at = None
         self._failures = (self._failures + 1) % len(self._feeds)
@@ -238,7 +238,7 @@ class Asker:
         if refusal:
             self._questions.refused(refusal)
         else:
-            self.trouble, self.pause_until = trouble, now + PAUSE
+            self.error_text, self.pause_until = error_text, now + PAUSE
 
     def disconnected(self) -> None:
         """The reader has closed its connection, so the question has to be asked again."""
@@ -249,10 +249,10 @@ class Tailer(Asker):
     """Asks for messages."""
 
     def __init__(self, feeds: list[Address], start: Start) -> None:
-        self.place = Place(start)
-        super().__init__(feeds, self.place)
+        self.position = Position(start)
+        super().__init__(feeds, self.position)
 
     def resume(self, cursor: Cursor) -> None:
         """Before the first question: it begins there, unless it was given a cursor of its own."""
-        if not self.place.has_cursor:
-            self._questions = self.place = Place(str(cursor))
+        if not self.position.has_cursor:
+            self._questions = self.position = Position(str(cursor))

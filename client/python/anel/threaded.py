@@ -60,8 +60,8 @@ class Threaded(Shell):
         if sys.is_finalizing():
             raise Closed("closed", TOO_LATE)
         session, size = self._session, len(message)
-        if not self._has_room(size):
-            if self._is_own_thread() or not self._wait_for(lambda: self._has_room(size) or self._ended, timeout):
+        if not self._has_capacity(size):
+            if self._is_own_thread() or not self._wait_for(lambda: self._has_capacity(size) or self._ended, timeout):
                 raise Refused("would_block", "the window is full")
         session.check(size - wire.MESSAGE_OVERHEAD)
         # This one step accepts the message, so an exception of a signal handler leaves nothing half done.
@@ -79,20 +79,20 @@ class Threaded(Shell):
         told: queue.SimpleQueue[Outcome] = queue.SimpleQueue()
         # In this order, so that no earlier message is overtaken.
         lent = None if self._fresh or sys.is_finalizing() else self._loan
-        if lent is None or timeout is not None and timeout < loan.PATIENCE or not lent.send((message, told)):
+        if lent is None or timeout is not None and timeout < loan.TIMEOUT or not lent.send((message, told)):
             self._accept(message, told, timeout)
         try:
             return told.get(timeout=None if timeout is None else max(0.0, begin + timeout - monotonic()))
         except queue.Empty:
             raise TimeoutError(f"no ack after {timeout} s; {self._why_no_ack()}") from None
 
-    def _has_room(self, size: int) -> bool:
+    def _has_capacity(self, size: int) -> bool:
         """Whether a message of `size` bytes fits. Sums the queue only if that many of this size would not fit."""
         options, backlog, fresh = self._session.options, self._session.backlog, len(self._fresh)
         if fresh + backlog.messages >= options.window_messages:
             return False
-        room = options.window_bytes - backlog.bytes
-        return fresh * size < room or sum([len(message) for message, _ in self._fresh.copy()]) < room
+        capacity = options.window_bytes - backlog.bytes
+        return fresh * size < capacity or sum([len(message) for message, _ in self._fresh.copy()]) < capacity
 
     def _is_own_thread(self) -> bool:
         return threading.current_thread() is self._thread
@@ -120,7 +120,7 @@ class Threaded(Shell):
 
     def _wake(self) -> None:
         if (lent := self._loan) is not None:
-            lent.note_call()
+            lent.record_call()
         try:
             self._waker.send(b"\0")
         except OSError:
@@ -141,7 +141,7 @@ class Threaded(Shell):
                 self._tell_sends()
                 self._wait()
                 self._recall()
-                self._idle = False  # only now, so that a message which comes meanwhile leads to `note_call`
+                self._idle = False  # only now, so that a message which comes meanwhile leads to `record_call`
         finally:
             # Under gevent this is a greenlet, which survives a fork. There it must leave the parent's sockets alone,
             # and it cannot end, because the module `threading` has forgotten it.
@@ -202,7 +202,7 @@ class Threaded(Shell):
             self._session.push([message for message, _ in taken], tokens)
         except Refused as error:  # another thread is closing the client
             self._perform(Settled(tokens, [error] * count))
-        for _ in range(count):  # only now, so that `_has_room` never misses them
+        for _ in range(count):  # only now, so that `_has_capacity` never misses them
             fresh.popleft()
         self._changed_now()
 
@@ -210,7 +210,7 @@ class Threaded(Shell):
         """Refuses what was pushed while the thread ended. Called on any thread; each message is popped once."""
         try:
             while self._fresh:
-                self._note(self._session.refusal)  # before a flush can find that no message is left
+                self._record(self._session.refusal)  # before a flush can find that no message is left
                 token = self._fresh.popleft()[1]
                 self._failed += 1
                 self._settle([token], [self._session.refusal])

@@ -30,7 +30,7 @@ class Limits(NamedTuple):
     window_bytes: int = 8 * 1024 * 1024
 
 
-class Place(NamedTuple):
+class ClientCursor(NamedTuple):
     """The cursor after the last message that was acked to a client. Each hello shows it, once it has a ledger."""
 
     ledger: int = 0
@@ -50,7 +50,7 @@ class Welcome(NamedTuple):
     last: int
     node: int
     limits: Limits
-    birth: int  # of the session: a client that has pushed anything names it in each later hello
+    session_epoch: int  # of the session: a client that has pushed anything names it in each later hello
 
 
 class Ack(NamedTuple):
@@ -105,9 +105,9 @@ class Unreadable(ValueError):
     """A frame that no node of this version sends."""
 
 
-def hello(client_id: str, instance: int, sent: int, birth: int = 0, place: Place = Place()) -> bytes:
+def hello(client_id: str, instance: int, sent: int, session_epoch: int = 0, cursor: ClientCursor = ClientCursor()) -> bytes:
     """birth: of the session to continue; 0 if the client has pushed nothing, and may begin in any session."""
-    more = [birth, str(place)] if place.ledger else [birth] if birth else []
+    more = [session_epoch, str(cursor)] if cursor.ledger else [session_epoch] if session_epoch else []
     return _pack([VERSION, "hello", client_id, instance, sent, *more])
 
 
@@ -152,7 +152,7 @@ def _reply(kind: str, fields: list[Any]) -> Reply:
         ) and list(map(type, holder)) in ([], [str]):
             return Ack(client_id, last, sequence, number, _runs(runs, last), digest, *holder)
         case "welcome", [str() as client_id, last, node, dict() as told] if _are_integers(last, node):
-            return Welcome(client_id, last, node, _limits(told), _birth(told))
+            return Welcome(client_id, last, node, _limits(told), _session_epoch(told))
         case "busy", [str() as client_id, first, retry_after_ms] if _are_integers(first, retry_after_ms):
             return Busy(client_id, first, retry_after_ms)
         case "reject", [str() as client_id, sequence, str() as code, str() as text] if _is_integer(sequence):
@@ -179,11 +179,11 @@ def _limits(told: dict[Any, Any]) -> Limits:
     return Limits(**known)
 
 
-def _birth(told: dict[Any, Any]) -> int:
-    birth: Any = told.get("birth")
-    if not _is_integer(birth):
+def _session_epoch(told: dict[Any, Any]) -> int:
+    session_epoch: Any = told.get("session_epoch")
+    if not _is_integer(session_epoch):
         raise Unreadable("the node sent a birth that cannot be read")
-    return int(birth)
+    return int(session_epoch)
 
 
 def _is_integer(value: Any) -> bool:

@@ -20,7 +20,7 @@ struct DoctorOptions {
     std::map<std::string, std::string> passed_on;  ///< flags that are passed on to aneld's settings, with their values
     std::string nodes;
     std::string key_file;
-    int timeout_ms = 2000;
+    double timeout_s = 2;
     bool file_system = false;
     bool json = false;
 };
@@ -53,7 +53,8 @@ int report(const doctor::Findings& findings, const DoctorOptions& options) {
 }
 
 int run(const DoctorOptions& options) {
-    if (options.timeout_ms <= 0) return fail("doctor", "--timeout-ms: the smallest allowed value is 1", exit_usage);
+    const auto timeout_ms = timeout_ms_of(options.timeout_s);
+    if (!timeout_ms) return fail("doctor", timeout_ms.error());
     const auto settings = settings_of(options);
     if (!settings) return fail("doctor", settings.error().message(), exit_usage);
     if (options.file_system) return report({doctor::check_file_system(settings->data)}, options);
@@ -64,7 +65,7 @@ int run(const DoctorOptions& options) {
     const auto before = moment_now();
     auto findings = doctor::check_volume(*settings);
     for (auto& one : doctor::check_secret_key(settings->data)) findings.push_back(std::move(one));
-    for (auto& one : doctor::check_network(*settings, *clients, *access, options.timeout_ms)) {
+    for (auto& one : doctor::check_network(*settings, *clients, *access, *timeout_ms)) {
         findings.push_back(std::move(one));
     }
     if (!settings->ledger.empty()) findings.push_back(doctor::check_ledger(settings->ledger, settings->data));
@@ -95,7 +96,7 @@ Command doctor_command() {
              "Client ports that must answer, as a comma-separated list of host:port (default: none)", "LIST")
         .variable = "ANEL_NODES";
     add_key_option(command, options->key_file);
-    command.add("--timeout-ms", &options->timeout_ms, "How long to wait for answers", "MS").show_default = true;
+    add_timeout_option(command, options->timeout_s, "How long to wait for answers");
     command.add("--file-system", &options->file_system, "Check only whether the folder can hold a ledger");
     command.add("--json", &options->json, "Print the findings as JSON");
     command.footer =

@@ -12,12 +12,12 @@ void check_who_reads(const std::filesystem::path& path, Findings& findings) {
     struct stat status {};
     const bool is_mounted = path == secret_ring_key;
     if (::stat(path.c_str(), &status) != 0 || (status.st_mode & (is_mounted ? 0007U : 0077U)) == 0) return;
-    const auto cure = is_mounted ? "mount it with mode 0440 (defaultMode), and the node's group (fsGroup)"
+    const auto hint = is_mounted ? "mount it with mode 0440 (defaultMode), and the node's group (fsGroup)"
                                  : fmt::format("chmod 600 {}", path.string());
     findings.push_back({Level::warn, "secret key", path.string(),
                         fmt::format("it has mode {:04o}, so others than the node can get at it: {}. If they may have "
                                     "read it, replace it (SECURITY.md)",
-                                    status.st_mode & 07777U, cure)});
+                                    status.st_mode & 07777U, hint)});
 }
 
 void check_shared_keys(const Folders& folders, const SharedKeys& keys, Findings& findings) {

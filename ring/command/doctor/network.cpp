@@ -18,8 +18,8 @@
 #include "ring/command/status/ask_nodes.hpp"
 #include "ring/daemon/own_address.hpp"
 #include "ring/keys/key_files.hpp"
-#include "ring/ledger/folder_notes.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
+#include "ring/ledger/markers.hpp"
 #include "ring/replicated/own_log.hpp"
 #include "ring/transport/address.hpp"
 
@@ -191,13 +191,13 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
 }
 
 /// None also if the folder cannot be read, which another check reports.
-std::optional<Misfit> misfit_in(const std::string& data, const std::string& name, std::optional<LedgerId> kept) {
+std::optional<Mismatch> mismatch_in(const std::string& data, const std::string& name, std::optional<LedgerId> kept) {
     FileSystem files;
     auto folders = open_folder_to_read(data);
     if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
     const auto file = LedgerFile::open(files, *folders, false);
     if (!file || !*file) return std::nullopt;
-    return misfit_of(*folders, (*file)->identity().id, name, kept).value_or(std::nullopt);
+    return mismatch_of(*folders, (*file)->identity().id, name, kept).value_or(std::nullopt);
 }
 
 }  // namespace
@@ -216,7 +216,7 @@ Findings check_network(const Settings& settings, const std::vector<std::string>&
         const auto& answer = running.answers[index++];
         findings.push_back(
             judge_living(name(node), at, answer, running.told_by_own && node != running.own, timeout_ms));
-        repeat_troubles(answer, findings);
+        repeat_warnings(answer, findings);
         if (!answer.status) continue;
         versions[field_of(*answer.status, "version")].push_back(node.value);
         expected = std::max(expected, parse_number(field_of(*answer.status, "nodes_expected")).value_or(0));
@@ -225,7 +225,7 @@ Findings check_network(const Settings& settings, const std::vector<std::string>&
     if (!living.empty()) findings.push_back(judge_versions(versions));
     for (const auto& answer : ask_all(clients, timeout_ms, access)) {
         findings.push_back(judge_client_port(answer));
-        repeat_troubles(answer, findings);
+        repeat_warnings(answer, findings);
     }
     return findings;
 }
@@ -235,9 +235,9 @@ Finding check_ledger(const std::string& address, const std::string& data) {
     const auto where = hide_passwords(address);
     const auto found = check_servers(engine);
     if (!found) return {Level::fail, "ledger", where, found.error().message()};
-    if (const auto misfit = misfit_in(data, engine.name, found->ledger)) {
-        return {misfit->passes ? Level::warn : Level::fail, "ledger", where,
-                misfit->text + (found->warnings.empty() ? "" : ". ") + found->warnings};
+    if (const auto mismatch = mismatch_in(data, engine.name, found->ledger)) {
+        return {mismatch->passes ? Level::warn : Level::fail, "ledger", where,
+                mismatch->text + (found->warnings.empty() ? "" : ". ") + found->warnings};
     }
     if (!found->warnings.empty()) return {Level::warn, "ledger", where, found->warnings};
     return {Level::ok, "ledger", where, "the servers take this node, are new enough, and sync what they ack"};

@@ -51,10 +51,10 @@ RunningNodes ask_running(const Settings& settings, int timeout_ms) {
     return {std::move(living), std::move(all), own, true};
 }
 
-void repeat_troubles(const NodeAnswer& answer, Findings& findings) {
+void repeat_warnings(const NodeAnswer& answer, Findings& findings) {
     if (!answer.status) return;
     const auto what = fmt::format("node {} says", field_of(*answer.status, "node"));
-    for (const auto& line : troubles_of(answer)) {
+    for (const auto& line : warnings_of(answer)) {
         if (std::ranges::find(findings, line, &Finding::text) != findings.end()) continue;
         findings.push_back({Level::warn, what, answer.address, line});
     }

@@ -18,6 +18,6 @@ struct RunningNodes {
 [[nodiscard]] RunningNodes ask_running(const Settings& settings, int timeout_ms);
 
 /// Adds what a node says is wrong with it, whatever that is. What another finding has said already is left out.
-void repeat_troubles(const NodeAnswer& answer, Findings& findings);
+void repeat_warnings(const NodeAnswer& answer, Findings& findings);
 
 }  // namespace anel::command::doctor

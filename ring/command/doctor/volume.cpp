@@ -11,7 +11,7 @@
 #include "ring/inspect/audit.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
-#include "ring/ledger/disk/folder_trouble.hpp"
+#include "ring/ledger/disk/folder_errors.hpp"
 #include "ring/ledger/disk/power_cut_risk.hpp"
 #include "ring/reading/opened_ledger.hpp"
 #include "ring/replicated/local_copy.hpp"
@@ -52,13 +52,13 @@ Finding kind_of(const std::string& folder, const Folders& folders) {
     return {Level::ok, "volume", folder, owner};
 }
 
-Finding room_of(const std::string& folder, FileSystem& files, const Folders& folders, const Settings& settings) {
+Finding free_space_of(const std::string& folder, FileSystem& files, const Folders& folders, const Settings& settings) {
     struct statvfs mount {};
     if (::fstatvfs(folders.data.get(), &mount) != 0) {
         return {Level::fail, "space", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
     }
     // A quota may be used up although there is free space.
-    if (try_room(files, folders.data.get(), free_bytes_min) == EDQUOT) {
+    if (try_free_space(files, folders.data.get(), free_bytes_min) == EDQUOT) {
         return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).message()};
     }
     const std::uint64_t bytes = mount.f_bavail * mount.f_frsize;
@@ -107,10 +107,10 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
         return {Level::fail, "ledger", folder,
                 (settings.ledger.empty() ? error : with_hint_for_replica(error)).message()};
     };
-    auto opened = open_to_look(files, folder);
+    auto opened = open_to_read(files, folder);
     if (!opened) return failed(opened.error());
     for (const auto& checked : {check_format(folder, opened->file.identity(), settings.node.format),
-                                settings.ledger.empty() ? check_follows_no_log(opened->folders) : Result<void>{},
+                                settings.ledger.empty() ? check_is_no_replica(opened->folders) : Result<void>{},
                                 check_start(opened->folders, opened->file, opened->mark, opened->output)}) {
         if (checked) continue;
         if (!settings.ledger.empty() && checked.error().code == ErrorCode::modified_externally &&
@@ -143,7 +143,7 @@ Findings check_volume(const Settings& settings) {
     const auto& folder = settings.data;
     auto folders = open_data_folder(folder, std::nullopt);
     if (!folders) return {{Level::fail, "volume", folder, folders.error().message()}};
-    Findings findings{kind_of(folder, *folders), room_of(folder, files, *folders, settings),
+    Findings findings{kind_of(folder, *folders), free_space_of(folder, files, *folders, settings),
                       trial_in(folder, files, *folders)};
     if (const auto risk = power_cut_risk(folder); !risk.empty())
         findings.push_back({Level::warn, "power cut", folder, risk});

@@ -39,16 +39,16 @@ public:
         : flags_{flags}, target_{target}, reader_{flags.folder} {}
 
     /// Exports all files that are finished and were not exported yet, in order, up to the first that cannot be.
-    ReadResult<void> export_finished() {
-        extent_ = ANEL_TRY(reader_.find({}));
-        series_ = reader_.series();
-        while (series_.back().base_round > reader_.last_round().value) series_.pop_back();  // begun since the look
+    ReadResult<void> export_rotated() {
+        bounds_ = ANEL_TRY(reader_.find({}));
+        manifest_ = reader_.manifest();
+        while (manifest_.back().base_round > reader_.last_round().value) manifest_.pop_back();  // begun since the look
         const std::uint64_t exported = ANEL_TRY(target_.newest());
         if (exported != checked_) ANEL_TRY(check_target(exported));
         checked_ = exported;
         is_new_target_ = exported == 0;
-        ANEL_TRY(keep_place());
-        for (std::uint64_t file = 1; file < series_.back().number && !(signalled() && flags_.follow); ++file) {
+        ANEL_TRY(commit_cursor());
+        for (std::uint64_t file = 1; file < manifest_.back().number && !(signalled() && flags_.follow); ++file) {
             if (target_.has(file)) continue;
             // Files that were removed before the first export, or after their own, are not missed.
             const bool is_due = checked_ > 0 && file > checked_;
@@ -58,9 +58,9 @@ public:
             if (!added && !is_due && is_away(file)) continue;  // it went meanwhile
             if (!added) return with_way_on(added.error(), file);
             checked_ = std::max(checked_, file);
-            ANEL_TRY(keep_place());
+            ANEL_TRY(commit_cursor());
             const auto name = target_.path_of(file).filename().string();
-            const auto rows = series_.after(file).base_sequence.value - series_.file(file).base_sequence.value;
+            const auto rows = manifest_.after(file).base_sequence.value - manifest_.file(file).base_sequence.value;
             if (flags_.json) print_json_line({{"file", name}, {"rows", rows}});
             else fmt::print("{}: {} rows\n", name, rows);
             std::fflush(stdout);
@@ -69,37 +69,37 @@ public:
     }
 
     void say_what_is_left() const {
-        if (is_new_target_ && extent_.oldest.value > 1) {
+        if (is_new_target_ && bounds_.oldest.value > 1) {
             fmt::print(stderr, "anel export: left out, because their files were removed: {}\n",
-                       sequences_text({1}, {extent_.oldest.value - 1}));
+                       sequences_text({1}, {bounds_.oldest.value - 1}));
         }
-        const Sequence first = series_.back().base_sequence.next();
-        if (first <= extent_.end) {
+        const Sequence first = manifest_.back().base_sequence.next();
+        if (first <= bounds_.end) {
             fmt::print(stderr, "anel export: left in output.txt until that is finished (anel rotate): {}\n",
-                       sequences_text(first, extent_.end));
+                       sequences_text(first, bounds_.end));
         }
-        if (extent_.unnumbered_bytes > 0) {
+        if (bounds_.unnumbered_bytes > 0) {
             fmt::print(stderr, "anel export: left out: {} bytes that anel repair --adopt accepted, without sequences\n",
-                       extent_.unnumbered_bytes);
+                       bounds_.unnumbered_bytes);
         }
     }
 
 private:
     /// With a name, lets retention go as far as the newest exported file, and no further.
-    ReadResult<void> keep_place() {
+    ReadResult<void> commit_cursor() {
         if (flags_.reader.empty()) return {};
-        const Sequence last = series_.file(std::min(checked_ + 1, series_.back().number)).base_sequence;
+        const Sequence last = manifest_.file(std::min(checked_ + 1, manifest_.back().number)).base_sequence;
         const bool may_make = !std::exchange(has_name_, true);
-        ANEL_TRY(reader_.keep({flags_.reader, Cursor{extent_.ledger, last}, may_make}));
+        ANEL_TRY(reader_.commit_cursor({flags_.reader, Cursor{bounds_.ledger, last}, may_make}));
         return {};
     }
 
     /// Whether a file is removed. One that is being copied back counts as removed until it has all its bytes.
     [[nodiscard]] bool is_away(std::uint64_t file) {
-        if (series_.is_trimmed(file)) return true;
+        if (manifest_.is_trimmed(file)) return true;
         const std::filesystem::path folder{flags_.folder};
-        const std::uint64_t bytes = series_.after(file).base - series_.file(file).base;
-        const auto status = status_at(AT_FDCWD, (folder / finished_name(file)).c_str());
+        const std::uint64_t bytes = manifest_.after(file).base - manifest_.file(file).base;
+        const auto status = status_at(AT_FDCWD, (folder / rotated_name(file)).c_str());
         if (status) return seen_removed_.contains(file) && status->bytes < bytes;
         if (errno != ENOENT) return false;  // reading it will tell why
         const Descriptor archive{open_at(AT_FDCWD, (folder / archive_name(file)).c_str(), O_RDONLY | O_NONBLOCK)};
@@ -118,14 +118,14 @@ private:
     /// @param file  the newest one of the target
     ReadResult<void> check_target(std::uint64_t file) {
         const auto has_no_rows = [&] {
-            return file < series_.back().number &&
-                   series_.after(file).base_sequence == series_.file(file).base_sequence;
+            return file < manifest_.back().number &&
+                   manifest_.after(file).base_sequence == manifest_.file(file).base_sequence;
         };
         while (file > 0 && (target_.is_empty(file) || has_no_rows())) --file;
-        if (file == 0 || series_.is_trimmed(file)) return {};
+        if (file == 0 || manifest_.is_trimmed(file)) return {};
         const auto name = target_.path_of(file).string();
-        if (file < series_.back().number) {
-            const Sequence last = series_.after(file).base_sequence;
+        if (file < manifest_.back().number) {
+            const Sequence last = manifest_.after(file).base_sequence;
             const auto entry = ANEL_TRY(reader_.round_of(last));
             if (!entry && is_away(file)) return {};  // retention has removed the index, too
             if (!entry) {
@@ -137,7 +137,7 @@ private:
             const auto begin = row_begin(flags_.row_format(), last, entry->round, entry->wall_us);
             if (ANEL_TRY(target_.has_line(file, begin))) return {};
         }
-        const auto first = series_.file(std::min(file, series_.back().number)).base_sequence.next();
+        const auto first = manifest_.file(std::min(file, manifest_.back().number)).base_sequence.next();
         return read_failure(ReadFault::other_history,
                             fmt::format("{} has rows that {} does not have, from sequence {} on or earlier: it is from "
                                         "another ring, or a backup was restored since. To go on, name a new folder",
@@ -146,20 +146,20 @@ private:
 
     [[nodiscard]] RowMaker rows_of(std::uint64_t file) {
         return [this, file](const std::function<Result<void>(std::string_view)>& take) -> ReadResult<void> {
-            constexpr std::size_t portion_bytes = 256 * 1024;
-            const Sequence before = series_.file(file).base_sequence;
-            const Sequence last = series_.after(file).base_sequence;
-            const auto name = finished_name(file);
+            constexpr std::size_t batch_bytes = 256 * 1024;
+            const Sequence before = manifest_.file(file).base_sequence;
+            const Sequence last = manifest_.after(file).base_sequence;
+            const auto name = rotated_name(file);
             RowWriter writer{flags_.row_format()};
-            if (flags_.row_format() == RowFormat::csv) ANEL_TRY(take(csv_head(extent_.format)));
+            if (flags_.row_format() == RowFormat::csv) ANEL_TRY(take(csv_head(bounds_.format)));
             std::string rows;
-            for (Cursor cursor{extent_.ledger, before}; cursor.sequence < last;) {
+            for (Cursor cursor{bounds_.ledger, before}; cursor.sequence < last;) {
                 if (signalled()) return read_failure(ReadFault::shutting_down, "stopped before the end of " + name);
-                const auto portion = ANEL_TRY(reader_.read(cursor, portion_bytes));  // never from two files
+                const auto batch = ANEL_TRY(reader_.read(cursor, batch_bytes));  // never from two files
                 rows.clear();
-                for (const auto& round : portion.rounds) ANEL_TRY(writer.append(rows, round));
+                for (const auto& round : batch.rounds) ANEL_TRY(writer.append(rows, round));
                 ANEL_TRY(take(rows));
-                cursor = portion.next;
+                cursor = batch.next;
                 progress_.show(name, cursor.sequence.value - before.value, last.value - before.value);
             }
             return {};
@@ -168,7 +168,7 @@ private:
 
     [[nodiscard]] tl::unexpected<ReadError> with_way_on(ReadError error, std::uint64_t file) const {
         if (error.resume.value != 0) {
-            error.text += fmt::format(". To go on without {}, make an empty file {}", finished_name(file),
+            error.text += fmt::format(". To go on without {}, make an empty file {}", rotated_name(file),
                                       target_.path_of(file).string());
         }
         return tl::unexpected{std::move(error)};
@@ -177,8 +177,8 @@ private:
     const ExportFlags& flags_;
     const ExportFolder& target_;
     FolderReader reader_;
-    Extent extent_;
-    Series series_;              ///< the last one is not finished
+    Bounds bounds_;
+    Manifest manifest_;          ///< the last one is not finished
     std::uint64_t checked_ = 0;  ///< the newest exported file, which is known to fit the output
     std::set<std::uint64_t> seen_removed_;
     bool is_new_target_ = false;
@@ -198,7 +198,7 @@ int run(const ExportFlags& flags) {
     const auto target = ExportFolder::open(flags.target, flags.row_format());
     if (!target) return fail("export", target.error());
     for (Exporter exporter{flags, *target};; arrivals.wait(check_interval)) {
-        const auto done = exporter.export_finished();
+        const auto done = exporter.export_rotated();
         const auto fault = done ? std::nullopt : std::optional{done.error().fault};
         // The ring may start later than an export that follows it.
         if (flags.follow && (done || fault == ReadFault::no_ledger || fault == ReadFault::shutting_down)) {

@@ -27,7 +27,7 @@ Result<ExportFolder> ExportFolder::open(const std::filesystem::path& path, RowFo
 }
 
 std::filesystem::path ExportFolder::path_of(std::uint64_t file) const {
-    return (path_ / finished_name(file)).replace_extension(format_ == RowFormat::csv ? ".csv" : ".jsonl");
+    return (path_ / rotated_name(file)).replace_extension(format_ == RowFormat::csv ? ".csv" : ".jsonl");
 }
 
 bool ExportFolder::has(std::uint64_t file) const {
@@ -38,7 +38,7 @@ bool ExportFolder::has(std::uint64_t file) const {
 Result<std::uint64_t> ExportFolder::newest() const {
     std::uint64_t newest = 0;
     for (const auto& name : ANEL_TRY(list_names(descriptor_.get(), path_.native()))) {
-        const auto file = finished_number(std::filesystem::path{name}.replace_extension(".txt").native());
+        const auto file = rotated_number(std::filesystem::path{name}.replace_extension(".txt").native());
         if (file && path_of(*file) == path_ / name) newest = std::max(newest, *file);
     }
     return newest;

@@ -84,10 +84,10 @@ Result<void> Mirror::sync(const std::string& name) {
 
 ReadResult<bool> Mirror::update() {
     ANEL_TRY(check_target());
-    const auto extent = ANEL_TRY(reader_.find({}));
+    const auto bounds = ANEL_TRY(reader_.find({}));
     if (!reader_.text_end()) return read_failure(ReadFault::no_ledger, "no node has run since the machine started");
     if (!ANEL_TRY(has_same_history())) ANEL_TRY(set_aside("is not a copy of this ledger"));
-    const auto cursor = ANEL_TRY(reader_.read({extent.ledger, reader_.end()}, 0)).next;
+    const auto cursor = ANEL_TRY(reader_.read({bounds.ledger, reader_.end()}, 0)).next;
     const auto oldest = ANEL_TRY(reader_.output().oldest()).number;
     if (!state_) {
         state_ = {cursor, oldest, 0};
@@ -103,7 +103,7 @@ ReadResult<bool> Mirror::update() {
 }
 
 ReadResult<bool> Mirror::has_same_history() {
-    if (!state_ || state_->file > reader_.series().back().number) return false;
+    if (!state_ || state_->file > reader_.manifest().back().number) return false;
     const auto checked = reader_.read(state_->cursor, 0);
     if (!checked && !is_final(checked.error().fault)) return tl::unexpected{checked.error()};
     return checked.has_value();
@@ -115,7 +115,7 @@ Result<void> Mirror::set_aside(std::string_view why) {
     ANEL_TRY(save());  // first, or a start after a kill would trust the files that are left
     auto names = ANEL_TRY(list_names(target_.get(), path_.native()));
     std::erase_if(names, [&](const std::string& name) {
-        if (name != output_name) return !finished_number(name);
+        if (name != output_name) return !rotated_number(name);
         const auto status = status_at(target_.get(), output_name);
         return status && status->is_regular && status->bytes == 0;
     });
@@ -139,15 +139,15 @@ Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
     // Somebody may have removed a finished file while no mirror ran.
     for (complete_ = std::max(complete_, oldest_ - 1); complete_ + 1 < state_->file; ++complete_) {
         std::uint64_t right = UINT64_MAX;
-        const auto copied = ANEL_TRY(copy_file(complete_ + 1, finished_name(complete_ + 1), end, right));
+        const auto copied = ANEL_TRY(copy_file(complete_ + 1, rotated_name(complete_ + 1), end, right));
         if (copied != Copied::all) return copied;
     }
     while (true) {
-        const bool is_finished = reader_.output().end_of(state_->file) <= end;
+        const bool is_rotated = reader_.output().end_of(state_->file) <= end;
         // The last mirror may have been killed between the rename and its state.
-        if (!is_finished || !ANEL_TRY(is_named(target_.get(), finished_name(state_->file)))) {
+        if (!is_rotated || !ANEL_TRY(is_named(target_.get(), rotated_name(state_->file)))) {
             const auto copied = ANEL_TRY(copy_file(state_->file, output_name, end, state_->bytes));
-            if (copied != Copied::all || !is_finished) return copied;
+            if (copied != Copied::all || !is_rotated) return copied;
             ANEL_TRY(rotate());
         }
         // A finished file may be removed at any time, so the state is what tells which file output.txt is.
@@ -160,7 +160,7 @@ Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
 Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string& name, std::uint64_t end,
                                          std::uint64_t& right) {
     const OutputReader& output = reader_.output();
-    const OutputFile& file = output.series().file(number);
+    const OutputFile& file = output.manifest().file(number);
     if (ANEL_TRY(output.is_removed(file))) return Copied::all;
     const std::uint64_t wanted = std::clamp(end, file.base, output.end_of(number)) - file.base;
     const auto path = (path_ / name).string();
@@ -200,14 +200,14 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
 }
 
 Result<void> Mirror::rotate() {
-    if (ANEL_TRY(reader_.output().is_removed(reader_.series().file(state_->file)))) {
+    if (ANEL_TRY(reader_.output().is_removed(reader_.manifest().file(state_->file)))) {
         if (files_.unlink(target_.get(), output_name) != 0 && errno != ENOENT) {
             return io_failure("remove " + (path_ / output_name).string(), errno);
         }
         return sync(".");
     }
     ANEL_TRY(sync(output_name));
-    const auto name = finished_name(state_->file);
+    const auto name = rotated_name(state_->file);
     if (files_.rename(target_.get(), output_name, name.c_str()) != 0) {
         return io_failure("make " + (path_ / name).string(), errno);
     }
@@ -217,8 +217,8 @@ Result<void> Mirror::rotate() {
 Result<void> Mirror::remove_before(std::uint64_t oldest) {
     if (oldest == oldest_) return {};
     for (const auto& name : ANEL_TRY(list_names(target_.get(), path_.native()))) {
-        const auto number = finished_number(name);
-        if (!number || *number >= oldest || name != finished_name(*number)) continue;
+        const auto number = rotated_number(name);
+        if (!number || *number >= oldest || name != rotated_name(*number)) continue;
         if (files_.unlink(target_.get(), name.c_str()) != 0 && errno != ENOENT) {
             return io_failure("remove " + (path_ / name).string(), errno);
         }

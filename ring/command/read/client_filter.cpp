@@ -6,9 +6,9 @@ namespace anel::command {
 
 bool ClientFilter::passes(const ParsedMessage& message) {
     if (passes_all()) return true;
-    if (!message.sender) return false;
-    if (message.sender->client_id != last_id_) {
-        last_id_ = message.sender->client_id;
+    if (!message.client) return false;
+    if (message.client->client_id != last_id_) {
+        last_id_ = message.client->client_id;
         last_passed_ = last_id_ == pattern_ || ::fnmatch(pattern_.c_str(), last_id_.c_str(), 0) == 0;
     }
     return last_passed_;

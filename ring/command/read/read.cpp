@@ -24,7 +24,7 @@ constexpr int exit_no_answer = 4;
 /// After this time of waiting, the program looks whether it has been told to end, or has lost its reader.
 constexpr auto read_slice = 200ms;
 /// One machine's copy of a replicated ledger has a message a little after its ack.
-constexpr auto copy_patience = 3s;
+constexpr auto copy_timeout = 3s;
 /// A sync for each portion would be slow. So after a crash the messages of this much time may be shown again.
 constexpr auto save_cursor_every = 200ms;
 
@@ -62,9 +62,9 @@ private:
         while (!must_stop()) {
             auto answer = ask();
             if (answer && !*answer) continue;
-            const bool may_mend = !answer && (answer.error().fault == ReadFault::unreachable ||
-                                              (answer.error().fault == ReadFault::no_ledger && !shown_));
-            if (!may_mend || !selection_.follow || options_.position) return answer;
+            const bool may_recover = !answer && (answer.error().fault == ReadFault::unreachable ||
+                                                 (answer.error().fault == ReadFault::no_ledger && !shown_));
+            if (!may_recover || !selection_.follow || options_.position) return answer;
             // All messages of a ring that has not started yet are new.
             if (answer.error().fault == ReadFault::no_ledger &&
                 std::holds_alternative<Selection::End>(selection_.start))
@@ -76,7 +76,7 @@ private:
     }
     void warn(const std::string& text) const { fmt::print(stderr, "anel {}: {}\n", options_.command, text); }
 
-    ReadResult<std::optional<Extent>> find(const Search& search) {
+    ReadResult<std::optional<Bounds>> find(const Search& search) {
         return insist([&] { return options_.source->find(search, read_slice); });
     }
     /// The next messages, perhaps none yet; nothing: the program has to stop.
@@ -91,12 +91,13 @@ private:
     ReadResult<void> print_position() {
         Tailer tailer{*options_.source, {.start = Selection::End{}}};
         if (!ANEL_TRY(insist([&] { return tailer.start(read_slice); }))) return {};
-        const auto& extent = tailer.extent();
+        const auto& bounds = tailer.bounds();
         const auto cursor = to_text(tailer.cursor());
         if (options_.format == RowFormat::json) {
-            print_json_line({{"oldest", extent.oldest.value}, {"last", extent.end.value}, {"cursor", cursor}});
+            print_json_line(
+                {{"oldest_sequence", bounds.oldest.value}, {"last_sequence", bounds.end.value}, {"cursor", cursor}});
         } else {
-            fmt::print("{} {} {}\n", extent.oldest.value, extent.end.value, cursor);
+            fmt::print("{} {} {}\n", bounds.oldest.value, bounds.end.value, cursor);
         }
         is_complete_ = true;
         return {};
@@ -110,27 +111,27 @@ private:
     }
 
     ReadResult<void> read_all() {
-        auto extent = ANEL_TRY(find({}));
-        for (const auto until = steady_now() + copy_patience;
-             extent && extent->is_copy && extent->end < named_sequence() && steady_now() < until;) {
+        auto bounds = ANEL_TRY(find({}));
+        for (const auto until = steady_now() + copy_timeout;
+             bounds && bounds->is_copy && bounds->end < named_sequence() && steady_now() < until;) {
             sleep_for(20ms);
-            extent = ANEL_TRY(find({}));
+            bounds = ANEL_TRY(find({}));
         }
-        if (!extent) return {};
-        if (!filter_.passes_all() && extent->format == OutputFormat::classic) {
+        if (!bounds) return {};
+        if (!filter_.passes_all() && bounds->format == OutputFormat::classic) {
             return read_failure(ReadFault::malformed,
                                 "--client: this output has the format classic, whose lines do not name their senders; "
                                 "the format jsonl does");
         }
-        if (named_ && !ANEL_TRY(insist([&] { return named_->look(read_slice); }))) return {};
-        if (named_) selection_.resume(named_->place());
+        if (named_ && !ANEL_TRY(insist([&] { return named_->fetch(read_slice); }))) return {};
+        if (named_) selection_.resume(named_->committed());
         if (options_.last_messages && !std::holds_alternative<Cursor>(selection_.start))
             ANEL_TRY(go_back(*options_.last_messages));
         Tailer tailer{*options_.source, selection_};
         if (!ANEL_TRY(insist([&] { return tailer.start(read_slice); }))) return {};
-        if (named_ && !ANEL_TRY(take_name(tailer.cursor(), tailer.extent()))) return {};
+        if (named_ && !ANEL_TRY(take_name(tailer.cursor(), tailer.bounds()))) return {};
         shown_ = tailer.cursor();
-        const auto& found = tailer.extent();
+        const auto& found = tailer.bounds();
         if (shown_->sequence > found.end) saved_ = shown_;  // a place that does not exist is not worth keeping
         ANEL_TRY(save_cursor());
         if (found.unnumbered_bytes > 0 && shown_->sequence < found.oldest) {
@@ -147,29 +148,29 @@ private:
         return {};
     }
 
-    [[nodiscard]] std::string not_there(const Extent& extent) const {
-        return fmt::format("the ledger ends with sequence {} here, and has no later one yet{}", extent.end.value,
-                           extent.is_copy ? "; this is one machine's copy, and others may have more" : "");
+    [[nodiscard]] std::string not_there(const Bounds& bounds) const {
+        return fmt::format("the ledger ends with sequence {} here, and has no later one yet{}", bounds.end.value,
+                           bounds.is_copy ? "; this is one machine's copy, and others may have more" : "");
     }
 
     /// Lets the selection begin with the last `count` of its messages. If some messages do not pass, it reads ever
     /// larger stretches before the end, until those have enough.
     ReadResult<void> go_back(std::uint64_t count) {
-        const auto extent = ANEL_TRY(find(selection_.search));
-        if (!extent) return {};
+        const auto bounds = ANEL_TRY(find(selection_.search));
+        if (!bounds) return {};
         const auto* named = std::get_if<Sequence>(&selection_.start);
         const auto& search = selection_.search;
-        const bool is_removed = search.until != 0 && extent->last < extent->oldest;
+        const bool is_removed = search.until != 0 && bounds->last < bounds->oldest;
         const bool has_limit = named != nullptr || search.since != 0 || search.offset != 0 || is_removed;
-        const Sequence lowest = has_limit ? std::max(extent->first, named ? *named : Sequence{}) : extent->oldest;
+        const Sequence lowest = has_limit ? std::max(bounds->first, named ? *named : Sequence{}) : bounds->oldest;
         const bool all_pass = filter_.passes_all() && search == Search{};
-        Sequence begin = std::max(lowest, std::min(extent->last, selection_.last.value_or(extent->last)).next());
-        for (std::uint64_t stretch = count; count > 0 && begin > lowest; stretch *= 2) {
-            stretch = std::min(stretch, begin.value - lowest.value);
-            const Sequence first{begin.value - stretch};
+        Sequence begin = std::max(lowest, std::min(bounds->last, selection_.last.value_or(bounds->last)).next());
+        for (std::uint64_t range = count; count > 0 && begin > lowest; range *= 2) {
+            range = std::min(range, begin.value - lowest.value);
+            const Sequence first{begin.value - range};
             const auto passing =
                 all_pass ? std::deque<Sequence>{} : ANEL_TRY(last_passing(first, {begin.value - 1}, count));
-            count -= all_pass ? stretch : passing.size();
+            count -= all_pass ? range : passing.size();
             begin = count == 0 && !all_pass ? passing.front() : first;
         }
         selection_.start = begin;
@@ -215,7 +216,7 @@ private:
             if (!took_all || tailer.has_caught_up()) is_inside_round_ = false;
             if (steady_now() >= save_at_) ANEL_TRY(save_cursor());
             if (shows_progress)
-                progress_.show("reading", shown_->sequence.value - begin, tailer.extent().last.value - begin);
+                progress_.show("reading", shown_->sequence.value - begin, tailer.bounds().last.value - begin);
             if (is_over && tailer.has_caught_up()) break;
             if (!selection_.follow || !options_.folder || !rounds->empty() || !tailer.has_caught_up()) continue;
             // The last messages may have come just before the note, so it counts only after one more look.
@@ -288,22 +289,22 @@ private:
             if (options_.cursor_file) ANEL_TRY(options_.cursor_file->save(*shown_));
         }
         if (!named_ || !shown_) return {};
-        const bool had_trouble = !named_->trouble().empty();
+        const bool had_error = !named_->last_error().empty();
         ANEL_TRY(named_->pass(*shown_, steady_now()));
-        if (!had_trouble && !named_->trouble().empty()) warn(named_->trouble() + "; still trying");
+        if (!had_error && !named_->last_error().empty()) warn(named_->last_error() + "; still trying");
         return {};
     }
 
     /// Makes the name if it is new, and finds out whether its place can be kept. @return false: the program has to stop
-    ReadResult<bool> take_name(const Cursor& start, const Extent& extent) {
-        const bool is_new = !named_->place();
+    ReadResult<bool> take_name(const Cursor& start, const Bounds& bounds) {
+        const bool is_new = !named_->committed();
         // The folder would store its own end instead. Only a reader that comes from another replica may be ahead.
-        if (start.sequence > extent.end && !(extent.is_copy && (start.hash != 0 || !is_new))) {
+        if (start.sequence > bounds.end && !(bounds.is_copy && (start.hash != 0 || !is_new))) {
             return read_failure(ReadFault::malformed,
                                 fmt::format("the reader {} cannot begin with sequence {}: {}", named_->name(),
-                                            start.sequence.next().value, not_there(extent)));
+                                            start.sequence.next().value, not_there(bounds)));
         }
-        if (!ANEL_TRY(insist([&] { return named_->keep(start, read_slice); }))) return false;
+        if (!ANEL_TRY(insist([&] { return named_->commit_cursor(start, read_slice); }))) return false;
         if (is_new) {
             warn(fmt::format("the reader {} is new, and begins with sequence {}", named_->name(),
                              start.sequence.next().value));
@@ -314,12 +315,12 @@ private:
     /// Waits until the folder has the last place, also after Ctrl-C. A feed that is silent ends that wait with an error.
     ReadResult<void> leave_name() {
         while (named_ && shown_) {
-            auto kept = named_->keep(*shown_, read_slice);
-            if (kept && *kept) break;
-            if (kept) continue;
-            if (!is_final(kept.error().fault))
-                kept.error().text += "; the last place is not kept, so the next run repeats some messages";
-            return tl::unexpected{std::move(kept.error())};
+            auto committed = named_->commit_cursor(*shown_, read_slice);
+            if (committed && *committed) break;
+            if (committed) continue;
+            if (!is_final(committed.error().fault))
+                committed.error().text += "; the last place is not kept, so the next run repeats some messages";
+            return tl::unexpected{std::move(committed.error())};
         }
         return {};
     }

@@ -71,11 +71,11 @@ void RowWriter::append(std::string& rows, const RoundText& round, const ParsedMe
 }
 
 void RowWriter::append_json(std::string& rows, const RoundText& round, const ParsedMessage& message) {
-    if (message.sender) {
+    if (message.client) {
         rows.append(message.text.substr(0, message.text.size() - 2));  // without the brace and the line feed
     } else {
-        append_short(rows, FMT_COMPILE(R"({{"sequence":{},"round":{},"time":"{}","container":{},)"),
-                     message.sequence.value, round.round.value, time_of(round), message.container.value);
+        append_short(rows, FMT_COMPILE(R"({{"sequence":{},"round":{},"time":"{}","node":{},)"), message.sequence.value,
+                     round.round.value, time_of(round), message.node.value);
         append_json_member(rows, "message", message.payload);
     }
     if (cursors_of_) {
@@ -87,10 +87,10 @@ void RowWriter::append_json(std::string& rows, const RoundText& round, const Par
 
 void RowWriter::append_csv(std::string& rows, const RoundText& round, const ParsedMessage& message) {
     append_short(rows, FMT_COMPILE("{},{},{},{},"), message.sequence.value, round.round.value, time_of(round),
-                 message.container.value);
-    if (const auto& sender = message.sender) {
-        append_cells(rows, sender->client_id);
-        append_short(rows, FMT_COMPILE(",{},{},"), sender->client_sequence.value, sender->timestamp);
+                 message.node.value);
+    if (const auto& client = message.client) {
+        append_cells(rows, client->client_id);
+        append_short(rows, FMT_COMPILE(",{},{},"), client->client_sequence.value, client->timestamp);
     }
     append_cells(rows, message.payload);
     rows += '\n';

@@ -21,14 +21,14 @@ namespace anel::command {
 /// After a signal it goes on while the other end takes something each second, so that no message is cut without need.
 /// @return false: not all of the text was written
 [[nodiscard]] inline bool write_out(std::string_view text) {
-    constexpr int patience_ms = 1000;
+    constexpr int timeout_ms = 1000;
     pollfd output{STDOUT_FILENO, POLLOUT, 0};
     while (!text.empty()) {
-        if (signalled() && ::poll(&output, 1, patience_ms) <= 0) return false;
+        if (signalled() && ::poll(&output, 1, timeout_ms) <= 0) return false;
         const auto part = signalled() ? text.substr(0, PIPE_BUF) : text;
         const auto written = ::write(STDOUT_FILENO, part.data(), part.size());
         if (written >= 0) text.remove_prefix(static_cast<std::size_t>(written));
-        else if (errno == EAGAIN) ::poll(&output, 1, patience_ms);
+        else if (errno == EAGAIN) ::poll(&output, 1, timeout_ms);
         else if (errno != EINTR) return false;
     }
     return true;

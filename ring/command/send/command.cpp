@@ -23,7 +23,7 @@ int run_send(const SendOptions& options) {
 }
 
 void add_resume_options(Command& command, SendOptions& options) {
-    const std::vector<std::string> not_with{"--count", "--sequences"};
+    const std::vector<std::string> not_with{"--repeat", "--sequences"};
     command
         .add("--resume", &options.resume,
              "Send only those lines of --file or standard input that earlier runs with this --id have not sent. The "
@@ -65,7 +65,7 @@ Command send_command() {
     command.add("--file", &options->file, "Push each line of this file", "FILE");
     command.add("-z", &options->split_at_nul,
                 "Standard input and --file are split at NUL, not at line feeds, so a message may have several lines");
-    command.add("--count", &options->count, "Push everything this many times; not with - or a pipe", "N");
+    command.add("--repeat", &options->repeat, "Push everything this many times; not with - or a pipe", "N");
     command.add("--id", &options->id, "Client id, 1 to 64 bytes (default: a random one)", "ID");
     command.add("--timestamp", &options->timestamp, "Timestamp of each message (default: now, in microseconds)", "T");
     add_nodes_option(command, options->nodes);
@@ -73,8 +73,7 @@ Command send_command() {
     command.add("--first-node", &options->first_node, "Which node to try first, counted from 0");
     command.add("--stay", &options->stay,
                 "Stay at that node while it works; otherwise lasting load goes to the token's holder");
-    command.add("--retry-for", &options->retry_for_s, "Give up after waiting this long for an ack", "SECONDS")
-        .show_default = true;
+    add_timeout_option(command, options->timeout_s, "Give up after waiting this long for an ack");
     command.add("--json", &options->json, "Print the summary as one JSON object");
     command.add("--quiet", &options->quiet, "Print failures only");
     command

@@ -21,7 +21,7 @@ namespace {
 /// So many finished files stay open, for a writer that has not noticed the rotation.
 constexpr std::ptrdiff_t finished_files_max = 4;
 /// How long the last line of a rotated file may take to get its end, once a newer file has text.
-constexpr std::chrono::seconds half_line_patience{2};
+constexpr std::chrono::seconds half_line_timeout{2};
 
 /// The next portion always comes from the oldest file that has one.
 class LogFollower final : public LineSource {
@@ -39,7 +39,7 @@ public:
     }
 
     Result<void> catch_up() override {
-        for (auto& file : state_.files) file.finished = file.finished && !state_.has_portion_of(file.key);
+        for (auto& file : state_.files) file.finished = file.finished && !state_.has_batch_of(file.key);
         auto listing = ANEL_TRY(list_at_start());
         ANEL_TRY(check_unsent(listing));
         ANEL_TRY(take_in(listing));
@@ -65,7 +65,7 @@ public:
         if (!folder_.wait(wait) && !may_have_lines_ && !looks_again_) return ReadLines{};
         may_have_lines_ = looks_again_ = false;
         ANEL_TRY(look_if_needed());
-        ANEL_TRY(close_finished());
+        ANEL_TRY(close_rotated());
         // The sizes come first. Whatever was written to an old file before a newer one had text is then read before it.
         std::size_t with_text = 0;
         for (std::size_t index = 0; index < state_.files.size(); ++index) {
@@ -80,13 +80,13 @@ public:
             if (may_have_lines_ || open.holds_up()) return lines;
         }
         has_read_all_ = true;
-        ANEL_TRY(close_finished());
+        ANEL_TRY(close_rotated());
         return ReadLines{};
     }
 
     /// After a signal the log is read to its end once more, because it may go away together with its application.
     [[nodiscard]] Result<bool> has_ended() const override {
-        if (!stops_ || !has_read_all_ || !trouble_.empty()) return false;
+        if (!stops_ || !has_read_all_ || !last_error_.empty()) return false;
         for (const auto& [key, open] : open_) {
             if (open.reader.rest_bytes() > 0) tell_sender(open.reader.name() + ": the last line has no end yet");
         }
@@ -108,17 +108,17 @@ private:
     Result<ReadLines> read(CountedFile& file, bool is_behind, std::size_t piece_bytes) {
         auto& open = open_.at(file.key);
         ANEL_TRY(open.reader.fill());
-        if (open.reader.changed() && trouble_.empty()) may_have_lines_ = true;
+        if (open.reader.changed() && last_error_.empty()) may_have_lines_ = true;
         auto lines = ANEL_TRY(open.reader.take(piece_bytes));
         if (lines.messages.empty() && is_behind && open.reader.rest_bytes() > 0) {
             const auto now = std::chrono::steady_clock::now();
-            if (!open.half_line_due) open.half_line_due = now + half_line_patience;
+            if (!open.half_line_due) open.half_line_due = now + half_line_timeout;
             if (now >= *open.half_line_due) lines = ANEL_TRY(open.reader.take_rest(piece_bytes));
             looks_again_ = true;
         }
         if (!lines.messages.empty() && std::exchange(open.half_line_due, std::nullopt)) open.has_held_up = true;
         file.finished = is_behind && lines.messages.empty() && open.reader.rest_bytes() == 0;
-        lines.portion.file = file.key;
+        lines.batch.file = file.key;
         return lines;
     }
 
@@ -134,11 +134,11 @@ private:
         if (!needed) return {};
         auto listing = list();
         if (listing) {
-            trouble_.clear();
+            last_error_.clear();
             return take_in(*listing);
         }
-        if (std::exchange(trouble_, listing.error().message()) != listing.error().message())
-            tell_sender(trouble_ + "; trying again");
+        if (std::exchange(last_error_, listing.error().message()) != listing.error().message())
+            tell_sender(last_error_ + "; trying again");
         looks_again_ = true;
         return {};
     }
@@ -147,12 +147,12 @@ private:
     /// not in the state any more, only the portion itself can tell that they are gone.
     Result<void> check_unsent(const LogListing& listing) {
         bool all_there = true;
-        for (const auto& portion : state_.portions) {
-            const auto file = std::ranges::find(state_.files, portion.file, &CountedFile::key);
+        for (const auto& batch : state_.batches) {
+            const auto file = std::ranges::find(state_.files, batch.file, &CountedFile::key);
             if (file == state_.files.end()) {
                 all_there = false;
             } else if (const auto* found = listing.find(file->identity); found && is_unread(*file)) {
-                if (!ANEL_TRY(reader_of_log(*found).pass(portion.end))) all_there = false;
+                if (!ANEL_TRY(reader_of_log(*found).pass(batch.end))) all_there = false;
             }
         }
         if (!all_there) doubts_.push_back("lines that were read and not sent are no longer in " + listing.live_name);
@@ -185,7 +185,7 @@ private:
             if (is_counted(state_, file)) return searches;
             if (file.kinship != Kinship::rotated) return file.kinship == Kinship::live;
             // A copy was passed over if it was seen before its original was truncated. It is younger than the original.
-            const bool may_be_copy = searches && file.written_ns >= state_.files.back().identity.born_ns;
+            const bool may_be_copy = searches && file.written_ns >= state_.files.back().identity.created_ns;
             return state_.looked && (!is_passed_over(state_, file) || may_be_copy);
         });
     }
@@ -273,13 +273,13 @@ private:
     }
 
     /// Lets go of finished files that were removed, which frees their space, and of the oldest if there are too many.
-    Result<void> close_finished() {
+    Result<void> close_rotated() {
         auto finished = std::ranges::count(state_.files, true, &CountedFile::finished);
         for (auto file = state_.files.begin(); file != state_.files.end();) {
             const int descriptor = open_.at(file->key).reader.descriptor();
             const bool is_due = file->finished && (finished > finished_files_max ||
                                                    ANEL_TRY(status_of(descriptor, options_.follow)).names == 0);
-            if (!is_due || state_.has_portion_of(file->key)) {
+            if (!is_due || state_.has_batch_of(file->key)) {
                 looks_again_ = looks_again_ || is_due;
                 ++file;
                 continue;
@@ -300,7 +300,7 @@ private:
     bool looks_again_ = false;  ///< after the next wait, even if the kernel reports nothing
     bool stops_ = false;        ///< a signal has come before the last next()
     bool has_read_all_ = false;
-    std::string trouble_;
+    std::string last_error_;
     std::vector<std::string> doubts_;  ///< not reported yet
     std::uint64_t possible_losses_ = 0;
 };

@@ -19,7 +19,7 @@ namespace anel::command {
 namespace {
 
 /// The longest line that is one message, and its separator.
-constexpr std::size_t portion_bytes_max = limits::ClientLimits{}.message_bytes + 1;
+constexpr std::size_t batch_bytes_max = limits::ClientLimits{}.message_bytes + 1;
 constexpr std::size_t compared_tail_bytes = 4096;
 
 struct CutText {
@@ -61,7 +61,7 @@ LineReader::LineReader(Descriptor file, Wanted wanted)
     is_file_ = status_at(file_.get(), "").value_or(FileStatus{}).is_regular;
     if (is_file_) origin_ = static_cast<std::uint64_t>(::lseek(file_.get(), 0, SEEK_CUR));
     // Each portion costs a sync. Meanwhile the writer of a pipe can fill the next one.
-    else ::fcntl(file_.get(), F_SETPIPE_SZ, static_cast<int>(portion_bytes_max - 1));
+    else ::fcntl(file_.get(), F_SETPIPE_SZ, static_cast<int>(batch_bytes_max - 1));
 }
 
 Result<std::uint64_t> LineReader::size() {
@@ -72,7 +72,7 @@ Result<std::uint64_t> LineReader::size() {
 }
 
 Result<bool> LineReader::fill(std::chrono::milliseconds wait) {
-    buffer_.resize(compared_tail_bytes + portion_bytes_max);
+    buffer_.resize(compared_tail_bytes + batch_bytes_max);
     return is_file_ ? fill_from_file() : fill_from_stream(wait);
 }
 
@@ -80,7 +80,7 @@ Result<bool> LineReader::fill(std::chrono::milliseconds wait) {
 /// has grown beyond the position again.
 Result<bool> LineReader::fill_from_file() {
     text_ = {};
-    const auto wanted = tail_.size() + portion_bytes_max;
+    const auto wanted = tail_.size() + batch_bytes_max;
     const auto from = static_cast<off_t>(origin_ + position_.bytes - tail_.size());
     const auto got = ::pread(file_.get(), buffer_.data(), wanted, from);
     if (got < 0) return io_failure("read " + name(), errno);
@@ -95,9 +95,9 @@ Result<bool> LineReader::fill_from_stream(std::chrono::milliseconds wait) {
     const auto before = text_.size();
     if (before > 0) std::memmove(buffer_.data(), text_.data(), before);
     auto filled = before;
-    for (pollfd readable{file_.get(), POLLIN, 0}; filled < portion_bytes_max && !at_end_;) {
+    for (pollfd readable{file_.get(), POLLIN, 0}; filled < batch_bytes_max && !at_end_;) {
         if (::poll(&readable, 1, filled == before ? static_cast<int>(wait.count()) : 0) <= 0) break;
-        const auto got = ::read(file_.get(), buffer_.data() + filled, portion_bytes_max - filled);
+        const auto got = ::read(file_.get(), buffer_.data() + filled, batch_bytes_max - filled);
         if (got < 0 && (errno == EINTR || errno == EAGAIN)) break;
         if (got < 0) return io_failure("read " + name(), errno);
         filled += static_cast<std::size_t>(got);
@@ -138,15 +138,15 @@ Result<bool> LineReader::pass(const Prefix& prefix) {
 }
 
 /// The ledger's count ends inside this portion. Only the hash at its end is known, so all of it is compared.
-Result<bool> LineReader::pass_begun(const NotedPortion& portion, std::uint64_t messages) {
-    const auto bytes = portion.end.bytes - position_.bytes;
+Result<bool> LineReader::pass_begun(const SavedBatch& batch, std::uint64_t messages) {
+    const auto bytes = batch.end.bytes - position_.bytes;
     if (!ANEL_TRY(need(bytes))) return false;
     const Hash whole{XXH3_createState(), free_hash};
     ANEL_ASSERT(whole != nullptr);
     XXH3_copyState(whole.get(), hash_.get());
     XXH3_64bits_update(whole.get(), text_.data(), bytes);
-    if (XXH3_64bits_digest(whole.get()) != portion.end.hash) return false;
-    const auto cut = cut_text(text_.substr(0, bytes), wanted_.separator, portion.piece_bytes, messages);
+    if (XXH3_64bits_digest(whole.get()) != batch.end.hash) return false;
+    const auto cut = cut_text(text_.substr(0, bytes), wanted_.separator, batch.piece_bytes, messages);
     ANEL_ASSERT(cut.messages.size() == messages);
     consume(cut.bytes, cut.lines);
     return true;
@@ -156,7 +156,7 @@ Result<bool> LineReader::pass_counted(const SendState& state, const CountedFile&
     if (!ANEL_TRY(pass(file.head))) return false;
     if (!ANEL_TRY(pass(file.counted))) return false;
     const auto begun = state.begun_of(file.key);
-    return begun == 0 ? Result<bool>{true} : pass_begun(state.portions.front(), begun);
+    return begun == 0 ? Result<bool>{true} : pass_begun(state.batches.front(), begun);
 }
 
 Result<bool> LineReader::pass_lines(std::uint64_t lines) {
@@ -177,8 +177,8 @@ Result<ReadLines> LineReader::give(ReadLines lines, std::size_t bytes, std::uint
             return io_failure("sync " + name(), errno);
     }
     consume(bytes, whole_lines);
-    lines.portion.end = position_;
-    lines.portion.messages = lines.messages.size();
+    lines.batch.end = position_;
+    lines.batch.messages = lines.messages.size();
     return lines;
 }
 

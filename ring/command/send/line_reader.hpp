@@ -17,7 +17,7 @@ namespace anel::command {
 
 /// Messages of one portion. They are valid until their reader reads again.
 struct ReadLines {
-    NotedPortion portion{};
+    SavedBatch batch{};
     std::vector<std::string_view> messages{};
 };
 
@@ -65,7 +65,7 @@ private:
     [[nodiscard]] Result<bool> fill_from_file();
     [[nodiscard]] Result<bool> fill_from_stream(std::chrono::milliseconds wait);
     [[nodiscard]] Result<bool> need(std::size_t bytes);
-    [[nodiscard]] Result<bool> pass_begun(const NotedPortion& portion, std::uint64_t messages);
+    [[nodiscard]] Result<bool> pass_begun(const SavedBatch& batch, std::uint64_t messages);
     [[nodiscard]] Result<ReadLines> give(ReadLines lines, std::size_t bytes, std::uint64_t whole_lines);
     void consume(std::size_t bytes, std::uint64_t lines);
 

@@ -56,8 +56,8 @@ std::uint64_t nanoseconds_of(const statx_timestamp& time) {
 }
 
 LogFile log_file_of(const struct statx& status) {
-    const auto born_ns = (status.stx_mask & STATX_BTIME) != 0 ? nanoseconds_of(status.stx_btime) : 0;
-    return {{}, Kinship::none, {status.stx_ino, born_ns}, nanoseconds_of(status.stx_mtime), status.stx_size};
+    const auto created_ns = (status.stx_mask & STATX_BTIME) != 0 ? nanoseconds_of(status.stx_btime) : 0;
+    return {{}, Kinship::none, {status.stx_ino, created_ns}, nanoseconds_of(status.stx_mtime), status.stx_size};
 }
 
 /// The digits of the log's own name do not count: Docker's have dozens.
@@ -83,7 +83,7 @@ bool has_same_names(const std::vector<LogFile>& one, const std::vector<LogFile>&
 
 void sort_by_age(std::vector<LogFile>& files, std::string_view live) {
     const auto age = [&](const LogFile& file) {
-        return std::tuple{file.kinship == Kinship::live, file.identity.born_ns, file.written_ns,
+        return std::tuple{file.kinship == Kinship::live, file.identity.created_ns, file.written_ns,
                           has_date(file.name, live)};
     };
     std::ranges::sort(files, [&](const LogFile& one, const LogFile& other) {

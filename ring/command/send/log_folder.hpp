@@ -34,7 +34,7 @@ struct LogFile {
 
     /// Tells files apart that are no longer written, also where the file system knows no time of birth.
     [[nodiscard]] FileIdentity mark() const {
-        return {identity.inode, identity.born_ns ? identity.born_ns : written_ns};
+        return {identity.inode, identity.created_ns ? identity.created_ns : written_ns};
     }
 };
 

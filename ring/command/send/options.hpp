@@ -16,13 +16,13 @@ inline constexpr int exit_send_unknown = 3;
 struct SendOptions {
     std::vector<std::string> messages;
     std::string file;
-    std::uint64_t count = 1;
+    std::uint64_t repeat = 1;
     std::string id;
     std::optional<Timestamp> timestamp;
     std::string nodes;
     std::string key_file;
     std::size_t first_node = 0;
-    double retry_for_s = 30;
+    double timeout_s = 30;
     bool stay = false;
     bool split_at_nul = false;
     bool sequences = false;

@@ -28,10 +28,10 @@ using client::Code;
 
 using std::chrono::steady_clock;
 
-class Sender {
+class PlainSender {
 public:
     /// @param lines  null without --sequences
-    Sender(const SendOptions& options, Client& client, Tally& tally, SequenceLines* lines)
+    PlainSender(const SendOptions& options, Client& client, Tally& tally, SequenceLines* lines)
         : options_{options},
           client_{client},
           tally_{tally},
@@ -52,7 +52,7 @@ public:
                 continue;
             }
             if (taken.error().code == Code::would_block) {
-                if (wait_for_room()) continue;
+                if (wait_for_capacity()) continue;
                 for (const auto message : messages) not_taken(message, {Code::closed, "not sent"});
                 return false;
             }
@@ -65,8 +65,8 @@ public:
     }
 
     /// @return false: it gave up.
-    bool wait_for_room() {
-        while (!client_.wait_for_room(100ms)) {
+    bool wait_for_capacity() {
+        while (!client_.wait_for_capacity(100ms)) {
             if (given_up()) return false;
             show_progress();
         }
@@ -100,7 +100,7 @@ private:
         if (signalled()) return true;
         const auto since =
             std::chrono::duration<double>(steady_clock::now() - std::max(tally_.last_progress(), last_push_));
-        return since.count() >= options_.retry_for_s;
+        return since.count() >= options_.timeout_s;
     }
     void show_progress() {
         print_sequences();
@@ -126,12 +126,12 @@ private:
 /// Pushes lines as they come: all that one read brings, so that no line waits for the next.
 /// @param separator  ends a line. Every other byte is part of the message
 /// @return false: nothing more can be pushed. An error: the file could not be read to its end.
-Result<bool> push_lines(int file, std::string_view name, char separator, Sender& sender) {
+Result<bool> push_lines(int file, std::string_view name, char separator, PlainSender& sender) {
     constexpr std::size_t chunk_bytes = 64 * 1024;
     std::vector<char> chunk(chunk_bytes);
     std::string text;  // read, and not pushed yet
     std::vector<std::string_view> lines;
-    while (sender.wait_for_room() && !sender.has_ended()) {
+    while (sender.wait_for_capacity() && !sender.has_ended()) {
         pollfd readable{file, POLLIN, 0};
         const int ready = ::poll(&readable, 1, sender.poll_ms());
         sender.print_sequences();
@@ -158,10 +158,10 @@ Result<bool> push_lines(int file, std::string_view name, char separator, Sender&
     return false;
 }
 
-Result<void> push_all(const SendOptions& options, const Descriptor& file, Sender& sender) {
+Result<void> push_all(const SendOptions& options, const Descriptor& file, PlainSender& sender) {
     const auto stopped = failure(ErrorCode::io_failed, "stopped before the end of the input; the rest was not sent");
     const char separator = options.separator();
-    for (std::uint64_t turn = 0; turn < options.count; ++turn) {
+    for (std::uint64_t turn = 0; turn < options.repeat; ++turn) {
         for (const std::string_view message : options.messages) {
             if (signalled()) return stopped;
             const auto going = message == "-" ? push_lines(STDIN_FILENO, "standard input", separator, sender)
@@ -189,8 +189,9 @@ int send_plainly(const SendOptions& options) {
     }
     const bool read_once =
         std::ranges::count(options.messages, "-") > 0 || (file.valid() && ::lseek(file.get(), 0, SEEK_SET) < 0);
-    if (options.count > 1 && read_once) {
-        return fail("send", "--count: standard input or a pipe is read only once; name a file with --file", exit_usage);
+    if (options.repeat > 1 && read_once) {
+        return fail("send", "--repeat: standard input or a pipe is read only once; name a file with --file",
+                    exit_usage);
     }
     auto common = client_options(options);
     if (!common) return fail("send", common.error());
@@ -212,14 +213,14 @@ int send_plainly(const SendOptions& options) {
     if (!started) return fail("send", started.error().text, exit_usage);
     auto& client = **started;
 
-    Sender sender{options, client, tally, lines.get()};
+    PlainSender sender{options, client, tally, lines.get()};
     const auto pushed = push_all(options, file, sender);
     sender.finish();
     const std::chrono::duration<double> took = steady_clock::now() - begun;
     // Nobody will use a random client id again, so the ledger may forget its session. It does not matter if the bye
     // comes too late.
     const bool leave = options.id.empty() && client.unsettled() == 0 && !signalled();
-    (void)client.close(leave ? 2s : 0s, leave ? client::Farewell::bye : client::Farewell::keep);
+    (void)client.close(leave ? 2s : 0s, leave ? client::OnClose::end_session : client::OnClose::keep_session);
     sender.print_sequences();
     const int exit_code = print_send_summary(options, client, tally.result(), took.count());
     return pushed ? exit_code : fail("send", pushed.error().message(), std::max(exit_code, exit_send_refused));

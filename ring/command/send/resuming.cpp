@@ -7,13 +7,14 @@
 #include <optional>
 #include <utility>
 
+#include "client/checks.hpp"
 #include "client/producer.hpp"
 #include "common/escape.hpp"
 #include "common/lines.hpp"
 #include "ring/command/commands.hpp"
-#include "ring/command/print_json.hpp"
 #include "ring/command/send/line_source.hpp"
 #include "ring/command/send/resume_errors.hpp"
+#include "ring/command/send/summary.hpp"
 #include "ring/daemon/clock.hpp"
 
 namespace anel::command {
@@ -22,12 +23,12 @@ namespace {
 using client::Code;
 
 /// Each line of the state file has all portions without an ack, so their number has a limit.
-constexpr std::size_t open_portions_max = 16;
+constexpr std::size_t open_batches_max = 16;
 constexpr std::chrono::milliseconds ring_wait{100};
 /// How long it waits for the source before it looks for signals and notes acks. It does not look at the source then.
 constexpr std::chrono::milliseconds wait_while_idle{250};
 constexpr std::chrono::milliseconds wait_before_acks{50};
-constexpr double tell_trouble_after_s = 5;
+constexpr double warn_after_s = 5;
 /// After a signal, a follower reads on for at most so long, and then every sender waits as long for its acks.
 constexpr double time_after_signal_s = 2;
 
@@ -105,11 +106,11 @@ private:
         state_.settle(first_);
         ANEL_TRY(source_.catch_up());
         state_.count = first_;
-        state_.portions.clear();
+        state_.batches.clear();
         state_.restarts = false;
         ++state_.runs;
         piece_bytes_ = producer_->max_message_bytes();
-        note_acks();
+        record_acks();
         return file_.save(state_);
     }
 
@@ -124,24 +125,25 @@ private:
     }
 
     Result<void> push_all() {
-        while (note_acks()) {
+        while (record_acks()) {
             if (must_stop_reading()) {
                 return failure(ErrorCode::io_failed,
                                "stopped before the end of the input; the same command sends the rest");
             }
-            const bool has_room = state_.portions.size() < open_portions_max ? producer_->wait_for_room(ring_wait)
-                                                                             : producer_->flush(ring_wait).has_value();
-            if (note_acks() && !state_.portions.empty() && gives_up())
+            const bool has_capacity = state_.batches.size() < open_batches_max
+                                          ? producer_->wait_for_capacity(ring_wait)
+                                          : producer_->flush(ring_wait).has_value();
+            if (record_acks() && !state_.batches.empty() && gives_up())
                 return failure(ErrorCode::unreachable, "stopped before the end of the input");
-            if (!has_room) {
+            if (!has_capacity) {
                 ANEL_TRY(keep_up());
                 continue;
             }
-            const auto wait = file_.saved()->portions.empty() ? wait_while_idle : wait_before_acks;
+            const auto wait = file_.saved()->batches.empty() ? wait_while_idle : wait_before_acks;
             const auto lines = ANEL_TRY(source_.next(piece_bytes_, wait));
-            if (!note_acks()) break;
+            if (!record_acks()) break;
             const auto first = state_.noted() + 1;
-            if (!lines.messages.empty()) state_.portions.push_back(lines.portion);
+            if (!lines.messages.empty()) state_.batches.push_back(lines.batch);
             ANEL_TRY(file_.save(state_));
             const auto taken =
                 producer_->post(first, lines.messages, options_.timestamp.value_or(moment_now().wall_us));
@@ -163,18 +165,18 @@ private:
     /// Waits for the last acks. An error says why some did not come.
     Result<void> finish() {
         std::optional<Clock::time_point> signal_seen;
-        while (!producer_->flush(ring_wait) && note_acks()) {
+        while (!producer_->flush(ring_wait) && record_acks()) {
             if (signalled() && !signal_seen) signal_seen = Clock::now();
             if (signal_seen ? seconds_since(*signal_seen) >= time_after_signal_s
-                            : seconds_since(last_progress_) >= options_.retry_for_s)
+                            : seconds_since(last_progress_) >= options_.timeout_s)
                 break;
         }
         const auto ended = producer_->ended();
         const auto why = why_stuck();
-        note_acks();
+        record_acks();
         ANEL_TRY(file_.save(state_));
         if (ended) return explain(*ended, state_, file_);
-        if (state_.portions.empty()) return {};
+        if (state_.batches.empty()) return {};
         return failure(ErrorCode::unreachable,
                        fmt::format("{} messages have no ack{}\nwhat to do: run the same command again; it sends what "
                                    "is missing, exactly once",
@@ -187,11 +189,11 @@ private:
     }
 
     /// @return whether the client can go on.
-    bool note_acks() {
+    bool record_acks() {
         auto progress = producer_->progress();
-        if (progress.count > state_.durable || state_.portions.empty()) {
+        if (progress.count > state_.durable || state_.batches.empty()) {
             last_progress_ = Clock::now();
-            if (std::exchange(told_trouble_, false)) tell_sender("the ring answers again");
+            if (std::exchange(has_warned_, false)) tell_sender("the ring answers again");
         }
         state_.settle(progress.count);
         state_.producer = std::move(progress.state);
@@ -202,8 +204,8 @@ private:
     /// Called while the ring owes an answer. A follower never gives up. It says once that it waits.
     bool gives_up() {
         const auto waited = seconds_since(last_progress_);
-        if (options_.resume) return waited >= options_.retry_for_s;
-        if (waited >= std::min(tell_trouble_after_s, options_.retry_for_s) && !std::exchange(told_trouble_, true))
+        if (options_.resume) return waited >= options_.timeout_s;
+        if (waited >= std::min(warn_after_s, options_.timeout_s) && !std::exchange(has_warned_, true))
             tell_sender("waiting for the ring" + why_stuck());
         return false;
     }
@@ -225,13 +227,10 @@ private:
         const auto durable = state_.durable - first_;
         const auto lines = state_.files.empty() ? 0 : state_.durable_lines(state_.files.back());
         if (options_.json) {
-            print_json_line({{"client_id", options_.id},
-                             {"state", file_.name()},
-                             {"durable", durable},
-                             {"last_line", lines},
-                             {"last_sequence", durable == 0 ? nlohmann::json() : nlohmann::json(last_sequence_.value)},
-                             {"possible_losses", source_.possible_losses()},
-                             {"seconds", seconds_since(begun_)}});
+            Tally::Result result;
+            result.durable = durable;
+            if (durable != 0) result.last.sequence = last_sequence_;
+            print_send_json(options_.id, result, seconds_since(begun_), {lines, source_.possible_losses()});
         } else if (!options_.quiet) {
             fmt::print("{} durable, up to line {}, after {:.3f} s\n", durable, lines, seconds_since(begun_));
         }
@@ -248,7 +247,7 @@ private:
     Clock::time_point begun_ = Clock::now();
     Clock::time_point last_progress_ = begun_;
     std::optional<Clock::time_point> reads_on_since_;  ///< when a signal was noticed
-    bool told_trouble_ = false;
+    bool has_warned_ = false;
 };
 
 Result<int> send_with_state(const SendOptions& options) {

@@ -41,7 +41,7 @@ FoundRotation find_rotation(const SendState& state, const KnownFiles& known, Log
         const bool is_plain = file.kinship == Kinship::rotated;
         if (!state.looked) return false;
         if (is_rotated)
-            return is_plain || (was_away && file.written_ns > (newest ? newest->written_ns : known.newest.born_ns));
+            return is_plain || (was_away && file.written_ns > (newest ? newest->written_ns : known.newest.created_ns));
         // A truncation cannot be seen in a file of which nothing was read. Only its copy tells of it.
         const bool is_blind = known.newest_is_unread && file.bytes + live->bytes > 0;
         return is_plain ? was_away || is_blind : was_away && is_blind;
@@ -54,7 +54,7 @@ FoundRotation find_rotation(const SendState& state, const KnownFiles& known, Log
         if (file->kinship == Kinship::none || is_counted(state, *file)) continue;
         // An old file that somebody has unpacked or put back was written before the newest one was made.
         const bool may_follow = state.looked && is_rotated && !known.copied &&
-                                file->written_ns >= known.newest.born_ns && rotation.to_read.size() < most;
+                                file->written_ns >= known.newest.created_ns && rotation.to_read.size() < most;
         const bool is_new = !is_passed_over(state, *file);
         const bool is_live_too = live != nullptr && file->identity == live->identity;  // a hard link
         if (&*file == live || (is_new && may_follow && file->kinship == Kinship::rotated && !is_live_too)) {

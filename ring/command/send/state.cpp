@@ -10,15 +10,15 @@
 
 namespace anel {
 
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FileIdentity, inode, born_ns)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FileIdentity, inode, created_ns)
 
 namespace command {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Prefix, bytes, lines, hash)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(NotedPortion, file, end, messages, piece_bytes)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SavedBatch, file, end, messages, piece_bytes)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(CountedFile, key, identity, head, counted, finished)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SendState, client_id, source, producer, runs, count, durable, portions, files,
-                                   looked, passed_over, restarts, skip_lines)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SendState, client_id, source, producer, runs, count, durable, batches, files, looked,
+                                   passed_over, restarts, skip_lines)
 
 namespace {
 
@@ -32,7 +32,7 @@ std::string with_checksum(std::string_view text) {
 
 std::uint64_t SendState::noted() const {
     auto last = count;
-    for (const auto& portion : portions) last += portion.messages;
+    for (const auto& batch : batches) last += batch.messages;
     return last;
 }
 
@@ -40,28 +40,28 @@ void SendState::settle(std::uint64_t last) {
     ANEL_ASSERT(last >= durable);
     ANEL_ASSERT(last <= noted());
     durable = last;
-    for (; !portions.empty() && count + portions.front().messages <= last; portions.pop_front()) {
-        count += portions.front().messages;
-        const auto file = std::ranges::find(files, portions.front().file, &CountedFile::key);
+    for (; !batches.empty() && count + batches.front().messages <= last; batches.pop_front()) {
+        count += batches.front().messages;
+        const auto file = std::ranges::find(files, batches.front().file, &CountedFile::key);
         if (file == files.end()) continue;  // it was truncated since
-        file->counted = portions.front().end;
+        file->counted = batches.front().end;
         if (file->head.bytes == 0) file->head = file->counted;
     }
 }
 
 std::uint64_t SendState::begun_of(std::uint64_t key) const {
-    return !portions.empty() && portions.front().file == key ? durable - count : 0;
+    return !batches.empty() && batches.front().file == key ? durable - count : 0;
 }
 
-bool SendState::has_portion_of(std::uint64_t key) const {
-    return std::ranges::find(portions, key, &NotedPortion::file) != portions.end();
+bool SendState::has_batch_of(std::uint64_t key) const {
+    return std::ranges::find(batches, key, &SavedBatch::file) != batches.end();
 }
 
 std::uint64_t SendState::durable_lines(const CountedFile& file) const {
     const auto begun = begun_of(file.key);
     if (begun == 0) return file.counted.lines;
     // Some messages of the portion may be pieces that do not end their line.
-    const auto pieces = portions.front().messages - (portions.front().end.lines - file.counted.lines);
+    const auto pieces = batches.front().messages - (batches.front().end.lines - file.counted.lines);
     return file.counted.lines + begun - std::min(begun, pieces);
 }
 

@@ -24,12 +24,12 @@ struct Prefix {
 };
 
 /// Lines that were read in one go. They begin where the last portion of the same file ends.
-struct NotedPortion {
+struct SavedBatch {
     std::uint64_t file = 0;  ///< the key of a CountedFile
     Prefix end{};
     std::uint64_t messages = 0;
     std::uint64_t piece_bytes = 0;  ///< longer lines were cut into messages of this size
-    friend bool operator==(const NotedPortion&, const NotedPortion&) = default;
+    friend bool operator==(const SavedBatch&, const SavedBatch&) = default;
 };
 
 /// One file of a log, or the one source of `--resume`.
@@ -57,7 +57,7 @@ struct SendState {
 
     std::uint64_t count = 0;
     std::uint64_t durable = 0;  ///< at least this much is in the ledger; it may end inside the first portion
-    std::deque<NotedPortion> portions{};
+    std::deque<SavedBatch> batches{};
     std::vector<CountedFile> files{};  ///< the oldest first
 
     bool looked = false;                      ///< `--follow` has seen the folder once
@@ -72,7 +72,7 @@ struct SendState {
     void settle(std::uint64_t last);
     /// How many messages of the first portion are in the ledger, if that portion is of this file; else 0.
     [[nodiscard]] std::uint64_t begun_of(std::uint64_t key) const;
-    [[nodiscard]] bool has_portion_of(std::uint64_t key) const;
+    [[nodiscard]] bool has_batch_of(std::uint64_t key) const;
     /// How many lines of this file are in the ledger for sure.
     [[nodiscard]] std::uint64_t durable_lines(const CountedFile& file) const;
 

@@ -27,10 +27,10 @@ std::string shown(std::string_view text) {
 nlohmann::json failed_as_json(const std::vector<Failed>& list) {
     auto out = nlohmann::json::array();
     for (const auto& one : list) {
-        out.push_back({{"message", one.message},
-                       {"text", one.text},
+        out.push_back({{"number", one.message},
+                       {"message", one.text},
                        {"code", name_of(one.error.code)},
-                       {"why", to_text(one.error)}});
+                       {"error", to_text(one.error)}});
     }
     return out;
 }
@@ -39,7 +39,7 @@ nlohmann::json lost_as_json(const std::vector<client::Lost>& list) {
     auto out = nlohmann::json::array();
     for (const auto& one : list) {
         const auto first = one.first ? nlohmann::json(one.first->value) : nlohmann::json();
-        out.push_back({{"first_sequence", first}, {"last_sequence", one.last.value}, {"why", one.text}});
+        out.push_back({{"first_sequence", first}, {"last_sequence", one.last.value}, {"error", one.text}});
     }
     return out;
 }
@@ -77,7 +77,7 @@ void print_advice(const Client& client, const Tally::Result& result) {
            "that anel repair --adopt has accepted");
     advise(result.lost.empty() && any_has(Code::other_history),
            "one node lacks messages that were acked, and another one did not answer: start that one, or take it out "
-           "of --nodes, or wait for it with --retry-for 30");
+           "of --nodes, or wait for it with --timeout 30");
     advise(any_has(Code::too_many_sessions), "wait, or raise ANEL_SESSIONS on all nodes");
     advise(any_has(Code::no_ring) || any_has(Code::shutting_down),
            "anel status and anel doctor show why the nodes cannot form a ring");
@@ -85,26 +85,31 @@ void print_advice(const Client& client, const Tally::Result& result) {
     advise(any_has(Code::ledger_away), "check the servers in ANEL_LEDGER; the ring resumes by itself");
     advise(any_has(Code::wrong_name), "leave --id out, or use one that the key allows; anel key list shows them");
     advise(any_has(Code::busy),
-           "the ring is overloaded, or your key has a rate limit; try again with a longer --retry-for");
+           "the ring is overloaded, or your key has a rate limit; try again with a longer --timeout");
     advise(!result.unknown.empty(),
            "check which messages of unknown outcome are in output.txt, and send the others again");
 }
 
 }  // namespace
 
+void print_send_json(const std::string& client_id, const Tally::Result& result, double seconds,
+                     const SourceSummary& source) {
+    const auto& sequence = result.last.sequence;
+    print_json_line({{"client", client_id},
+                     {"durable", result.durable},
+                     {"last_sequence", sequence ? nlohmann::json(sequence->value) : nlohmann::json()},
+                     {"last_line", source.last_line ? nlohmann::json(*source.last_line) : nlohmann::json()},
+                     {"refused", failed_as_json(result.refused)},
+                     {"unknown", failed_as_json(result.unknown)},
+                     {"lost", lost_as_json(result.lost)},
+                     {"possible_losses", source.possible_losses},
+                     {"seconds", seconds}});
+}
+
 int print_send_summary(const SendOptions& options, const Client& client, const Tally::Result& result, double seconds) {
     const auto& [sequence, round] = result.last;
     if (options.json) {
-        const nlohmann::json summary{{"client_id", client.client_id()},
-                                     {"instance", client.instance().value},
-                                     {"durable", result.durable},
-                                     {"last_sequence", sequence ? nlohmann::json(sequence->value) : nlohmann::json()},
-                                     {"last_round", round.value},
-                                     {"refused", failed_as_json(result.refused)},
-                                     {"unknown", failed_as_json(result.unknown)},
-                                     {"lost", lost_as_json(result.lost)},
-                                     {"seconds", seconds}};
-        print_json_line(summary);
+        print_send_json(client.client_id(), result, seconds, {});
     } else {
         if (!options.quiet && !options.sequences && result.durable > 0) {
             const auto last = sequence ? fmt::format("sequence {} in round {}", sequence->value, round.value)

@@ -17,18 +17,18 @@ struct ProveFlags {
     std::vector<std::string> where;
     std::string heads;
     std::string key_file;
-    std::uint64_t wait_seconds = 5;
+    double timeout_s = 5;
     bool json = false;
 };
 
 /// Waits for a head that covers the message, because a signer is always a little behind the ack.
 Result<signing::Prover> await_head(const ProveFlags& flags) {
-    constexpr std::uint64_t looks_a_second = 10;
-    for (std::uint64_t looks = 0;; ++looks) {
+    constexpr double polls_a_second = 10;
+    for (int polls = 0;; ++polls) {
         auto prover = ANEL_TRY(signing::Prover::open(flags.heads, {flags.sequence}));
         if (prover) return std::move(*prover);
-        if (looks / looks_a_second >= flags.wait_seconds) break;
-        sleep_for(std::chrono::duration<double>{1.0 / looks_a_second});
+        if (!(polls / polls_a_second < flags.timeout_s)) break;
+        sleep_for(std::chrono::duration<double>{1.0 / polls_a_second});
     }
     return failure(
         ErrorCode::malformed,
@@ -66,8 +66,7 @@ Command prove_command() {
     command.add("sequence", &flags->sequence, "The message's number", "N").required = true;
     add_where_option(command, flags->where);
     command.add("--heads", &flags->heads, "The folder that anel sign writes, or a copy of it", "DIR").required = true;
-    command.add("--wait", &flags->wait_seconds, "Wait so long for a head that covers the message", "SECONDS")
-        .show_default = true;
+    add_timeout_option(command, flags->timeout_s, "Wait so long for a head that covers the message");
     command.add("--json", &flags->json, "Print the proof in a JSON object");
     add_key_option(command, flags->key_file);
     command.footer =

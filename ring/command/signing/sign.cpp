@@ -87,7 +87,7 @@ public:
         // What was read was durable. It is signed even if the ledger has lost it since, so that the heads show the loss.
         if (const auto written = signer_.sign(); !written) return fail("sign", written.error());
         if (!followed) return report(followed.error());
-        if (end_) tell_place();
+        if (end_) commit_cursor();
         print_newest();
         if (is_moved_) return fail("sign", moved_text(*chosen_.folder), exit_incomplete);
         return flags_.until_end && !is_done() ? fail("sign", "stopped before the end", exit_incomplete) : exit_success;
@@ -96,7 +96,7 @@ public:
 private:
     /// After this time of waiting, the program looks whether it has been told to end.
     static constexpr std::chrono::milliseconds slice{200};
-    static constexpr std::size_t portion_bytes = 256 * 1024;
+    static constexpr std::size_t batch_bytes = 256 * 1024;
 
     [[nodiscard]] bool is_done() const {
         return is_moved_ || (flags_.until_end && end_ && signer_.cursor().sequence >= *end_);
@@ -120,20 +120,21 @@ private:
     /// Checks that the ledger has all that was signed, and keeps retention from the rest. Sets `end_` if that is done.
     ReadResult<void> start() {
         if (!has_found_) {
-            const auto extent = ANEL_TRY(chosen_.source->find({}, slice));
-            if (!extent) return {};
-            const auto first = flags_.first ? Sequence{static_cast<std::uint64_t>(*flags_.first)} : extent->oldest;
-            if (signer_.is_empty()) signer_.begin(extent->ledger, first);
-            else signer_.follow_adoption(extent->ledger);
+            const auto bounds = ANEL_TRY(chosen_.source->find({}, slice));
+            if (!bounds) return {};
+            const auto first = flags_.first ? Sequence{static_cast<std::uint64_t>(*flags_.first)} : bounds->oldest;
+            if (signer_.is_empty()) signer_.begin(bounds->ledger, first);
+            else signer_.accept_adoption(bounds->ledger);
             has_found_ = true;
         }
         const auto checked = ANEL_TRY(chosen_.source->read(signer_.cursor(), 0, slice));
         if (!checked) return {};
         const Sequence end = checked->end;
-        ReadResult<bool> kept = flags_.unnamed;
-        while (kept && !*kept && !signalled()) kept = named_.keep(signer_.signed_cursor(), slice);
+        ReadResult<bool> committed = flags_.unnamed;
+        while (committed && !*committed && !signalled())
+            committed = named_.commit_cursor(signer_.signed_cursor(), slice);
         // The machine that keeps the name may be down. Messages must not stay unsigned for that; read_on() asks again.
-        if (!kept && is_final(kept.error().fault)) return forward_error(kept);
+        if (!committed && is_final(committed.error().fault)) return forward_error(committed);
         end_ = end;
         has_found_ = false;
         return {};
@@ -144,12 +145,12 @@ private:
         const auto wait = has_unsigned() ? std::clamp(due_in, std::chrono::milliseconds{1}, slice) : slice;
         // The last messages may have come just before the folder was closed, so that is asked first.
         const bool is_closed = is_idle_ && chosen_.folder && was_moved(*chosen_.folder);
-        const auto portion = ANEL_TRY(chosen_.source->read(signer_.cursor(), portion_bytes, wait));
-        if (portion) ANEL_TRY(signer_.take(*portion));
-        is_idle_ = portion && portion->rounds.empty();
+        const auto batch = ANEL_TRY(chosen_.source->read(signer_.cursor(), batch_bytes, wait));
+        if (batch) ANEL_TRY(signer_.take(*batch));
+        is_idle_ = batch && batch->rounds.empty();
         is_moved_ = is_closed && is_idle_;
         if (!flags_.unnamed) ANEL_TRY(named_.pass(signer_.signed_cursor(), steady_now()));
-        if (portion) warn(named_.trouble());
+        if (batch) warn(named_.last_error());
         return {};
     }
 
@@ -162,27 +163,28 @@ private:
     }
 
     /// If this fails, retention only waits until the next run.
-    void tell_place() {
+    void commit_cursor() {
         if (flags_.unnamed) return;
-        const auto told = named_.keep(signer_.signed_cursor(), 10 * slice);
+        const auto told = named_.commit_cursor(signer_.signed_cursor(), 10 * slice);
         if (told && *told) return;
         fmt::print(stderr, "anel sign: the reader {} keeps its earlier place: {}\n", flags_.reader,
                    told ? "no node answers" : told.error().text);
     }
 
     /// Says once that a trouble has begun. An empty text ends it.
-    void warn(const std::string& trouble) {
-        const bool had_trouble = std::exchange(has_trouble_, !trouble.empty());
-        if (has_trouble_ && !had_trouble) fmt::print(stderr, "anel sign: {}; still trying\n", trouble);
+    void warn(const std::string& warning) {
+        const bool had_error = std::exchange(has_error_, !warning.empty());
+        if (has_error_ && !had_error) fmt::print(stderr, "anel sign: {}; still trying\n", warning);
     }
 
     void print_newest() const {
         const auto& head = signer_.newest();
         if (flags_.json && head) {
-            print_json_line(
-                {{"origin", head->origin.text()}, {"first", head->origin.first.value}, {"last", head->last().value}});
+            print_json_line({{"origin", head->origin.text()},
+                             {"first_sequence", head->origin.first.value},
+                             {"last_sequence", head->last().value}});
         } else if (flags_.json) {
-            print_json_line({{"origin", nullptr}, {"first", nullptr}, {"last", nullptr}});
+            print_json_line({{"origin", nullptr}, {"first_sequence", nullptr}, {"last_sequence", nullptr}});
         } else {
             fmt::print("signed: {}\n", head ? sequences_text(head->origin.first, head->last()) : "no message yet");
         }
@@ -212,7 +214,7 @@ private:
     std::optional<Sequence> end_;  ///< of the ledger at the start; none: the start is not done
     Instant sign_at_{};
     bool has_found_ = false;  ///< the first step of the start is done
-    bool has_trouble_ = false;
+    bool has_error_ = false;
     bool is_idle_ = false;
     bool is_moved_ = false;
 };

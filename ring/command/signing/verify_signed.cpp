@@ -10,11 +10,11 @@
 namespace anel::command {
 namespace {
 
-nlohmann::json stretches_as_json(const std::vector<signing::Stretch>& stretches) {
+nlohmann::json ranges_as_json(const std::vector<signing::SequenceRange>& ranges) {
     auto all = nlohmann::json::array();
-    for (const auto& stretch : stretches) {
-        all.push_back({{"first", stretch.first.value}, {"last", stretch.last.value}});
-        if (!stretch.why.empty()) all.back()["why"] = stretch.why;
+    for (const auto& range : ranges) {
+        all.push_back({{"first_sequence", range.first.value}, {"last_sequence", range.last.value}});
+        if (!range.why.empty()) all.back()["error"] = range.why;
     }
     return all;
 }
@@ -36,10 +36,10 @@ nlohmann::json heads_as_json(const signing::HeadsReport& report) {
     const auto& newest = report.newest;
     return {{"count", report.heads},
             {"origin", json_of(newest ? std::optional{newest->origin.text()} : std::nullopt)},
-            {"last", json_of(newest ? std::optional{newest->last().value} : std::nullopt)},
-            {"vouched", stretches_as_json(report.vouched)},
-            {"unvouched", stretches_as_json(report.unvouched)},
-            {"differing", stretches_as_json(report.differing)},
+            {"last_sequence", json_of(newest ? std::optional{newest->last().value} : std::nullopt)},
+            {"vouched", ranges_as_json(report.vouched)},
+            {"unvouched", ranges_as_json(report.unvouched)},
+            {"differing", ranges_as_json(report.differing)},
             {"refused", report.refused},
             {"strays", report.strays},
             {"bytes_before", report.bytes_before},

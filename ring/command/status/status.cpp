@@ -29,7 +29,7 @@ struct StatusOptions {
     bool page = false;
     std::string data = default_data_folder();
     std::string key_file;
-    int timeout_ms = 1000;
+    double timeout_s = 1;
     int interval_ms = 1000;
 };
 
@@ -38,7 +38,7 @@ nlohmann::json answers_as_json(const std::vector<NodeAnswer>& answers, Health he
     for (const auto& answer : answers) {
         nlohmann::json one{{"address", answer.address}, {"answered", answer.status.has_value()}};
         if (answer.status) one["status"] = *answer.status;
-        else one["problem"] = answer.problem;
+        else one["error"] = answer.problem;
         nodes.push_back(std::move(one));
     }
     nlohmann::json json{{"ring", name_of(health)}, {"nodes", nodes}};
@@ -119,7 +119,7 @@ int watch(const StatusOptions& options, const std::vector<std::string>& nodes, c
     while (!signalled()) {
         const auto due = steady_clock::now() + std::chrono::milliseconds{options.interval_ms};
         const auto wall = std::chrono::system_clock::now();
-        const auto answers = ask_all(nodes, options.timeout_ms, access);
+        const auto answers = ask_all(nodes, *timeout_ms_of(options.timeout_s), access);
         if (signalled()) break;
         if (options.json) {
             auto json = answers_as_json(answers, health_of(answers));
@@ -156,19 +156,20 @@ int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& ans
 std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::string& data) {
     auto lines = warning_of(answers);
     if (std::ranges::any_of(answers, [](const NodeAnswer& one) { return one.status.has_value(); })) return lines;
-    for (const auto& trouble : key_troubles_in(data)) lines += fmt::format("warning: {}\n", trouble);
+    for (const auto& warning : key_warnings_in(data)) lines += fmt::format("warning: {}\n", warning);
     return lines;
 }
 
 int run(const StatusOptions& options) {
     const auto nodes = client::parse_nodes(options.nodes);
     if (!nodes) return fail("status", "--nodes: " + nodes.error().text, exit_usage);
-    if (options.timeout_ms <= 0) return fail("status", "--timeout-ms: the smallest allowed value is 1", exit_usage);
+    const auto timeout_ms = timeout_ms_of(options.timeout_s);
+    if (!timeout_ms) return fail("status", timeout_ms.error());
     if (options.interval_ms <= 0) return fail("status", "--interval-ms: the smallest allowed value is 1", exit_usage);
     const auto access = status_access(options.data, options.key_file);
     if (!access) return fail("status", access.error().message(), exit_usage);
     if (options.watch) return watch(options, *nodes, *access);
-    const auto answers = ask_all(*nodes, options.timeout_ms, *access);
+    const auto answers = ask_all(*nodes, *timeout_ms, *access);
     if (options.page) return print_pages(options, answers);
     const auto health = health_of(answers);
     if (options.json) print_json(answers_as_json(answers, health));
@@ -191,12 +192,12 @@ Command status_command() {
     command.add("--watch", &options->watch, "Refresh until Ctrl-C").excludes = {"--healthy"};
     command.add("--page", &options->page, "Print links to the status pages, with the token they need").excludes = {
         "--healthy", "--watch"};
-    command.add("--data", &options->data, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
+    add_folder_argument(command, options->data);
     add_key_option(command, options->key_file);
     auto& interval = command.add("--interval-ms", &options->interval_ms, "With --watch: time between refreshes", "MS");
     interval.show_default = true;
     interval.needs = "--watch";
-    command.add("--timeout-ms", &options->timeout_ms, "How long to wait for an answer", "MS").show_default = true;
+    add_timeout_option(command, options->timeout_s, "How long to wait for an answer");
     command.footer =
         "A ring with keys answers whoever can read its data folder, or has a key that may push.\n"
         "Exit code: 0 healthy, 1 degraded or two rings, 2 usage, 3 no ring, 4 no node answered; with --watch 0.\n"

@@ -61,10 +61,10 @@ bool is_serving(const NodeAnswer& answer) {
     return answer.status && is_operational(*answer.status) && field_of(*answer.status, "taking_pushes") == "yes";
 }
 
-std::vector<std::string> troubles_of(const NodeAnswer& answer) {
+std::vector<std::string> warnings_of(const NodeAnswer& answer) {
     std::vector<std::string> lines;
-    if (!answer.status || size_of(*answer.status, "troubles") == 0) return lines;
-    for (const auto& line : answer.status->at("troubles")) {
+    if (!answer.status || size_of(*answer.status, "warnings") == 0) return lines;
+    for (const auto& line : answer.status->at("warnings")) {
         if (line.is_string()) lines.push_back(line.get<std::string>());
     }
     return lines;
@@ -90,7 +90,7 @@ Health health_of(const std::vector<NodeAnswer>& answers) {
         if (is_operational(*answer.status)) ring = true;
         const auto expected = parse_number(field_of(*answer.status, "nodes_expected")).value_or(0);
         if (size_of(*answer.status, "members") < expected) complete = false;
-        if (!troubles_of(answer).empty()) complete = false;
+        if (!warnings_of(answer).empty()) complete = false;
     }
     if (!answered) return Health::no_answer;
     if (!ring) return Health::no_ring;
@@ -118,11 +118,11 @@ std::string name_of(Health health) {
 }
 
 /// What several nodes say alike is told once.
-static std::vector<std::string> trouble_lines(const std::vector<NodeAnswer>& answers) {
+static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& answers) {
     std::set<std::string> said;
     std::vector<std::string> lines;
     for (const auto& answer : answers) {
-        for (const auto& line : troubles_of(answer)) {
+        for (const auto& line : warnings_of(answer)) {
             if (said.insert(line).second) lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
         }
     }
@@ -178,7 +178,7 @@ std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
         if (const auto why = field("refuses_because"); why != "-") lines.back() += "  " + why;
     }
     for (auto& line : reader_lines(answers)) lines.push_back(std::move(line));
-    for (auto& line : trouble_lines(answers)) lines.push_back(std::move(line));
+    for (auto& line : warning_lines(answers)) lines.push_back(std::move(line));
     return lines;
 }
 

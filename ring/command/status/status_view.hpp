@@ -31,7 +31,7 @@ enum class Health {
 /// Whether the node is in a view and takes pushes.
 [[nodiscard]] bool is_serving(const NodeAnswer& answer);
 /// What the node says is wrong, each with its cure. It may take messages all the same.
-[[nodiscard]] std::vector<std::string> troubles_of(const NodeAnswer& answer);
+[[nodiscard]] std::vector<std::string> warnings_of(const NodeAnswer& answer);
 /// A line that names two nodes which are not of one ring, and says what to do; empty if there are none.
 [[nodiscard]] std::string two_rings_of(const std::vector<NodeAnswer>& answers);
 [[nodiscard]] Health health_of(const std::vector<NodeAnswer>& answers);

@@ -55,7 +55,7 @@ std::string prepare(UpOptions& options) {
         ring.data /= part;
         if (!error) error = make_durable_folder(ring.data);
     }
-    if (error) return fmt::format("--data {}: {}", options.data, error.message());
+    if (error) return fmt::format("data folder {}: {}", options.data, error.message());
     auto pattern = (std::filesystem::temp_directory_path(error) / "anel-up-XXXXXX").string();
     if (::mkdtemp(pattern.data()) == nullptr) return fmt::format("{}: {}", pattern, std::strerror(errno));
     ring.logs = pattern;
@@ -126,8 +126,8 @@ private:
     bool show(std::chrono::milliseconds wait) {
         const auto rounds = tailer_->next(wait);
         if (!rounds) {
-            if (std::exchange(trouble_, rounds.error().text) != rounds.error().text) {
-                fmt::print(stderr, "anel up: {}\n", trouble_);
+            if (std::exchange(last_error_, rounds.error().text) != rounds.error().text) {
+                fmt::print(stderr, "anel up: {}\n", last_error_);
             }
             sleep_for(wait);
             return false;
@@ -168,7 +168,7 @@ private:
     LocalRing ring_{options_.ring, children_};
     FolderSource source_{options_.ring.data};
     std::optional<Tailer> tailer_;
-    std::string trouble_;  ///< the last reason why the output could not be read
+    std::string last_error_;  ///< the last reason why the output could not be read
     std::uint64_t rounds_ = 0;
     std::uint64_t messages_ = 0;
 };
@@ -186,7 +186,7 @@ Command up_command() {
                     [options] { return run(*options); }};
     command.add("--nodes", &options->ring.nodes, "How many nodes", "N").show_default = true;
     command.add("--clients", &options->clients, "How many demo clients", "N").show_default = true;
-    command.add("--data", &options->data, "Folder of output.txt", "DIR").show_default = true;
+    command.add("folder", &options->data, "The data folder; it is made if it is missing", "FOLDER").show_default = true;
     command.add("--base-port", &options->ring.base_port, "Client port of node 0; the others follow").show_default =
         true;
     command
@@ -203,7 +203,7 @@ Command up_command() {
     command.footer =
         "Exit code: 0 it ran until told to stop, 1 a process could not be started or no node is left, 2 usage.\n\n"
         "Example: three nodes, three clients, for ten seconds\n"
-        "  anel up --nodes 3 --clients 3 --data /tmp/ring --seconds 10";
+        "  anel up /tmp/ring --nodes 3 --clients 3 --seconds 10";
     return command;
 }
 

@@ -7,11 +7,11 @@
 
 namespace anel {
 
-std::string refusal_text::another_instance(const Session& session) {
+std::string refusal_text::another_instance(const SessionEntry& session) {
     return fmt::format("another instance has this client id; its next client sequence is {}", session.last.value + 1);
 }
 
-Ack ack_of(const std::string& client_id, const Session& session, SequenceRuns runs) {
+Ack ack_of(const std::string& client_id, const SessionEntry& session, SequenceRuns runs) {
     return {client_id, session.last, session.sequence, session.round, std::move(runs), session.hash};
 }
 
@@ -47,7 +47,7 @@ void Answers::owe(NodeClient& client, Round round, ClientReply answer) {
 /// Messages that an earlier instance wrote are never acked to this one. For example, instance A wrote 1 to 5, and
 /// instance B took the session over. B is owed nothing before it has written 6.
 /// @param runs  of the messages that the round wrote; none if this node did not see that round
-void Answers::owe_ack(NodeClient& client, const Session& session, SequenceRuns runs) {
+void Answers::owe_ack(NodeClient& client, const SessionEntry& session, SequenceRuns runs) {
     if (session.last <= session.inherited || client.ack_owed_for >= session.round) return;
     client.ack_owed_for = session.round;
     owe(client, session.round, ack_of(client.client_id, session, std::move(runs)));

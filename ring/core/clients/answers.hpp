@@ -22,11 +22,11 @@ struct NodeRefusal {
 namespace refusal_text {
 constexpr auto no_session = "the ledger has no session of this client id any more";
 constexpr auto no_space = "no space is left for the ledger; nothing was written";
-[[nodiscard]] std::string another_instance(const Session& session);
+[[nodiscard]] std::string another_instance(const SessionEntry& session);
 }  // namespace refusal_text
 
 /// The ack for all that a session has written.
-[[nodiscard]] Ack ack_of(const std::string& client_id, const Session& session, SequenceRuns runs = {});
+[[nodiscard]] Ack ack_of(const std::string& client_id, const SessionEntry& session, SequenceRuns runs = {});
 
 class Answers {
 public:
@@ -35,7 +35,7 @@ public:
     void reply(const Connection& connection, ClientReply answer);
     void reject(NodeClient& client, ClientSequence sequence, RejectCode code, std::string text);
     void owe(NodeClient& client, Round round, ClientReply answer);
-    void owe_ack(NodeClient& client, const Session& session, SequenceRuns runs = {});
+    void owe_ack(NodeClient& client, const SessionEntry& session, SequenceRuns runs = {});
     /// `context.durable` was raised: sends the answers that waited for it.
     void durable_raised();
     [[nodiscard]] bool owes_any() const { return !owed_.empty(); }

@@ -50,7 +50,7 @@ void Clients::bid_round_closed(bool disk_full) {
     std::set<const NodeClient*> told;
     for (const auto& pending : closed_bid_) {
         if (answer_if_decided(pending)) continue;
-        const bool of_present_session = pending.birth == pending.client->birth;
+        const bool of_present_session = pending.session_epoch == pending.client->session_epoch;
         if (pending.kind == Pending::Kind::hello) hellos_.refuse_untaken(pending, disk_full);
         else if (of_present_session && told.insert(pending.client).second) pushes_.refuse_untaken(pending, disk_full);
     }
@@ -61,7 +61,7 @@ void Clients::bid_round_closed(bool disk_full) {
 void Clients::bid_again() {
     ANEL_ASSERT(!queue_.has_bid());
     queue_.drop_waiting([this](const Pending& pending) { return answer_if_decided(pending); });
-    hellos_.look_again();
+    hellos_.poll_again();
     answers_.recheck_after({});  // no DurableNotice may come for rounds of the last epoch, so this node looks
     serve_own_client();
 }
@@ -74,7 +74,7 @@ bool Clients::answer_if_decided(const Pending& pending) {
 
 void Clients::apply_round(RoundResult& result) {
     context_.advance(result);
-    own_client_.note_sequences(result);
+    own_client_.record_sequences(result);
     pushes_.round_applied(result);
     hellos_.round_applied(result);
     // Pushes that a round took from a wake, or from another node, need not be bid any more.
@@ -93,23 +93,23 @@ void Clients::apply_snapshot(const Snapshot& snapshot) {
 
 void Clients::durable_raised() {
     answers_.durable_raised();
-    if (hellos_.any_waits()) hellos_.look_again();
+    if (hellos_.any_waits()) hellos_.poll_again();
     if (!any_client_waits()) answers_.cancel_recheck();
     serve_own_client();
 }
 
 bool Clients::wants_segment_state() const {
     const auto recheck_at = answers_.recheck_at();
-    return (recheck_at && *recheck_at <= context_.now.steady) || hellos_.want_look();
+    return (recheck_at && *recheck_at <= context_.now.steady) || hellos_.want_poll();
 }
 
 void Clients::segment_state_asked() {
-    hellos_.look_begins();
+    hellos_.poll_begins();
     answers_.cancel_recheck();
 }
 
 void Clients::segment_state_read(std::optional<Round> decided) {
-    hellos_.looked(decided);
+    hellos_.polled(decided);
     if (any_client_waits()) answers_.recheck_after(context_.config.timing.durable_recheck);
     else answers_.await_nothing();
     serve_own_client();

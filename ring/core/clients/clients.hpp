@@ -57,8 +57,8 @@ public:
     /// @param room  bytes that are left on the token. An empty token takes a first frame of any size.
     /// @param is_opener  the limit is opener_bid_bytes() instead
     /// @return none if there is no work or nothing fits: the vote is "none".
-    [[nodiscard]] std::optional<Bid> make_bid(std::size_t room, bool token_is_empty, bool is_opener = false) {
-        return queue_.make_bid(room, token_is_empty, is_opener);
+    [[nodiscard]] std::optional<Bid> make_bid(std::size_t capacity, bool token_is_empty, bool is_opener = false) {
+        return queue_.make_bid(capacity, token_is_empty, is_opener);
     }
 
     /// Copies the first pushes that wait into a wake, as many as fit. They stay in the queue.
@@ -69,7 +69,7 @@ public:
     /// The epoch is over, and its bids with it. The ledger will tell whether the last one was decided.
     void epoch_left() {
         queue_.give_up_bid();
-        hellos_.forget_look();
+        hellos_.forget_poll();
     }
     /// All that was decided before the new epoch is applied. What is written leaves the queue, the rest is bid again.
     void bid_again();
@@ -86,7 +86,7 @@ public:
     /// that to know that the session table is up to date. An ack needs it if no DurableNotice has come in time.
     [[nodiscard]] bool wants_segment_state() const;
     /// Plans a look although no client may wait for one. A look that a client does wait for is not put off.
-    void look_soon() {
+    void poll_soon() {
         if (any_client_waits() && answers_.recheck_at()) return;
         answers_.recheck_after(context_.config.timing.durable_recheck);
     }
@@ -103,7 +103,7 @@ public:
     /// Answers have waited long enough that this node reads the segment's state itself, and nothing became durable.
     [[nodiscard]] bool misses_sync() const { return answers_.stalled_for(context_.config.timing.durable_recheck); }
     /// Answers have waited for far longer than a slow disk takes. This node serves nobody.
-    [[nodiscard]] bool without_sync() const { return answers_.stalled_for(context_.config.timing.ledger_patience); }
+    [[nodiscard]] bool without_sync() const { return answers_.stalled_for(context_.config.timing.ledger_timeout); }
 
     /// This node is in no ring, or it leaves: refuses what waits and what comes, until accept_all().
     void refuse_all(RejectCode code, std::string why);

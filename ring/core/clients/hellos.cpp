@@ -38,16 +38,16 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
     // A hello that is repeated on a welcomed connection continues the same session, even if it names no
     // birth: pushes that the client sent after that welcome may come right after it.
     const bool said_again = !own && client->connection.same_socket(connection);
-    client->continues = hello.birth.value == 0 && said_again ? client->birth : hello.birth;
+    client->continues = hello.session_epoch.value == 0 && said_again ? client->session_epoch : hello.session_epoch;
     client->connection = connection;
-    known_.note_sender(*client, arrived.sender);
+    known_.set_sender(*client, arrived.sender);
     client->sent = hello.sent;
     client->dropping = false;
     client->has_moved = false;
     if (client->greeting == NodeClient::Greeting::none || client->greeting == NodeClient::Greeting::welcomed) {
         judge_later(*client, NodeClient::Greeting::asking);
     } else {
-        client->look = looks_ + 1;  // the client may have written elsewhere since its last hello
+        client->poll = polls_ + 1;  // the client may have written elsewhere since its last hello
     }
 }
 
@@ -60,30 +60,30 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
 /// is decided, so the hello waits until node 1 has applied it.
 void Hellos::judge_later(NodeClient& client, NodeClient::Greeting greeting) {
     client.greeting = greeting;
-    client.look = looks_ + 1;
+    client.poll = polls_ + 1;
     ++client.references;
     to_judge_.push_back(&client);
-    look_due_ = true;
+    poll_due_ = true;
 }
 
-bool Hellos::want_look() const {
+bool Hellos::want_poll() const {
     const bool waits_for_rounds = fresh_at_ && answers_.recheck_at();
-    return look_due_ && any_waits() && !waits_for_rounds;
+    return poll_due_ && any_waits() && !waits_for_rounds;
 }
 
-void Hellos::look_begins() {
-    ++looks_;
-    look_due_ = false;
+void Hellos::poll_begins() {
+    ++polls_;
+    poll_due_ = false;
     fresh_at_.reset();
 }
 
-void Hellos::looked(std::optional<Round> decided) {
+void Hellos::polled(std::optional<Round> decided) {
     const bool fresh = decided && *decided <= context_.tip.round;
     fresh_at_ = fresh ? std::nullopt : decided;
     if (!fresh) return;
-    const bool more_came = look_due_;
+    const bool more_came = poll_due_;
     const auto later = std::stable_partition(to_judge_.begin(), to_judge_.end(),
-                                             [&](const NodeClient* client) { return client->look <= looks_; });
+                                             [&](const NodeClient* client) { return client->poll <= polls_; });
     const std::vector<NodeClient*> asked{to_judge_.begin(), later};
     to_judge_.erase(to_judge_.begin(), later);
     for (auto* client : asked) {
@@ -91,14 +91,14 @@ void Hellos::looked(std::optional<Round> decided) {
         judge_hello(*client);
     }
     // A hello that still has to wait is judged after the next round, or at the recheck.
-    look_due_ = more_came;
+    poll_due_ = more_came;
 }
 
 /// Called with a table that has every decided round.
 void Hellos::judge_hello(NodeClient& client) {
     const auto* session = context_.sessions.find(client.client_id);
     const bool continues = client.continues.value != 0;
-    if (session && session->instance == client.instance && (!continues || client.continues == session->birth)) {
+    if (session && session->instance == client.instance && (!continues || client.continues == session->session_epoch)) {
         if (!welcome(client, *session)) judge_later(client, client.greeting);
         return;
     }
@@ -108,21 +108,21 @@ void Hellos::judge_hello(NodeClient& client) {
 }
 
 /// @return false if the session's last change is not durable: a power cut could still undo what the welcome says.
-bool Hellos::welcome(NodeClient& client, const Session& session) {
+bool Hellos::welcome(NodeClient& client, const SessionEntry& session) {
     if (context_.durable < session.round) {
         answers_.await_durable();
         return false;
     }
-    if (client.birth != session.birth) {
+    if (client.session_epoch != session.session_epoch) {
         queue_.drop_waiting_of(client);
         client.accepted = session.last;
     }
     client.greeting = NodeClient::Greeting::welcomed;
-    client.birth = session.birth;
+    client.session_epoch = session.session_epoch;
     client.ended.reset();
     client.accepted = std::max(client.accepted, session.last);
     answers_.reply(client.connection, Welcome{client.client_id, session.last, context_.config.self,
-                                              context_.config.client_limits, session.birth});
+                                              context_.config.client_limits, session.session_epoch});
     return true;
 }
 
@@ -133,7 +133,7 @@ void Hellos::propose_hello(NodeClient& client) {
     const auto* session = context_.sessions.find(client.client_id);
     queue_.add({&client,
                 Pending::Kind::hello,
-                session ? session->birth : Round{},
+                session ? session->session_epoch : Round{},
                 {},
                 {},
                 Blob::of(encode(HelloRequest{client.client_id, client.instance, {}}))});
@@ -141,7 +141,7 @@ void Hellos::propose_hello(NodeClient& client) {
 
 /// Refuses a hello that can neither continue the session of its client id nor create a new one.
 /// @param session  of that client id; null: there is none
-void Hellos::refuse_hello(NodeClient& client, const Session* session) {
+void Hellos::refuse_hello(NodeClient& client, const SessionEntry* session) {
     client.greeting = NodeClient::Greeting::none;
     const bool has_pushed = client.continues.value != 0 || client.sent.value > 0;
     const auto family = family_of(client.client_id);
@@ -179,7 +179,7 @@ void Hellos::refuse_untaken(const Pending& pending, bool disk_full) {
         answers_.reject(client, {}, RejectCode::disk_full, refusal_text::no_space);
     } else if (client.greeting != NodeClient::Greeting::proposed) {
         return;  // the client has said hello again since
-    } else if (pending.birth == (session ? session->birth : Round{})) {
+    } else if (pending.session_epoch == (session ? session->session_epoch : Round{})) {
         judge_later(client, NodeClient::Greeting::decided);
     } else {  // the session is not the one by which the hello was judged, so this hello may be an old one
         client.greeting = NodeClient::Greeting::none;
@@ -193,7 +193,7 @@ void Hellos::round_applied(const RoundResult& result) {
     std::set<std::string_view> changed;
     for (const auto& change : result.changes) changed.insert(change.client_id);
     drop_hellos([&](const std::string& client_id) { return changed.contains(client_id); });
-    if (any_waits()) look_again();
+    if (any_waits()) poll_again();
 }
 
 void Hellos::snapshot_applied() {

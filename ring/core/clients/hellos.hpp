@@ -29,18 +29,18 @@ public:
 
     /// Whether a hello waits to be judged.
     [[nodiscard]] bool any_waits() const { return !to_judge_.empty(); }
-    [[nodiscard]] bool want_look() const;
+    [[nodiscard]] bool want_poll() const;
     /// Something has happened after which a waiting hello may be welcome.
-    void look_again() { look_due_ = true; }
+    void poll_again() { poll_due_ = true; }
     /// This node looks now. A hello that comes later has to wait for the next look.
-    void look_begins();
+    void poll_begins();
     /// See Clients::segment_state_read().
-    void looked(std::optional<Round> decided);
+    void polled(std::optional<Round> decided);
     /// The round that the last look found decided, if the session table lacked it then and has it now.
     [[nodiscard]] std::optional<Round> caught_up_to() const {
         return fresh_at_ && *fresh_at_ <= context_.tip.round ? fresh_at_ : std::nullopt;
     }
-    void forget_look() { fresh_at_.reset(); }
+    void forget_poll() { fresh_at_.reset(); }
 
     /// @return whether a round has decided this queued hello. If so, its answer is on its way.
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
@@ -55,9 +55,9 @@ public:
 private:
     void judge_later(NodeClient& client, NodeClient::Greeting greeting);
     void judge_hello(NodeClient& client);
-    bool welcome(NodeClient& client, const Session& session);
+    bool welcome(NodeClient& client, const SessionEntry& session);
     void propose_hello(NodeClient& client);
-    void refuse_hello(NodeClient& client, const Session* session);
+    void refuse_hello(NodeClient& client, const SessionEntry* session);
     void drop_hellos(const std::function<bool(const std::string&)>& changed);
     [[nodiscard]] bool refuse_overtaken(NodeClient& client);
 
@@ -66,8 +66,8 @@ private:
     RequestQueue& queue_;
     Answers& answers_;
     std::vector<NodeClient*> to_judge_;  ///< their hellos wait for a table that is known to be fresh
-    bool look_due_ = false;
-    std::uint64_t looks_ = 0;  ///< how often this node has read the segment's state
+    bool poll_due_ = false;
+    std::uint64_t polls_ = 0;  ///< how often this node has read the segment's state
     /// The last look found this round decided, and the session table did not have it yet. This node waits for that
     /// round instead of looking again: under a busy holder, every new look would find still more rounds.
     std::optional<Round> fresh_at_;

@@ -19,7 +19,7 @@ NodeClient* KnownClients::find_or_make(const HelloRequest& hello) {
         // Forgets the client that was silent for longest and waits for nothing. Nearly all clients wait for nothing, so
         // only the first few are checked.
         auto idlest = clients_.begin();
-        for (int looks = 0; looks < 64 && idlest != clients_.end() && idlest->references > 0; ++looks) ++idlest;
+        for (int polls = 0; polls < 64 && idlest != clients_.end() && idlest->references > 0; ++polls) ++idlest;
         if (idlest == clients_.end() || idlest->references > 0) return nullptr;
         by_name_.erase({idlest->client_id, idlest->instance});
         leave_share(*idlest);
@@ -34,7 +34,7 @@ NodeClient* KnownClients::find_or_make(const HelloRequest& hello) {
 }
 
 /// What is in the queue stays counted under the sender with which it came, so a client's requests keep their order.
-void KnownClients::note_sender(NodeClient& client, const Sender& sender) {
+void KnownClients::set_sender(NodeClient& client, const Sender& sender) {
     if (client.pending_bytes > 0 || (client.share && client.share->sender == sender)) return;
     leave_share(client);
     client.share = &shares_.try_emplace(sender, SenderShare{sender}).first->second;

@@ -34,17 +34,17 @@ struct NodeClient {
     Instance instance;
     Connection connection;  ///< the one that said the last hello, with the envelope of the last request
     Greeting greeting = Greeting::none;
-    ClientSequence sent;           ///< the highest one it ever pushed, as its hello said
-    Round continues;               ///< the birth of the session that its hello continues; 0: it may start a new one
-    Round birth;                   ///< of the session under which its batches are accepted
-    std::optional<Session> ended;  ///< if that session is over: as it was at its end
-    ClientSequence accepted;       ///< the last one that was taken or written
-    bool dropping = false;         ///< after a refusal: batches are dropped until the expected one comes
-    bool bye_waits = false;        ///< its bye is in the queue or in a bid
-    bool has_moved = false;        ///< it has written messages through another node since it was last heard here
-    std::uint64_t look = 0;        ///< for a client in Hellos: the first look that can judge its hello
-    Round ack_owed_for;            ///< the last round for which it was owed an ack
-    Round end_owed_for;            ///< the last round after which it was to be told that its session is over
+    ClientSequence sent;  ///< the highest one it ever pushed, as its hello said
+    Round continues;      ///< the birth of the session that its hello continues; 0: it may start a new one
+    Round session_epoch;  ///< of the session under which its batches are accepted
+    std::optional<SessionEntry> ended;  ///< if that session is over: as it was at its end
+    ClientSequence accepted;            ///< the last one that was taken or written
+    bool dropping = false;              ///< after a refusal: batches are dropped until the expected one comes
+    bool bye_waits = false;             ///< its bye is in the queue or in a bid
+    bool has_moved = false;             ///< it has written messages through another node since it was last heard here
+    std::uint64_t poll = 0;             ///< for a client in Hellos: the first look that can judge its hello
+    Round ack_owed_for;                 ///< the last round for which it was owed an ack
+    Round end_owed_for;                 ///< the last round after which it was to be told that its session is over
     std::size_t pending_bytes = 0;
     SenderShare* share = nullptr;          ///< under which `pending_bytes` are counted
     std::size_t references = 0;            ///< from RequestQueue, Answers and Hellos
@@ -52,10 +52,10 @@ struct NodeClient {
 
     /// The session under which its batches are accepted: as it is now, or as it was at its end. None: it ended in
     /// rounds that this node did not read one by one, because a checkpoint took their place.
-    [[nodiscard]] const Session* session(const SessionTable& sessions) const {
+    [[nodiscard]] const SessionEntry* session(const SessionTable& sessions) const {
         if (ended) return &*ended;
         const auto* found = sessions.find(client_id);
-        return found && found->birth == birth ? found : nullptr;
+        return found && found->session_epoch == session_epoch ? found : nullptr;
     }
 };
 
@@ -69,7 +69,7 @@ public:
     [[nodiscard]] NodeClient* find_or_make(const HelloRequest& hello);
     /// The client was heard just now, so it is the last one to be forgotten.
     void heard(NodeClient& client) { clients_.splice(clients_.end(), clients_, client.self); }
-    void note_sender(NodeClient& client, const Sender& sender);
+    void set_sender(NodeClient& client, const Sender& sender);
 
     [[nodiscard]] auto begin() { return clients_.begin(); }
     [[nodiscard]] auto end() { return clients_.end(); }

@@ -103,7 +103,7 @@ std::vector<Blob> OwnClient::replied(const ClientReply& reply) {
     return frames;
 }
 
-void OwnClient::note_sequences(const RoundResult& result) {
+void OwnClient::record_sequences(const RoundResult& result) {
     if (waiting_.empty()) return;
     for (const auto& change : result.changes) {
         if (change.client_id != client_id_ || !change.session || change.runs.empty()) continue;

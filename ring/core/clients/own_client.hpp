@@ -33,7 +33,7 @@ public:
     [[nodiscard]] std::vector<Blob> text_arrived(const ClientArrived& arrived);
     [[nodiscard]] std::vector<Blob> replied(const ClientReply& reply);
     /// A round was applied. Notes which ledger sequences it gave to the messages of this client.
-    void note_sequences(const RoundResult& result);
+    void record_sequences(const RoundResult& result);
 
 private:
     enum class Greeting {

@@ -41,7 +41,7 @@ void Pushes::arrived(const ClientArrived& arrived, const PushRequest& push, cons
     }
     if (refuse_by_session(*client, push.first)) return;
     if (push.last() <= client->accepted) return;  // taken already: its ack will come
-    known_.note_sender(*client, arrived.sender);
+    known_.set_sender(*client, arrived.sender);
     if (push.first > client->accepted.next()) {
         return answers_.reject(*client, push.first, RejectCode::gap, expected_text(client->accepted.next()));
     }
@@ -49,13 +49,13 @@ void Pushes::arrived(const ClientArrived& arrived, const PushRequest& push, cons
     if (refuse_as_busy(*client, push, arrived)) return;
     client->dropping = false;
     client->accepted = push.last();
-    queue_.add({client, Pending::Kind::push, client->birth, push.first, push.last(), arrived.frame});
+    queue_.add({client, Pending::Kind::push, client->session_epoch, push.first, push.last(), arrived.frame});
 }
 
 void Pushes::arrived(const Connection& connection, const ByeRequest& bye) {
     auto* client = find_welcomed(connection, bye.client_id, bye.instance, {});
     if (!client || client->bye_waits) return;  // it was said before, and the answer will come
-    queue_.add({client, Pending::Kind::bye, client->birth, {}, {}, Blob::of(encode(bye))});
+    queue_.add({client, Pending::Kind::bye, client->session_epoch, {}, {}, Blob::of(encode(bye))});
 }
 
 NodeClient* Pushes::find_welcomed(const Connection& connection, std::string_view client_id, Instance instance,
@@ -100,7 +100,7 @@ bool Pushes::refuse_by_session(NodeClient& client, ClientSequence first) {
 ///
 /// For example, a session had written up to 5 when its client was idle for a day and it was retired. Now the client
 /// pushes 6. It hears `ack 5` and `reject 6, session_retired`, and can send that message again as another instance.
-void Pushes::refuse_after_end(NodeClient& client, const Session& ended) {
+void Pushes::refuse_after_end(NodeClient& client, const SessionEntry& ended) {
     const auto* session = context_.sessions.find(client.client_id);
     client.dropping = true;
     client.accepted = ended.last;
@@ -121,9 +121,9 @@ bool Pushes::refuse_as_busy(NodeClient& client, const PushRequest& push, const C
     const std::size_t size = push.messages.size();
     const bool window_full =
         client.pending_bytes > 0 && client.pending_bytes + size > context_.config.client_limits.window_bytes;
-    const bool has_room = !window_full && queue_.has_room(client, size);
-    const auto wait = has_room ? rates_.take(arrived.sender, arrived.rate, size, context_.now.steady)
-                               : std::chrono::milliseconds{window_full ? 5 : 50};
+    const bool has_capacity = !window_full && queue_.has_capacity(client, size);
+    const auto wait = has_capacity ? rates_.take(arrived.sender, arrived.rate, size, context_.now.steady)
+                                   : std::chrono::milliseconds{window_full ? 5 : 50};
     if (wait.count() == 0) return false;
     client.dropping = true;
     answers_.reply(client.connection, Busy{client.client_id, push.first, static_cast<std::uint64_t>(wait.count())});
@@ -131,7 +131,7 @@ bool Pushes::refuse_as_busy(NodeClient& client, const PushRequest& push, const C
 }
 
 void Pushes::round_applied(RoundResult& result) {
-    note_ended_sessions(result);
+    record_ended_sessions(result);
     for (auto& change : result.changes) {
         if (!change.session) continue;
         auto* client = known_.find(change.client_id, change.session->instance);
@@ -154,10 +154,10 @@ void Pushes::snapshot_applied() {
 
 /// Remembers how far a session came that this round has ended. Its client is acked what the session wrote, even in the
 /// very round that ended it.
-void Pushes::note_ended_sessions(const RoundResult& result) {
+void Pushes::record_ended_sessions(const RoundResult& result) {
     for (const auto& [client_id, session] : context_.sessions.ended()) {
         auto* client = known_.find(client_id, session.instance);
-        if (!client || client->birth != session.birth) continue;
+        if (!client || client->session_epoch != session.session_epoch) continue;
         client->ended = session;
         answers_.owe_ack(*client, session, session.round == result.round ? runs_of(client_id, result) : SequenceRuns{});
     }
@@ -167,13 +167,14 @@ void Pushes::note_ended_sessions(const RoundResult& result) {
 bool Pushes::answer_if_decided(const Pending& pending) {
     auto& client = *pending.client;
     if (pending.kind == Pending::Kind::push) {
-        const auto* session = pending.birth == client.birth ? client.session(context_.sessions) : nullptr;
+        const auto* session =
+            pending.session_epoch == client.session_epoch ? client.session(context_.sessions) : nullptr;
         return session && session->last >= pending.last && pending.first > session->inherited;
     }
     const auto* session = context_.sessions.find(client.client_id);
-    if (session && session->birth == pending.birth) return false;
+    if (session && session->session_epoch == pending.session_epoch) return false;
     client.greeting = NodeClient::Greeting::none;
-    client.birth = {};
+    client.session_epoch = {};
     answers_.owe(client, context_.tip.round, Byed{client.client_id});
     return true;
 }

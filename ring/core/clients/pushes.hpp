@@ -35,9 +35,9 @@ private:
     [[nodiscard]] NodeClient* find_welcomed(const Connection& connection, std::string_view client_id, Instance instance,
                                             ClientSequence first);
     [[nodiscard]] bool refuse_by_session(NodeClient& client, ClientSequence first);
-    void refuse_after_end(NodeClient& client, const Session& ended);
+    void refuse_after_end(NodeClient& client, const SessionEntry& ended);
     [[nodiscard]] bool refuse_as_busy(NodeClient& client, const PushRequest& push, const ClientArrived& arrived);
-    void note_ended_sessions(const RoundResult& result);
+    void record_ended_sessions(const RoundResult& result);
 
     Context& context_;
     KnownClients& known_;

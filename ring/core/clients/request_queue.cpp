@@ -18,8 +18,8 @@ constexpr std::size_t bytes_per_message = 64;
 class ChunkPacker {
 public:
     explicit ChunkPacker(Bid& bid) : bid_{bid} {}
-    void add(const Blob& frame, Round birth) {
-        bid_.entries.push_back({birth, static_cast<std::uint32_t>(frame.size())});
+    void add(const Blob& frame, Round session_epoch) {
+        bid_.entries.push_back({session_epoch, static_cast<std::uint32_t>(frame.size())});
         if (frame.size() >= packed_below) {
             flush();
             bid_.chunks.push_back(frame);
@@ -40,7 +40,7 @@ private:
 
 /// A client gets more only if as much stays free as its sender has already (dynamic thresholds, Choudhury and Hahne,
 /// 1998). Of 64 MiB, fifteen greedy senders get 4 MiB each, and 4 MiB are left for those that ask for little.
-bool RequestQueue::has_room(const NodeClient& client, std::size_t bytes) const {
+bool RequestQueue::has_capacity(const NodeClient& client, std::size_t bytes) const {
     return pending_bytes_ + std::max(bytes + client.pending_bytes, client.share->bytes) <= config_.pending_bytes;
 }
 
@@ -69,11 +69,11 @@ void RequestQueue::dequeued(const Pending& pending) {
     if (pending.kind == Pending::Kind::hello) --hellos_;
 }
 
-std::optional<Bid> RequestQueue::make_bid(std::size_t room, bool token_is_empty, bool is_opener) {
+std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_empty, bool is_opener) {
     ANEL_ASSERT(in_bid_ == 0);
     if (!has_work()) return std::nullopt;
     const auto limit = is_opener ? config_.opener_bid_bytes() : config_.bid_bytes;
-    const bool all_fit = pending_bytes_ <= std::min(room, limit) && pending_messages_ <= limits::bid_messages_max;
+    const bool all_fit = pending_bytes_ <= std::min(capacity, limit) && pending_messages_ <= limits::bid_messages_max;
     if (!all_fit) order_by_turns();
     Bid bid{config_.self, {}, {}};
     ChunkPacker packer{bid};
@@ -86,11 +86,11 @@ std::optional<Bid> RequestQueue::make_bid(std::size_t room, bool token_is_empty,
         if (in_bid_ > 0 && after > limit) break;
         messages += pending.messages();
         if (in_bid_ > 0 && messages > limits::bid_messages_max) break;
-        if (after > room && !(token_is_empty && in_bid_ == 0)) break;
+        if (after > capacity && !(token_is_empty && in_bid_ == 0)) break;
         // If a bye ended the session in the round that has the push, this node could not see whether the push was
         // written.
         if (pending.kind == Pending::Kind::bye && has_request_in_bid(*pending.client)) break;
-        packer.add(pending.frame, pending.birth);
+        packer.add(pending.frame, pending.session_epoch);
         bytes = after;
         ++in_bid_;
     }
@@ -133,7 +133,7 @@ void RequestQueue::add_copies(Wake& wake) const {
         if (pending.client->connection == own_connection()) continue;
         if (pending.kind != Pending::Kind::push || frames.size() + pending.frame.size() > limits::wake_bid_bytes_max)
             break;
-        wake.entries.push_back({pending.birth, static_cast<std::uint32_t>(pending.frame.size())});
+        wake.entries.push_back({pending.session_epoch, static_cast<std::uint32_t>(pending.frame.size())});
         frames.insert(frames.end(), pending.frame.bytes().begin(), pending.frame.bytes().end());
     }
     wake.frames = Blob::of(std::move(frames));

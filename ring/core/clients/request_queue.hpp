@@ -18,7 +18,7 @@ struct Pending {
     Kind kind = Kind::push;
     /// Of the session under which it was accepted. For a hello, of the session by which it was judged; 0: there was
     /// none.
-    Round birth;
+    Round session_epoch;
     ClientSequence first;
     ClientSequence last;
     Blob frame;
@@ -36,11 +36,11 @@ public:
     explicit RequestQueue(const NodeConfig& config) : config_{config} {}
 
     /// Whether the node has room for `bytes` more of this client.
-    [[nodiscard]] bool has_room(const NodeClient& client, std::size_t bytes) const;
+    [[nodiscard]] bool has_capacity(const NodeClient& client, std::size_t bytes) const;
     void add(Pending pending);
 
     /// See Clients::make_bid().
-    [[nodiscard]] std::optional<Bid> make_bid(std::size_t room, bool token_is_empty, bool is_opener);
+    [[nodiscard]] std::optional<Bid> make_bid(std::size_t capacity, bool token_is_empty, bool is_opener);
     /// Copies the first pushes that wait into a wake, as many as fit. They stay in the queue.
     void add_copies(Wake& wake) const;
     /// Moves the requests of the bid out of the queue, to the end of `taken`.

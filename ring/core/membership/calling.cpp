@@ -25,17 +25,17 @@ void Calling::begin_first() {
 void Calling::again(Duration wait) {
     phase_ = Phase::seeking;
     first_ = false;
-    not_before_ = look_at_ = context_.now.steady + wait;
+    not_before_ = poll_at_ = context_.now.steady + wait;
 }
 
-void Calling::look() {
-    context_.act(LookWhoLives{});
-    looks_ = true;
-    look_at_ = answers_until_ = context_.now.steady + context_.config.timing.call_again;  // if no LivingNodes comes
+void Calling::refresh() {
+    context_.act(ReadRegister{});
+    reads_register_ = true;
+    poll_at_ = answers_until_ = context_.now.steady + context_.config.timing.call_again;  // if no LivingNodes comes
 }
 
 void Calling::ticked() {
-    if (phase_ != Phase::granting && context_.now.steady >= next_wakeup()) look();
+    if (phase_ != Phase::granting && context_.now.steady >= next_wakeup()) refresh();
 }
 
 void Calling::living_nodes(const LivingNodes& found) {
@@ -44,14 +44,14 @@ void Calling::living_nodes(const LivingNodes& found) {
 }
 
 void Calling::go_on() {
-    if (!std::exchange(looks_, false)) return;
+    if (!std::exchange(reads_register_, false)) return;
     const auto now = context_.now.steady;
     if (phase_ == Phase::calling) {
         answers_are_over();
     } else if (const auto until = excluded_.keeps_away_until(now); until && living_.size() > 1) {
-        look_at_ = std::min(*until, now + context_.config.timing.call_again);
+        poll_at_ = std::min(*until, now + context_.config.timing.call_again);
     } else if (now < calls_at()) {
-        look_at_ = calls_at();
+        poll_at_ = calls_at();
     } else {
         call();
     }
@@ -97,8 +97,8 @@ void Calling::offer_link(NodeId candidate, CallId call) {
         context_.act(CloseLink{offers_.front().link});
         offers_.pop_front();
     }
-    const auto patience = context_.now.steady + context_.config.timing.answer_patience;
-    offers_.push_back({call, candidate, context_.new_link(), {}, std::nullopt, patience});
+    const auto timeout = context_.now.steady + context_.config.timing.answer_backoff;
+    offers_.push_back({call, candidate, context_.new_link(), {}, std::nullopt, timeout});
     context_.act(BindLink{offers_.back().link});
 }
 
@@ -143,7 +143,7 @@ void Calling::call_arrived(NodeId from, const Call& call) {
     if (phase_ == Phase::granting) return;
     if (phase_ == Phase::calling) {
         if (from > context_.config.self) return;  // the lower id wins: that candidate will answer this node's call
-        again(context_.config.timing.answer_patience);
+        again(context_.config.timing.answer_backoff);
     }
     if (const auto* offer = offer_by_call(call.call)) {
         if (!offer->address.empty()) answer(*offer);
@@ -172,7 +172,7 @@ void Calling::link_bound(LinkId link, const std::string& address) {
 /// Tells the candidate where this node's predecessor may connect, and gives it time before this node calls itself.
 void Calling::answer(const Offer& offer) {
     context_.tell(offer.candidate, Answer{offer.call, context_.highest, offer.address});
-    again(context_.config.timing.answer_patience);
+    again(context_.config.timing.answer_backoff);
 }
 
 // --- candidate -----------------------------------------------------------------------------------
@@ -227,7 +227,7 @@ void Calling::grant_refused(const GrantRefused& refused) {
     if (disk_full_) {
         others_first_until_ = context_.now.steady + context_.config.timing.token_timeout * living_.size();
     }
-    again(context_.config.timing.answer_patience);
+    again(context_.config.timing.answer_backoff);
 }
 
 }  // namespace anel

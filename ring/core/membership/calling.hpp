@@ -72,7 +72,7 @@ public:
     [[nodiscard]] std::optional<Inbound> end(const std::string& address);
 
     void ticked();
-    [[nodiscard]] Instant next_wakeup() const { return phase_ == Phase::calling ? answers_until_ : look_at_; }
+    [[nodiscard]] Instant next_wakeup() const { return phase_ == Phase::calling ? answers_until_ : poll_at_; }
     /// Seeking, calling or granting.
     [[nodiscard]] Phase phase() const { return phase_; }
     /// The nodes are in no epoch because the ledger has no space for one.
@@ -89,7 +89,7 @@ private:
         std::optional<LinkHello> early_hello;
         Instant until;  ///< the candidate gets this time before this node calls itself
     };
-    void look();
+    void refresh();
     void call();
     void answer(const Offer& offer);
     void offer_link(NodeId candidate, CallId call);
@@ -105,16 +105,16 @@ private:
     Context& context_;
     Exclusions& excluded_;
     Phase phase_ = Phase::seeking;
-    std::set<NodeId> living_;     ///< as last read from the register, plus the nodes heard from since
-    std::uint64_t beats_ = 0;     ///< LivingNodes::beats at that look; a change means that some ring works
-    Instant silent_since_;        ///< no other ring has given a sign of life since then
-    Instant not_before_;          ///< when the turns begin
-    Instant look_at_;             ///< seeking: when to read the register next
-    bool looks_ = false;          ///< it has asked for the living nodes, and waits for the answer
-    bool first_ = false;          ///< this node need not wait for its turn
-    bool disk_full_ = false;      ///< the last grant found no space: seen here, or told by a candidate
-    Instant others_first_until_;  ///< this node found no space for an epoch, so until then all others may call first
-    int asked_ = 0;               ///< epochs that the ledger was asked for, and has not answered
+    std::set<NodeId> living_;      ///< as last read from the register, plus the nodes heard from since
+    std::uint64_t beats_ = 0;      ///< LivingNodes::beats at that look; a change means that some ring works
+    Instant silent_since_;         ///< no other ring has given a sign of life since then
+    Instant not_before_;           ///< when the turns begin
+    Instant poll_at_;              ///< seeking: when to read the register next
+    bool reads_register_ = false;  ///< it has asked for the living nodes, and waits for the answer
+    bool first_ = false;           ///< this node need not wait for its turn
+    bool disk_full_ = false;       ///< the last grant found no space: seen here, or told by a candidate
+    Instant others_first_until_;   ///< this node found no space for an epoch, so until then all others may call first
+    int asked_ = 0;                ///< epochs that the ledger was asked for, and has not answered
     CallId call_;
     std::map<NodeId, Member> answers_;
     Instant answers_until_;

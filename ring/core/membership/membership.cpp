@@ -58,7 +58,7 @@ void Membership::seek() {
 void Membership::living_nodes(const LivingNodes& found) {
     calling_.living_nodes(found);
     if (stage_ == Stage::searching) calling_.go_on();
-    else if (stage_ == Stage::operational && coordinates()) look_after_missing();
+    else if (stage_ == Stage::operational && coordinates()) check_missing();
 }
 
 void Membership::call_arrived(NodeId from, Incarnation incarnation, const Call& call) {
@@ -153,7 +153,7 @@ void Membership::enter(const View& view) {
     if (outbound_) context_.act(CloseLink{*outbound_});
     outbound_.reset();
     if (std::exchange(ended_silent_, false) && nobody_is_gone(*view_, view)) {
-        context_.patience.was_mistaken(context_.now.steady, context_.config.timing.token_timeout);
+        context_.timeout_factor.was_mistaken(context_.now.steady, context_.config.timing.token_timeout);
     }
     view_ = view;
     const auto inbound = calling_.end(view.find(context_.config.self)->link_address);
@@ -207,7 +207,7 @@ void Membership::link_hello_arrived(LinkId link, const LinkHello& hello) {
 void Membership::link_welcome_arrived(LinkId link, const LinkWelcome& welcome) {
     if (late_link_ && link == late_link_->link) {
         // The link works, and this node did not wait long enough.
-        context_.patience.was_mistaken(context_.now.steady, context_.config.timing.token_timeout);
+        context_.timeout_factor.was_mistaken(context_.now.steady, context_.config.timing.token_timeout);
         excluded_.link_works(late_link_->successor);
         context_.act(CloseLink{link});
         late_link_.reset();
@@ -245,14 +245,14 @@ void Membership::token_came() {
     go(Stage::operational);
     excluded_.own_links_work();
     for (const auto& known : view_->members) excluded_.link_works(known.id);
-    if (coordinates()) look_after_missing();
+    if (coordinates()) check_missing();
 }
 
 /// Living nodes that are not in this ring may be unable to reach it. The coordinator says in the ledger that it works,
 /// again and again, so that they leave it alone.
 ///
 /// Or they rest in a ring of an older epoch, and have not noticed that it is over. So now and then they are told.
-void Membership::look_after_missing() {
+void Membership::check_missing() {
     const auto now = context_.now.steady;
     const bool tell = now >= tell_missing_at_;
     if (tell) tell_missing_at_ = now + context_.config.timing.no_ring_after;
@@ -268,7 +268,7 @@ void Membership::look_after_missing() {
 
 /// How long an epoch may take until its first token. The coordinator waits a little longer than the others, so that a
 /// member whose link does not work can say so first.
-Duration Membership::start_patience() const {
+Duration Membership::start_timeout() const {
     const auto timeout = context_.adapted_timeout();
     return coordinates() ? timeout * 5 / 4 : timeout;
 }
@@ -296,11 +296,11 @@ void Membership::start_overdue() {
 
 // --- the end of an epoch -------------------------------------------------------------------------
 
-void Membership::suspect(const Trouble& trouble) {
+void Membership::suspect(const Suspicion& suspicion) {
     if (!in_epoch()) return;
-    const Suspect message{view_->epoch, trouble.reason, trouble.about};
+    const Suspect message{view_->epoch, suspicion.reason, suspicion.about};
     tell_members(message);
-    note(message);
+    record(message);
     seek();
 }
 
@@ -311,7 +311,7 @@ void Membership::suspect_arrived(NodeId from, Incarnation incarnation, const Sus
         return;
     }
     if (suspect.epoch != view_->epoch || !view_->has(from, incarnation)) return;
-    note(suspect);
+    record(suspect);
     if (!in_epoch()) return;
     // The sender waited for the first token in vain and does not know which link is missing. This node may know.
     const bool known_why =
@@ -324,7 +324,7 @@ void Membership::suspect_arrived(NodeId from, Incarnation incarnation, const Sus
 }
 
 /// Remembers what a suspicion says about the next epoch.
-void Membership::note(const Suspect& suspect) {
+void Membership::record(const Suspect& suspect) {
     if (suspect.reason == SuspectReason::bid_lost) context_.bid_was_lost();
     // A link that does not work in time is a silence, too.
     ended_silent_ = ended_silent_ || suspect.reason == SuspectReason::token_overdue ||
@@ -400,7 +400,7 @@ void Membership::ticked() {
     switch (stage_) {
         case Stage::searching: calling_.ticked(); break;
         case Stage::entering:
-            if (now >= since_ + start_patience()) {
+            if (now >= since_ + start_timeout()) {
                 start_overdue();
             } else if (now >= repeat_at_) {
                 repeat_at_ = now + timing.link_hello_resend;
@@ -415,7 +415,7 @@ void Membership::ticked() {
             } else if (beat_at_ && now >= *beat_at_) {
                 beat_at_ = now + timing.ring_beat;
                 context_.act(Beat{});
-                context_.act(LookWhoLives{});
+                context_.act(ReadRegister{});
                 may_be_over_ = true;
             }
             break;
@@ -431,7 +431,7 @@ std::optional<Instant> Membership::next_wakeup() const {
             break;
         case Stage::entering:
             sooner(soonest, repeat_at_);
-            sooner(soonest, since_ + start_patience());
+            sooner(soonest, since_ + start_timeout());
             break;
         case Stage::operational:
             sooner(soonest, admit_at_);

@@ -61,13 +61,13 @@ public:
     void caught_up();
 
     /// The epoch cannot continue: tells all members, leaves it and seeks the next one.
-    void suspect(const Trouble& trouble);
+    void suspect(const Suspicion& suspicion);
     /// The token is here. The first time in an epoch, this makes the node operational.
     void token_came();
     /// The token is known to be alive. Nodes that called while that was not clear are told that this ring works.
     void answer_callers();
     /// True once after each Beat: nodes outside this ring may have a newer epoch, so see whether the segment is sealed.
-    [[nodiscard]] bool take_doubt() { return std::exchange(may_be_over_, false); }
+    [[nodiscard]] bool take_seal_check() { return std::exchange(may_be_over_, false); }
     /// This process did not run for a while.
     void was_asleep();
     /// Tells the members that this node leaves the ring.
@@ -105,8 +105,8 @@ private:
     void ready_if_linked();
     void start_if_all_ready();
     void admit(NodeId joiner);
-    void look_after_missing();
-    void note(const Suspect& suspect);
+    void check_missing();
+    void record(const Suspect& suspect);
     [[nodiscard]] bool accuse_successor();
     void leave_out(NodeId node);
     void start_overdue();
@@ -115,7 +115,7 @@ private:
     void send_link_hello();
     void send_views();
     [[nodiscard]] bool excluded(NodeId node) const { return excluded_.has(node, context_.now.steady); }
-    [[nodiscard]] Duration start_patience() const;
+    [[nodiscard]] Duration start_timeout() const;
     [[nodiscard]] const Member& successor() const { return view_->successor(context_.config.self); }
     [[nodiscard]] const Member& predecessor() const { return view_->predecessor(context_.config.self); }
     [[nodiscard]] bool coordinates() const { return view_ && view_->coordinator == context_.config.self; }

@@ -12,7 +12,7 @@ namespace {
 /// or ends here.
 bool only_advances_sessions(const RoundResult& result) {
     return std::ranges::all_of(result.changes, [](const SessionChange& change) {
-        return change.session && change.session->birth < change.session->round;
+        return change.session && change.session->session_epoch < change.session->round;
     });
 }
 

@@ -19,20 +19,20 @@ namespace {
 struct Item {
     Timestamp time = 0;  ///< the message's own, or a later one (choose_messages)
     NodeId rank;         ///< the same for the container
-    NodeId container;    ///< the node that took it
+    NodeId node;         ///< the node that took it
     ClientSequence sequence;
     Message message;
 };
 
 /// A batch, as one node has bid it.
 struct Batch {
-    NodeId container;
+    NodeId node;
     PushRequest push;
 };
 
 /// One client's requests from all bids.
 struct ClientShare {
-    const Session* session = nullptr;
+    const SessionEntry* session = nullptr;
     std::vector<Batch> batches;
     std::vector<Item> items;
     std::optional<Instance> hello;
@@ -43,11 +43,11 @@ struct ClientShare {
 /// The messages of one client that are still to be written.
 struct Run {
     std::span<const Item> items;
-    std::size_t place = 0;  ///< index of the client id among the sorted ids of the round
+    std::size_t rank = 0;  ///< index of the client id among the sorted ids of the round
     std::string_view client_id;
     ClientShare* share = nullptr;
     /// The sort key of the first message.
-    [[nodiscard]] auto key() const { return std::tuple{items.front().time, items.front().rank.value, place}; }
+    [[nodiscard]] auto key() const { return std::tuple{items.front().time, items.front().rank.value, rank}; }
 };
 
 class Builder {
@@ -91,35 +91,37 @@ private:
         }
     }
 
-    void read(NodeId container, const BidEntry& entry, const ClientRequest& request) {
-        std::visit(Overloaded{
-                       [&](const PushRequest& push) { read(container, entry, push); },
-                       [&](const HelloRequest& hello) {
-                           auto& share = share_of(hello.client_id);
-                           // The session must be the one by which the hello was judged. Otherwise a hello that waited
-                           // in a paused node could take the session from a newer instance.
-                           const bool judged_by_this = entry.birth == (share.session ? share.session->birth : Round{});
-                           if (!share.hello && hello.sent.value == 0 && judged_by_this) share.hello = hello.instance;
-                       },
-                       [&](const ByeRequest& bye) {
-                           auto& share = share_of(bye.client_id);
-                           const auto* session = share.session;
-                           if (session && session->instance == bye.instance && session->birth == entry.birth) {
-                               share.bye = bye.instance;
-                           }
-                       },
-                       [&](const StatusRequest&) {},
-                       [&](const NodesRequest&) {},
-                   },
-                   request);
+    void read(NodeId node, const BidEntry& entry, const ClientRequest& request) {
+        std::visit(
+            Overloaded{
+                [&](const PushRequest& push) { read(node, entry, push); },
+                [&](const HelloRequest& hello) {
+                    auto& share = share_of(hello.client_id);
+                    // The session must be the one by which the hello was judged. Otherwise a hello that waited
+                    // in a paused node could take the session from a newer instance.
+                    const bool judged_by_this =
+                        entry.session_epoch == (share.session ? share.session->session_epoch : Round{});
+                    if (!share.hello && hello.sent.value == 0 && judged_by_this) share.hello = hello.instance;
+                },
+                [&](const ByeRequest& bye) {
+                    auto& share = share_of(bye.client_id);
+                    const auto* session = share.session;
+                    if (session && session->instance == bye.instance && session->session_epoch == entry.session_epoch) {
+                        share.bye = bye.instance;
+                    }
+                },
+                [&](const StatusRequest&) {},
+                [&](const NodesRequest&) {},
+            },
+            request);
     }
 
-    void read(NodeId container, const BidEntry& entry, const PushRequest& push) {
+    void read(NodeId node, const BidEntry& entry, const PushRequest& push) {
         auto& share = share_of(push.client_id);
         const auto* session = share.session;
-        if (!session || session->birth != entry.birth || session->instance != push.instance) return;
+        if (!session || session->session_epoch != entry.session_epoch || session->instance != push.instance) return;
         if (push.first <= session->inherited) return;  // those numbers are another instance's messages
-        share.batches.push_back({container, push});
+        share.batches.push_back({node, push});
     }
 
     ClientShare& share_of(std::string_view client_id) {
@@ -136,13 +138,13 @@ private:
         std::size_t count = 0;
         for (const auto& batch : share.batches) count += batch.push.count;
         share.items.reserve(count);
-        for (const auto& [container, push] : share.batches) {
+        for (const auto& [node, push] : share.batches) {
             const auto before = share.items.size();
             auto sequence = push.first;
             MessageReader reader{push};
             for (; const auto message = reader.try_next(); sequence = sequence.next()) {
                 if (sequence <= share.session->last) continue;
-                share.items.push_back({message->timestamp, container, container, sequence, *message});
+                share.items.push_back({message->timestamp, node, node, sequence, *message});
             }
             if (!reader.done()) share.items.resize(before);
         }
@@ -155,7 +157,7 @@ private:
         auto& items = share.items;
         if (items.empty()) return;
         const auto by_sequence = [](const Item& left, const Item& right) {
-            return std::tie(left.sequence, left.container) < std::tie(right.sequence, right.container);
+            return std::tie(left.sequence, left.node) < std::tie(right.sequence, right.node);
         };
         if (!std::is_sorted(items.begin(), items.end(), by_sequence)) {
             std::stable_sort(items.begin(), items.end(), by_sequence);
@@ -213,7 +215,7 @@ private:
         const Sequence sequence{record_.first.value + record_.count};
         ++record_.count;
         append_message(record_.text, context_.config.format,
-                       {item.container, run.client_id, item.sequence, sequence, record_.round, item.message, time_});
+                       {item.node, run.client_id, item.sequence, sequence, record_.round, item.message, time_});
         append_run(run.share->written, {sequence, 1});
     }
 
@@ -248,7 +250,7 @@ private:
         if (change.session) {
             if (change.session->instance == *share.hello) return false;
             change.session->instance = *share.hello;
-            change.session->birth = record_.round;
+            change.session->session_epoch = record_.round;
             change.session->inherited = change.session->last;
             return true;
         }
@@ -261,7 +263,7 @@ private:
         }
         ++sessions_after_;
         if (!family.empty()) ++size_of(family);
-        change.session = Session{*share.hello, record_.round, {}, {}, record_.round, record_.wall_us, {}};
+        change.session = SessionEntry{*share.hello, record_.round, {}, {}, record_.round, record_.wall_us, {}};
         return true;
     }
 

@@ -14,9 +14,9 @@ constexpr unsigned hand_over_after = 3;
 constexpr std::size_t notice_weight_max = 256;
 static_assert(notice_weight_max * (limits::client_id_bytes_max + 189) < limits::control_bytes_max);
 /// A token that is kept goes round when its results have this weight.
-constexpr std::size_t kept_weight_max = 4096;
+constexpr std::size_t held_weight_max = 4096;
 /// It also goes round after this many rounds, so that no member's status is far behind. One message waits for that lap.
-constexpr std::uint64_t kept_rounds_max = 1024;
+constexpr std::uint64_t held_rounds_max = 1024;
 
 RoundResult result_of(const RoundRecord& record, SegmentNumber segment) {
     return {segment, record.round, record.first, record.count, record.wall_us, record.text.size(), record.changes};
@@ -47,7 +47,7 @@ void TokenHandler::end() {
     wait_.end();
     reported_ = {};
     lone_bidder_.reset();
-    trouble_.reset();
+    suspicion_.reset();
     undurable_.clear();
     told_.clear();
 }
@@ -70,7 +70,7 @@ void TokenHandler::token_arrived(Token token) {
     sent_.reset();  // a token that has come round shows that every hop before this one arrived
     const bool came_for_work = wait_.token_came();
     apply_closed_rounds();
-    if (!trouble_) serve(came_for_work && !clients_.has_work());
+    if (!suspicion_) serve(came_for_work && !clients_.has_work());
 }
 
 /// Applies the rounds that other members closed. A round that this node closed was applied when it was written, and has
@@ -84,10 +84,10 @@ void TokenHandler::apply_closed_rounds() {
             apply_round(*round.result, round.writer);
         } else if (round.result && round.result->round > context_.tip.round) {
             // A round before this one is missing here. In the next epoch this node reads it from the ledger.
-            trouble_ = Trouble{SuspectReason::fenced, context_.config.self};
+            suspicion_ = Suspicion{SuspectReason::fenced, context_.config.self};
             return;
         }
-        if (round.disk_full) context_.found_no_room();
+        if (round.disk_full) context_.found_no_space();
         if (round.checkpoint) checkpoint_began();
         if (bid_in_ == round.opened) {
             bid_in_.reset();
@@ -143,7 +143,7 @@ void TokenHandler::serve(bool handed_over) {
 /// results its successor looks at the segment. If that has further rounds, it asks for the token, and looks again later.
 void TokenHandler::watch_holder() {
     if (context_.config.remote_ledger || held_->closed.empty()) return;
-    if (view_.predecessor(context_.config.self).id == held_->open->opener) clients_.look_soon();
+    if (view_.predecessor(context_.config.self).id == held_->open->opener) clients_.poll_soon();
 }
 
 /// This node's open round has come back, so the lap is complete. If it gathered nothing, it stays open while the token
@@ -156,7 +156,7 @@ void TokenHandler::serve_own_round() {
     if (has_bids_here() || !held_->open->bids.empty()) {
         close_round();
     } else if (!elected()) {
-        trouble_ = Trouble{SuspectReason::fenced, context_.config.self};
+        suspicion_ = Suspicion{SuspectReason::fenced, context_.config.self};
     } else if (reported_.wants_token()) {
         open_round();
     } else if (!held_->closed.empty()) {
@@ -182,11 +182,11 @@ std::size_t TokenHandler::bid_bytes() const {
 
 /// Adds this node's vote to the open round, with a bid if its clients have work. If the bid finds no room on the token,
 /// the vote is "none", and `full` lets another member open the next round.
-void TokenHandler::vote(std::size_t room, bool token_is_empty) {
+void TokenHandler::vote(std::size_t capacity, bool token_is_empty) {
     auto& open = *held_->open;
     if ((open.votes & bit_of(context_.config.self)) != 0) return;
     const bool is_opener = open.opener == context_.config.self;
-    if (auto bid = clients_.make_bid(room, token_is_empty, is_opener)) {
+    if (auto bid = clients_.make_bid(capacity, token_is_empty, is_opener)) {
         open.bids.push_back(std::move(*bid));
         bid_in_ = open.opened;
         // As the opener this node could have bid more, so it asks for its turn.
@@ -212,14 +212,14 @@ void TokenHandler::close_round() {
     if (!elected()) {
         // A member sent the token on without its vote, which no correct node does. The epoch ends, and all bids are
         // made again in the next one.
-        trouble_ = Trouble{SuspectReason::fenced, context_.config.self};
+        suspicion_ = Suspicion{SuspectReason::fenced, context_.config.self};
         return;
     }
     auto& open = *held_->open;
     if (const auto lost =
             std::find_if(open.bids.begin(), open.bids.end(), [](const Bid& bid) { return bid.is_away(); });
         lost != open.bids.end()) {
-        trouble_ = Trouble{SuspectReason::bid_lost, lost->node};
+        suspicion_ = Suspicion{SuspectReason::bid_lost, lost->node};
         return;
     }
     others_bid_ = !open.bids.empty() && (open.bids.size() > 1 || open.bids.front().node != context_.config.self);
@@ -254,7 +254,7 @@ void TokenHandler::rotate(RoundRecord record, std::optional<WallTime> new_output
 void TokenHandler::output_full(RoundRecord record) {
     if (!takes_answer()) return;
     result_.reset();
-    file_finished_ = true;
+    file_rotated_ = true;
     const auto wall_us = record.wall_us;
     rotate(std::move(record), wall_us);
 }
@@ -279,10 +279,10 @@ void TokenHandler::round_refused(DecideRefusal why) {
     result_.reset();
     record_.reset();
     switch (why) {
-        case DecideRefusal::fenced: trouble_ = Trouble{SuspectReason::fenced, context_.config.self}; return;
+        case DecideRefusal::fenced: suspicion_ = Suspicion{SuspectReason::fenced, context_.config.self}; return;
         case DecideRefusal::disk_full: break;
     }
-    context_.found_no_room();
+    context_.found_no_space();
     auto closed = closed_round();
     closed.disk_full = true;
     finish_round(std::move(closed));
@@ -290,7 +290,7 @@ void TokenHandler::round_refused(DecideRefusal why) {
 
 void TokenHandler::round_written(std::uint64_t hash) {
     if (!takes_answer()) return;
-    note_hash(result_->changes, hash);
+    set_hash(result_->changes, hash);
     apply_round(*result_, context_.config.self);
     undurable_.emplace_back(result_->round, bidders_);
     context_.act(MakeDurable{segment_, result_->round});
@@ -305,7 +305,7 @@ void TokenHandler::round_written(std::uint64_t hash) {
 bool TokenHandler::checkpoint_if_due() {
     const auto& config = context_.config;
     const bool is_much = checkpoint_bytes_ >= config.checkpoint_bytes || checkpoint_rounds_ >= config.checkpoint_rounds;
-    if (!is_much && !file_finished_ && !context_.has_many_segments) return false;
+    if (!is_much && !file_rotated_ && !context_.has_many_segments) return false;
     checkpoint_began();
     context_.act(WriteCheckpoint{});
     return true;
@@ -313,7 +313,7 @@ bool TokenHandler::checkpoint_if_due() {
 
 void TokenHandler::checkpoint_began() {
     checkpoint_bytes_ = checkpoint_rounds_ = 0;
-    file_finished_ = context_.has_many_segments = false;
+    file_rotated_ = context_.has_many_segments = false;
 }
 
 ClosedRound TokenHandler::closed_round() const {
@@ -356,7 +356,7 @@ void TokenHandler::finish_round(ClosedRound closed) {
         reported_.forget_members();
         lone_rounds_ = 0;
     }
-    if (!disk_full && !hand_over && may_keep(open)) return keep(std::move(open));
+    if (!disk_full && !hand_over && may_hold(open)) return hold_here(std::move(open));
     const bool mine = clients_.has_work() || (!others_bid_ && !hand_over);
     if (!others_turn && mine) open_round();
     else forward();
@@ -364,7 +364,7 @@ void TokenHandler::finish_round(ClosedRound closed) {
 
 /// Whether the token may stay although it has results for the others. It may not if a member has work that was not
 /// copied. Nor may it after a round of copies in which nothing was new: the member that sent them has missed a result.
-bool TokenHandler::may_keep(const OpenRound& open) const {
+bool TokenHandler::may_hold(const OpenRound& open) const {
     if (solo()) return held_->closed.back().result.has_value();
     if (open.full || others_bid_ || reported_.wants_token() || !held_->closed.back().result) return false;
     std::size_t weight = 0;
@@ -374,7 +374,7 @@ bool TokenHandler::may_keep(const OpenRound& open) const {
         rounds += closed.result->rounds;
         weight += weight_of(*closed.result);
     }
-    return weight < kept_weight_max && rounds < kept_rounds_max;
+    return weight < held_weight_max && rounds < held_rounds_max;
 }
 
 /// Keeps the token here after a round, and leaves the round open: the others' votes count for the next one, too.
@@ -382,7 +382,7 @@ bool TokenHandler::may_keep(const OpenRound& open) const {
 /// For example, a client at node 0 pushes one message after the other, each when the last one is acked. Node 0 decides
 /// each in a round of its own, and the token does not leave. When the client pauses for 3 ms, or after 1024 rounds, one
 /// lap tells all results and asks for new votes.
-void TokenHandler::keep(OpenRound open) {
+void TokenHandler::hold_here(OpenRound open) {
     open.bids.clear();
     open.votes &= ~bit_of(context_.config.self);
     held_->open = std::move(open);
@@ -391,8 +391,8 @@ void TokenHandler::keep(OpenRound open) {
         park();
         return;
     }
-    hold_ = Hold::kept;
-    keep_until_ = context_.now.steady + context_.config.timing.keep_token;
+    hold_ = Hold::held;
+    hold_until_ = context_.now.steady + context_.config.timing.hold_token;
 }
 
 void TokenHandler::forward() {
@@ -420,12 +420,12 @@ void TokenHandler::go_solo() {
 
 void TokenHandler::send() {
     resend_at_ = context_.now.steady + context_.config.timing.hop_resend;
-    context_.act(SendLink{*outbound_, *sent_, places_bid()});
+    context_.act(SendLink{*outbound_, *sent_, spills_bid()});
 }
 
-bool TokenHandler::places_bid() const {
-    const auto from = context_.config.place_bids_from;
-    if (from == 0 || context_.now.steady < context_.place_bids_after) return false;
+bool TokenHandler::spills_bid() const {
+    const auto from = context_.config.spill_bids_from;
+    if (from == 0 || context_.now.steady < context_.spill_bids_after) return false;
     if (!sent_->open || bid_in_ != sent_->open->opened) return false;
     const auto& bids = sent_->open->bids;
     return std::any_of(bids.begin(), bids.end(),
@@ -445,8 +445,8 @@ void TokenHandler::wake_arrived(NodeId from, const Wake& wake) {
 }
 
 void TokenHandler::act_on_work() {
-    if (trouble_) return;  // the epoch is over
-    if (hold_ == Hold::parked || hold_ == Hold::kept) {
+    if (suspicion_) return;  // the epoch is over
+    if (hold_ == Hold::parked || hold_ == Hold::held) {
         if (linger_until_ || !has_work()) return;
         if (context_.config.linger > Duration::zero()) linger_until_ = context_.now.steady + context_.config.linger;
         else if (!held_->open || !has_bids_here()) open_round();
@@ -461,29 +461,29 @@ void TokenHandler::probe() {
 }
 
 void TokenHandler::found_sealed() {
-    if (held_) trouble_ = Trouble{SuspectReason::fenced, context_.config.self};
+    if (held_) suspicion_ = Suspicion{SuspectReason::fenced, context_.config.self};
     else probe();
 }
 
 void TokenHandler::ticked() {
     const auto now = context_.now.steady;
-    if (linger_until_ ? now >= *linger_until_ : hold_ == Hold::kept && now >= keep_until_ && !has_bids_here()) {
+    if (linger_until_ ? now >= *linger_until_ : hold_ == Hold::held && now >= hold_until_ && !has_bids_here()) {
         open_round();
         return;
     }
     if (sent_) {
         if (now >= sent_at_ + context_.overdue_after()) {
-            trouble_ = Trouble{SuspectReason::token_overdue, view_.successor(context_.config.self).id};
+            suspicion_ = Suspicion{SuspectReason::token_overdue, view_.successor(context_.config.self).id};
             return;
         }
         if (now >= resend_at_) send();
     }
-    if (!held_ && !wait_.ticked()) trouble_ = Trouble{SuspectReason::token_overdue, context_.config.self};
+    if (!held_ && !wait_.ticked()) suspicion_ = Suspicion{SuspectReason::token_overdue, context_.config.self};
 }
 
 void TokenHandler::became_durable(Round round) {
     // The wait for more work restarts: until now the clients were silent only because they waited for their acks.
-    keep_until_ = context_.now.steady + context_.config.timing.keep_token;
+    hold_until_ = context_.now.steady + context_.config.timing.hold_token;
     gathering_.acks_sent(context_.actions, context_.now.steady);
     std::uint64_t waiting = 0;
     while (!undurable_.empty() && undurable_.front().first <= round) {
@@ -550,7 +550,7 @@ std::optional<Instant> TokenHandler::next_wakeup() const {
     if (linger_until_) return linger_until_;
     if (gathering_.until() && has_bids_here()) return gathering_.until();
     std::optional<Instant> soonest;
-    if (hold_ == Hold::kept) sooner(soonest, keep_until_);
+    if (hold_ == Hold::held) sooner(soonest, hold_until_);
     if (hold_ == Hold::parked) sooner(soonest, context_.check_file_at());
     if (sent_) sooner(soonest, std::min(resend_at_, sent_at_ + context_.overdue_after()));
     if (!held_) sooner(soonest, wait_.next_wakeup());
@@ -563,9 +563,9 @@ void TokenHandler::check_invariants() const {
     // A token that is held is not on its way to the successor as well.
     ANEL_ASSERT(!held_ || !sent_);
     // Only a token that rests here lingers.
-    ANEL_ASSERT(!linger_until_ || hold_ == Hold::parked || hold_ == Hold::kept);
+    ANEL_ASSERT(!linger_until_ || hold_ == Hold::parked || hold_ == Hold::held);
     // Nor does any other wait for more requests.
-    ANEL_ASSERT(!gathering_.until() || hold_ == Hold::parked || hold_ == Hold::kept);
+    ANEL_ASSERT(!gathering_.until() || hold_ == Hold::parked || hold_ == Hold::held);
     // A parked token carries no results, and no bids: at most an open round of this node in which the others voted
     // "none".
     ANEL_ASSERT(hold_ != Hold::parked || held_->closed.empty());

@@ -15,7 +15,7 @@
 namespace anel {
 
 /// Why an epoch has to end, as this node found it.
-struct Trouble {
+struct Suspicion {
     SuspectReason reason = SuspectReason::token_overdue;
     NodeId about;
 };
@@ -42,7 +42,7 @@ struct Trouble {
 ///
 /// With `linger`, a token that rests stays for that long when work comes, and then one lap gathers all work.
 ///
-/// If the token is overdue or a step is fenced, this class only notes it: take_trouble(). Membership ends the epoch.
+/// If the token is overdue or a step is fenced, this class only notes it: take_suspicion(). Membership ends the epoch.
 class TokenHandler {
 public:
     TokenHandler(Context& context, Clients& clients)
@@ -82,7 +82,7 @@ public:
     void results_told(NodeId holder, std::vector<RoundResult> results);
 
     /// The reason why the epoch has to end, if one was found since the last call.
-    [[nodiscard]] std::optional<Trouble> take_trouble() { return std::exchange(trouble_, std::nullopt); }
+    [[nodiscard]] std::optional<Suspicion> take_suspicion() { return std::exchange(suspicion_, std::nullopt); }
     /// The token is here, or passed here or gave a sign of life within the last token time-out.
     [[nodiscard]] bool token_is_alive() const { return held_ || wait_.token_is_alive(); }
     /// Since when this node waits for the token; none: it does not.
@@ -92,13 +92,13 @@ public:
     /// The ring needs nothing more of this node: the token is elsewhere or rests here, and all that was written here is
     /// durable. (Results that are on the token are in the ledger, too, where the next epoch reads them.)
     [[nodiscard]] bool may_leave() const {
-        return (!held_ || hold_ == Hold::parked || hold_ == Hold::kept) && undurable_.empty();
+        return (!held_ || hold_ == Hold::parked || hold_ == Hold::held) && undurable_.empty();
     }
     [[nodiscard]] bool has_seen(Hop hop) const { return hop <= last_hop_; }
     /// The token is here and stays until this node acts on work, or a remote ledger answers.
     [[nodiscard]] bool stays_here() const {
         if (context_.config.remote_ledger) return holds();
-        return hold_ == Hold::parked || hold_ == Hold::kept;
+        return hold_ == Hold::parked || hold_ == Hold::held;
     }
     /// The token rests here, and nobody is known to have work.
     [[nodiscard]] bool parked() const { return hold_ == Hold::parked && !linger_until_; }
@@ -118,7 +118,7 @@ private:
         none,      ///< the token is elsewhere
         rotating,  ///< the ledger was asked for a new segment
         deciding,  ///< the ledger was asked to decide and write a round
-        kept,      ///< as parked, but the token has results that it has to bring to the others before long
+        held,      ///< as parked, but the token has results that it has to bring to the others before long
         parked,    ///< nobody has work; if the token has an open round, every other member has voted "none" in it
     };
 
@@ -130,7 +130,7 @@ private:
     void park();
     void apply_closed_rounds();
     /// @param room  bytes that are left for bids on the token
-    void vote(std::size_t room, bool token_is_empty);
+    void vote(std::size_t capacity, bool token_is_empty);
     [[nodiscard]] std::size_t bid_bytes() const;
     void open_round();
     void close_round();
@@ -138,15 +138,15 @@ private:
     void rotate(RoundRecord record, std::optional<WallTime> new_output);
     void add_to_token(ClosedRound closed);
     void finish_round(ClosedRound closed);
-    [[nodiscard]] bool may_keep(const OpenRound& open) const;
+    [[nodiscard]] bool may_hold(const OpenRound& open) const;
     [[nodiscard]] std::vector<RoundResult> results_for(NodeId member);
-    void keep(OpenRound open);
+    void hold_here(OpenRound open);
     [[nodiscard]] ClosedRound closed_round() const;
     void forward();
     void go_solo();
     void send();
     /// The token that is sent has a bid of this node that is large enough to be left on the volume.
-    [[nodiscard]] bool places_bid() const;
+    [[nodiscard]] bool spills_bid() const;
     void enter(SegmentNumber segment);
     void apply_round(RoundResult& result, NodeId writer);
     void watch_holder();
@@ -178,7 +178,7 @@ private:
     Instant sent_at_;
     Instant resend_at_;
     std::optional<Instant> linger_until_;  ///< the token rests here although there is work; then a round is opened
-    Instant keep_until_;
+    Instant hold_until_;
     int asked_ = 0;                      ///< rounds and rotations that the ledger has not answered, of any epoch
     std::optional<RoundRecord> record_;  ///< complete, and waits for a new segment
     std::optional<RoundResult> result_;  ///< of the round that is being decided
@@ -197,9 +197,9 @@ private:
     std::uint64_t segment_bytes_ = 0;
     std::uint64_t checkpoint_bytes_ = 0;
     std::uint64_t checkpoint_rounds_ = 0;
-    bool file_finished_ = false;  ///< this node began a new output.txt, and no checkpoint covers the finished file yet
+    bool file_rotated_ = false;   ///< this node began a new output.txt, and no checkpoint covers the finished file yet
     std::map<NodeId, Tip> told_;  ///< how far a member was told results without the token
-    std::optional<Trouble> trouble_;
+    std::optional<Suspicion> suspicion_;
 };
 
 }  // namespace anel

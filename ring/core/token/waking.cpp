@@ -25,7 +25,7 @@ void TokenWait::wait_if_needed() {
     since_ = sign_of_life_at_ = context_.now.steady;
     if (left_with_bids_) {
         // The token is on a busy lap and comes by itself. Only if it does not come soon, somebody is woken.
-        wake_at_ = context_.now.steady + context_.config.timing.wake_patience;
+        wake_at_ = context_.now.steady + context_.config.timing.wake_delay;
         return;
     }
     wake_at_ = context_.now.steady + context_.config.timing.wake_resend;
@@ -40,7 +40,7 @@ void TokenWait::probe() {
 void TokenWait::wake_acked() {
     sign_of_life_at_ = context_.now.steady;
     probing_ = false;
-    if (wake_at_) wake_at_ = context_.now.steady + context_.config.timing.wake_patience;
+    if (wake_at_) wake_at_ = context_.now.steady + context_.config.timing.wake_delay;
 }
 
 void TokenWait::served() {

@@ -173,7 +173,7 @@ std::error_code make_durable_folder(const std::filesystem::path& path) {
     return {};
 }
 
-int try_room(FileSystem& files, int folder, std::uint64_t bytes) {
+int try_free_space(FileSystem& files, int folder, std::uint64_t bytes) {
     const auto trial = NewFile::create(files, folder, {.kind = "trial", .what = "a trial file"});
     return trial && files.reserve(trial->fd(), 0, static_cast<off_t>(bytes)) == 0 ? 0 : errno;
 }

@@ -82,6 +82,6 @@ void remove_abandoned(FileSystem& files, int folder, std::string_view kind);
 [[nodiscard]] std::error_code make_durable_folder(const std::filesystem::path& path);
 
 /// Whether the disk of this folder has room for a new file of so many bytes. @return 0, or the errno of the refusal
-[[nodiscard]] int try_room(FileSystem& files, int folder, std::uint64_t bytes);
+[[nodiscard]] int try_free_space(FileSystem& files, int folder, std::uint64_t bytes);
 
 }  // namespace anel

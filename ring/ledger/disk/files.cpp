@@ -322,17 +322,17 @@ Result<FileIdentity> identity_of(int fd, std::string_view what) {
     if (env().status(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, status) != 0) {
         return io_failure(fmt::format("stat {}", what), errno);
     }
-    FileIdentity identity{.inode = status.stx_ino, .born_ns = 0};
+    FileIdentity identity{.inode = status.stx_ino, .created_ns = 0};
     if ((status.stx_mask & STATX_BTIME) != 0) {
-        identity.born_ns =
+        identity.created_ns =
             static_cast<std::uint64_t>(status.stx_btime.tv_sec) * 1'000'000'000U + status.stx_btime.tv_nsec;
     }
     return identity;
 }
 
 bool same_file(const FileIdentity& left, const FileIdentity& right) {
-    const bool both_known = left.born_ns != 0 && right.born_ns != 0;
-    return left.inode == right.inode && (!both_known || left.born_ns == right.born_ns);
+    const bool both_known = left.created_ns != 0 && right.created_ns != 0;
+    return left.inode == right.inode && (!both_known || left.created_ns == right.created_ns);
 }
 
 }  // namespace anel

@@ -183,7 +183,7 @@ private:
 /// Tells files apart for ever. An inode number alone cannot: file systems use it again after its file was removed.
 struct FileIdentity {
     std::uint64_t inode = 0;
-    std::uint64_t born_ns = 0;  ///< since 1970, as the file system recorded it; 0: unknown
+    std::uint64_t created_ns = 0;  ///< since 1970, as the file system recorded it; 0: unknown
     friend bool operator==(const FileIdentity&, const FileIdentity&) = default;
 };
 

@@ -13,7 +13,7 @@
 
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/disk/folder_trouble.hpp"
+#include "ring/ledger/disk/folder_errors.hpp"
 #include "ring/ledger/disk/mapped_page.hpp"
 
 namespace anel {

@@ -43,7 +43,7 @@ std::optional<Snapshot> decode_body(const CheckpointHeader& header, BytesView bo
     ByteReader reader{body};
     for (std::uint64_t index = 0; index < header.sessions && reader.ok(); ++index) {
         std::string client{reader.short_text()};
-        snapshot.sessions.emplace_back(std::move(client), reader.number<Session>());
+        snapshot.sessions.emplace_back(std::move(client), reader.number<SessionEntry>());
     }
     if (!reader.done()) return std::nullopt;
     return snapshot;

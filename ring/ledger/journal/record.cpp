@@ -19,19 +19,25 @@ constexpr std::uint32_t record_magic = 0x524c4e41;  // "ANLR"
 constexpr std::size_t crc_begins = offsetof(RecordHeader, length);
 
 // A session has the same layout on disk as in memory. If its fields are reordered, this does not compile.
-constexpr Session in_order{
-    .instance = {}, .birth = {}, .last = {}, .sequence = {}, .round = {}, .wall_us = 0, .inherited = {}, .hash = 0};
+constexpr SessionEntry in_order{.instance = {},
+                                .session_epoch = {},
+                                .last = {},
+                                .sequence = {},
+                                .round = {},
+                                .wall_us = 0,
+                                .inherited = {},
+                                .hash = 0};
 static_assert(sizeof in_order == 8 * sizeof(std::uint64_t));
 /// What a record has of a session: all but the hash, which is that of the record itself.
-using RecordedSession = std::array<std::byte, offsetof(Session, hash)>;
+using RecordedSession = std::array<std::byte, offsetof(SessionEntry, hash)>;
 
-RecordedSession recorded_part(const Session& session) {
+RecordedSession recorded_part(const SessionEntry& session) {
     RecordedSession recorded{};
     std::memcpy(recorded.data(), &session, recorded.size());
     return recorded;
 }
-Session session_of(const RecordedSession& recorded) {
-    Session session;
+SessionEntry session_of(const RecordedSession& recorded) {
+    SessionEntry session;
     std::memcpy(static_cast<void*>(&session), recorded.data(), recorded.size());
     return session;
 }
@@ -171,7 +177,7 @@ tl::expected<Record, std::string> decode_record(const RecordHeader& header, Byte
     }
     auto decoded = decode_changes(changes);
     if (!decoded) return tl::unexpected<std::string>{"its session changes cannot be read"};
-    note_hash(*decoded, hash_of(header));
+    set_hash(*decoded, hash_of(header));
     return Record{.header = header, .changes = std::move(*decoded), .text = as_text(text)};
 }
 

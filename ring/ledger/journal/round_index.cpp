@@ -152,11 +152,11 @@ Result<Descriptor> hold_index(FileSystem& files, const Folders& folders, const O
     return open_index(files, folders, std::to_string(file.number));
 }
 
-Result<void> copy_index(FileSystem& files, const Folders& from, const Folders& to, const Series& series,
+Result<void> copy_index(FileSystem& files, const Folders& from, const Folders& to, const Manifest& manifest,
                         const Descriptor& newest) {
     const auto folder = ANEL_TRY(make_folder(files, to, to.anel.get(), index_folder));
-    if (newest.valid()) ANEL_TRY(copy_whole(files, newest.get(), folder.get(), std::to_string(series.back().number)));
-    for (const auto& file : std::span{series.begin(), series.end() - 1}) {
+    if (newest.valid()) ANEL_TRY(copy_whole(files, newest.get(), folder.get(), std::to_string(manifest.back().number)));
+    for (const auto& file : std::span{manifest.begin(), manifest.end() - 1}) {
         for (const auto& name : {std::to_string(file.number), last_name(file.number)}) {
             const auto fd = ANEL_TRY(open_index(files, from, name));
             if (fd.valid()) ANEL_TRY(copy_whole(files, fd.get(), folder.get(), name));

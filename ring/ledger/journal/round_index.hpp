@@ -10,7 +10,7 @@
 
 #include "ring/ledger/disk/folder.hpp"
 #include "ring/ledger/journal/record.hpp"
-#include "ring/ledger/output/series_file.hpp"
+#include "ring/ledger/output/manifest_file.hpp"
 
 namespace anel {
 
@@ -87,7 +87,7 @@ private:
 
 /// Copies the index of these files to another ledger, durably, as far as it is there.
 /// @param newest  from hold_index(), for the last of them
-[[nodiscard]] Result<void> copy_index(FileSystem& files, const Folders& from, const Folders& to, const Series& series,
-                                      const Descriptor& newest);
+[[nodiscard]] Result<void> copy_index(FileSystem& files, const Folders& from, const Folders& to,
+                                      const Manifest& manifest, const Descriptor& newest);
 
 }  // namespace anel

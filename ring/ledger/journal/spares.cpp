@@ -48,7 +48,7 @@ bool is_still_segment(int fd, std::uint64_t number) {
 }
 
 /// When the file was made, in seconds since 1970. None: it is gone, or its file system does not tell.
-std::optional<std::int64_t> birth_of(int folder, std::uint64_t number) {
+std::optional<std::int64_t> creation_time_of(int folder, std::uint64_t number) {
     struct statx status {};
     const int failed = env().status(folder, std::to_string(number).c_str(), AT_SYMLINK_NOFOLLOW, STATX_BTIME, status);
     if (failed != 0 || (status.stx_mask & STATX_BTIME) == 0) return std::nullopt;
@@ -103,11 +103,11 @@ void limit_spares(FileSystem& files, const Folders& folders, std::size_t keep) {
 }
 
 void remove_aged_spares(FileSystem& files, const Folders& folders, Round checkpoint) {
-    const auto now = birth_of(folders.checkpoint.get(), checkpoint.value);
+    const auto now = creation_time_of(folders.checkpoint.get(), checkpoint.value);
     const auto folder = open_spare_folder(files, folders);
     for (const auto number : spares_in(folder)) {
-        const auto born = birth_of(folder.get(), number);
-        if (now && born && std::abs(*now - *born) > spare_age_max.count()) remove_spare(files, folders, {number});
+        const auto created = creation_time_of(folder.get(), number);
+        if (now && created && std::abs(*now - *created) > spare_age_max.count()) remove_spare(files, folders, {number});
     }
 }
 

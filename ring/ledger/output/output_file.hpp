@@ -31,11 +31,11 @@ struct OutputFile {
 /// The name of the newest file, in the data folder.
 inline constexpr const char* output_name = "output.txt";
 /// The name of a finished file, in the data folder.
-[[nodiscard]] inline std::string finished_name(std::uint64_t file) { return fmt::format("output.{:06d}.txt", file); }
+[[nodiscard]] inline std::string rotated_name(std::uint64_t file) { return fmt::format("output.{:06d}.txt", file); }
 /// The name that it has when it is compressed.
-[[nodiscard]] inline std::string archive_name(std::uint64_t file) { return finished_name(file) + ".zst"; }
+[[nodiscard]] inline std::string archive_name(std::uint64_t file) { return rotated_name(file) + ".zst"; }
 /// The number in either of these names, with or without leading zeros; none: it is another kind of name.
-[[nodiscard]] std::optional<std::uint64_t> finished_number(std::string_view name);
+[[nodiscard]] std::optional<std::uint64_t> rotated_number(std::string_view name);
 /// The hidden name of a file that is not output.txt yet, in the data folder. It is used only once.
 [[nodiscard]] inline std::string waiting_name(const OutputFile& file) {
     return fmt::format(".output.{:06d}.{:016x}", file.number, file.tag);

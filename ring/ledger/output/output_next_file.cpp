@@ -19,12 +19,12 @@ namespace anel {
 
 Result<void> OutputWriter::check_next() const {
     ANEL_TRY(check(0));
-    const auto finished = finished_name(newest().number);
+    const auto rotated = rotated_name(newest().number);
     struct statx status {};
-    const bool is_there = env().status(data_, finished.c_str(), AT_SYMLINK_NOFOLLOW, STATX_INO, status) == 0;
+    const bool is_there = env().status(data_, rotated.c_str(), AT_SYMLINK_NOFOLLOW, STATX_INO, status) == 0;
     if (is_there && status.stx_ino != identity().inode) {
         return modified_externally(fmt::format("{} is in the way: output.txt gets that name when a new file is started",
-                                               (path_ / finished).string()),
+                                               (path_ / rotated).string()),
                                    "move it away");
     }
     if (const auto archive = archive_name(newest().number); status_at(data_, archive.c_str())) {
@@ -47,9 +47,9 @@ Result<OutputFile> OutputWriter::prepare_next() const {
     return next;
 }
 
-Result<void> OutputWriter::name_finished(const OutputFile& next) {
+Result<void> OutputWriter::name_rotated(const OutputFile& next) {
     const int fd = open_.rbegin()->second.fd.get();
-    auto linked = check_next().and_then([&] { return link_file(*files_, fd, data_, finished_name(newest().number)); });
+    auto linked = check_next().and_then([&] { return link_file(*files_, fd, data_, rotated_name(newest().number)); });
     if (!linked) {
         // If this node was paused here, another one may have done this step, and the old file may be removed by now.
         return ANEL_TRY(waits(next)) ? forward_error(linked) : Result<void>{};
@@ -68,10 +68,10 @@ Result<void> OutputWriter::rename_next(const OutputFile& next) {
     ANEL_TRY(fsync_folder(*files_, journal_, ".anel/journal"));
     // It is entered in the series before it has the name, so that every node that opens output.txt knows which file it
     // is.
-    ANEL_TRY(write_series_entry(*files_, anel_, next));
+    ANEL_TRY(write_manifest_entry(*files_, anel_, next));
     ANEL_TRY(open_up_to(next));
     if (newest().number + 1 == next.number) {
-        ANEL_TRY(name_finished(next));
+        ANEL_TRY(name_rotated(next));
         fail_points::pass("output.before_rename");
         if (files_->rename(data_, waiting_name(next).c_str(), output_name) != 0 && errno != ENOENT) {
             return io_failure("give output.txt's name to a new file", errno);
@@ -97,8 +97,8 @@ Result<void> OutputWriter::rename_next(const OutputFile& next) {
 Result<void> OutputWriter::show_move() {
     if (shown_ == newest().number) return {};
     const bool is_empty = ANEL_TRY(size()) == newest().base;
-    const auto finished = is_empty ? ANEL_TRY(open_finished(finished_name(newest().number - 1), O_RDWR)) : Descriptor{};
-    if (finished.valid()) {
+    const auto rotated = is_empty ? ANEL_TRY(open_rotated(rotated_name(newest().number - 1), O_RDWR)) : Descriptor{};
+    if (rotated.valid()) {
         // The name has the number of the next file. If a crash leaves it behind, only a checkpoint in that file removes
         // it, not an earlier one.
         const auto hidden = [&] { return waiting_name({.number = newest().number + 1, .tag = env().random()}); };
@@ -106,7 +106,7 @@ Result<void> OutputWriter::show_move() {
         const auto second = hidden();
         // If somebody removes the file at this moment, it cannot get another name: such programs see the removal
         // instead. Nor can a file that another user has put back, and nobody has followed that one.
-        if ((files_->link(finished.get(), data_, first.c_str()) != 0 ||
+        if ((files_->link(rotated.get(), data_, first.c_str()) != 0 ||
              files_->rename(data_, first.c_str(), second.c_str()) != 0) &&
             errno != ENOENT && errno != EPERM) {
             return io_failure("move a finished file of the output", errno);
@@ -117,7 +117,7 @@ Result<void> OutputWriter::show_move() {
     return {};
 }
 
-std::optional<std::uint64_t> finished_number(std::string_view name) {
+std::optional<std::uint64_t> rotated_number(std::string_view name) {
     constexpr std::string_view before = "output.";
     const std::string_view after = name.ends_with(".zst") ? ".txt.zst" : ".txt";
     if (!name.starts_with(before) || !name.ends_with(after) || name.size() <= before.size() + after.size()) {

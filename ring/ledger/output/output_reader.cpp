@@ -20,7 +20,7 @@ Result<std::optional<OutputReader>> OutputReader::open(FileSystem& files, const 
 }
 
 std::uint64_t OutputReader::end_of(std::uint64_t file) const {
-    return file < newest().number ? series_.after(file).base : std::numeric_limits<std::uint64_t>::max();
+    return file < newest().number ? manifest_.after(file).base : std::numeric_limits<std::uint64_t>::max();
 }
 
 Result<OutputReader::OpenFile*> OutputReader::opened(std::uint64_t number) const {
@@ -40,22 +40,22 @@ Result<std::uint64_t> OutputReader::size() const {
 }
 
 Result<OutputFile> OutputReader::oldest() const {
-    if (!ANEL_TRY(is_removed(series_.file(1)))) return series_.file(1);
+    if (!ANEL_TRY(is_removed(manifest_.file(1)))) return manifest_.file(1);
     // Files that were removed by hand keep their entries, so the listing may be far shorter than the series.
     std::uint64_t lowest = newest().number;
     const auto names = ANEL_TRY(list_names(data_, "the data folder"));
     for (const auto& one : names) {
-        const auto number = finished_number(one).value_or(0);
-        if (number > 0 && number < lowest && !ANEL_TRY(is_removed(series_.file(number)))) lowest = number;
+        const auto number = rotated_number(one).value_or(0);
+        if (number > 0 && number < lowest && !ANEL_TRY(is_removed(manifest_.file(number)))) lowest = number;
     }
     // A listing may miss both names of a file that becomes an archive meanwhile.
-    while (lowest > 1 && !ANEL_TRY(is_removed(series_.file(lowest - 1)))) --lowest;
-    return series_.file(lowest);
+    while (lowest > 1 && !ANEL_TRY(is_removed(manifest_.file(lowest - 1)))) --lowest;
+    return manifest_.file(lowest);
 }
 
 Result<bool> OutputReader::is_removed(const ByteRange& range) const {
-    for (auto at = range.begin; at < range.end; at = end_of(series_.with_offset(at).number)) {
-        if (ANEL_TRY(is_removed(series_.with_offset(at)))) return true;
+    for (auto at = range.begin; at < range.end; at = end_of(manifest_.with_offset(at).number)) {
+        if (ANEL_TRY(is_removed(manifest_.with_offset(at)))) return true;
     }
     return false;
 }
@@ -64,7 +64,7 @@ Result<std::size_t> OutputReader::read(std::span<std::byte> into, std::uint64_t 
     std::size_t done = 0;
     while (done < into.size()) {
         const std::uint64_t at = offset + done;
-        const auto& one = series_.with_offset(at);
+        const auto& one = manifest_.with_offset(at);
         const auto wanted = std::min<std::uint64_t>(into.size() - done, end_of(one.number) - at);
         const auto got = ANEL_TRY(read_file(one.number, into.subspan(done, wanted), at - one.base));
         done += got;
@@ -82,7 +82,7 @@ Result<bool> OutputReader::ends_with_line_feed() const {
 }
 
 Result<std::uint64_t> OutputReader::tail_hash(std::uint64_t end) const {
-    if (end > 0 && is_finished(end - 1)) return 0;
+    if (end > 0 && is_rotated(end - 1)) return 0;
     Bytes tail(std::min(end - std::min(end, newest().base), tail_bytes));
     auto got = ANEL_TRY(read(tail, end - tail.size()));
     if (got < tail.size()) {
@@ -95,16 +95,16 @@ Result<bool> OutputReader::waits(const OutputFile& file) const {
     return file.number == 1 ? Result<bool>{false} : is_named(data_, waiting_name(file));
 }
 
-void OutputReader::set_series(Series series) {
-    series_ = std::move(series);
+void OutputReader::set_manifest(Manifest manifest) {
+    manifest_ = std::move(manifest);
     // Nobody knows any more where a trimmed file begins, so nothing may be read or written through its descriptor.
-    std::erase_if(open_, [&](const auto& one) { return series_.is_trimmed(one.first); });
+    std::erase_if(open_, [&](const auto& one) { return manifest_.is_trimmed(one.first); });
 }
 
 Result<bool> OutputReader::open_newest() {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        auto series = ANEL_TRY(read_series(*files_, anel_));
-        const bool waiting = ANEL_TRY(waits(series.back()));
+        auto manifest = ANEL_TRY(read_manifest(*files_, anel_));
+        const bool waiting = ANEL_TRY(waits(manifest.back()));
         auto fd = ANEL_TRY(open_existing(*files_, data_, output_name, writable_ ? O_RDWR : O_RDONLY));
         if (!fd.valid()) return false;
         const auto identity = ANEL_TRY(identity_of(fd.get(), output_name));
@@ -113,11 +113,11 @@ Result<bool> OutputReader::open_newest() {
         }
         // A newer file is entered in the series before it gets the name. So if the series is the same before and after
         // the open, this is the file that the series ends with.
-        const auto series_now = ANEL_TRY(read_series(*files_, anel_));
-        const bool waiting_now = ANEL_TRY(waits(series.back()));
-        if (waiting != waiting_now || series.back() != series_now.back()) continue;
-        if (waiting) series.pop_back();  // nothing is decided for it yet
-        set_series(std::move(series));
+        const auto manifest_now = ANEL_TRY(read_manifest(*files_, anel_));
+        const bool waiting_now = ANEL_TRY(waits(manifest.back()));
+        if (waiting != waiting_now || manifest.back() != manifest_now.back()) continue;
+        if (waiting) manifest.pop_back();  // nothing is decided for it yet
+        set_manifest(std::move(manifest));
         // A descriptor that is already open stays, because it reports failed writes that a new one would miss.
         open_.try_emplace(newest().number,
                           OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}, .vouches = writable_});
@@ -128,7 +128,7 @@ Result<bool> OutputReader::open_newest() {
 
 Result<OutputReader> OutputReader::open_without_newest(FileSystem& files, const Folders& folders) {
     OutputReader output{files, folders, false};
-    output.series_ = ANEL_TRY(read_series(files, output.anel_));
+    output.manifest_ = ANEL_TRY(read_manifest(files, output.anel_));
     output.open_.try_emplace(output.newest().number, OpenFile{});
     return output;
 }
@@ -138,7 +138,7 @@ Result<void> OutputReader::open_up_to(const OutputFile& file) {
         return modified_externally("output.txt was removed while the ring ran");
     }
     // Each file is entered in the series before the next one can be begun.
-    return file.number > newest().number + 1 ? series_is_cut(path_) : Result<void>{};
+    return file.number > newest().number + 1 ? manifest_is_cut(path_) : Result<void>{};
 }
 
 void OutputReader::forget_below(std::uint64_t offset) {

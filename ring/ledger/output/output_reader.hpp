@@ -7,8 +7,8 @@
 #include "ring/ledger/disk/byte_range.hpp"
 #include "ring/ledger/disk/folder.hpp"
 #include "ring/ledger/output/archive.hpp"
+#include "ring/ledger/output/manifest_file.hpp"
 #include "ring/ledger/output/output_file.hpp"
-#include "ring/ledger/output/series_file.hpp"
 
 namespace anel {
 
@@ -29,14 +29,14 @@ public:
     [[nodiscard]] bool has_newest() const { return open_.rbegin()->second.fd.valid(); }
     /// Which file output.txt is.
     [[nodiscard]] const FileIdentity& identity() const { return open_.rbegin()->second.identity; }
-    [[nodiscard]] const OutputFile& newest() const { return series_.back(); }
-    [[nodiscard]] const Series& series() const { return series_; }
+    [[nodiscard]] const OutputFile& newest() const { return manifest_.back(); }
+    [[nodiscard]] const Manifest& manifest() const { return manifest_; }
     [[nodiscard]] Result<std::uint64_t> size() const;
     /// The oldest file that is there now, and its first byte.
     [[nodiscard]] Result<OutputFile> oldest() const;
     [[nodiscard]] Result<std::uint64_t> begin() const { return ANEL_TRY(oldest()).base; }
     /// Whether this byte belongs to a file before output.txt.
-    [[nodiscard]] bool is_finished(std::uint64_t offset) const { return offset < newest().base; }
+    [[nodiscard]] bool is_rotated(std::uint64_t offset) const { return offset < newest().base; }
     [[nodiscard]] Result<bool> is_removed(const OutputFile& file) const;
     /// Whether any of these bytes belong to a file that is not there now.
     [[nodiscard]] Result<bool> is_removed(const ByteRange& range) const;
@@ -64,7 +64,7 @@ public:
     /// Closes the files that end at this offset or before.
     void forget_below(std::uint64_t offset);
     /// Closes all files but output.txt. They are opened again when they are needed.
-    void forget_finished() { forget_below(newest().base); }
+    void forget_rotated() { forget_below(newest().base); }
 
 protected:
     /// Tells one archive from another, and from itself while it was still being copied.
@@ -86,9 +86,9 @@ protected:
     OutputReader(FileSystem& files, const Folders& folders, bool writable);
     /// Reads the series and opens the file that is output.txt now. False: it is missing.
     [[nodiscard]] Result<bool> open_newest();
-    void set_series(Series series);
+    void set_manifest(Manifest manifest);
     /// @param access  what a writable output asks for
-    [[nodiscard]] Result<Descriptor> open_finished(const std::string& file, int access) const;
+    [[nodiscard]] Result<Descriptor> open_rotated(const std::string& file, int access) const;
     /// The file with this number, opened if need be; nullptr: it was removed.
     [[nodiscard]] Result<OpenFile*> opened(std::uint64_t number) const;
     [[nodiscard]] Result<bool> waits(const OutputFile& file) const;
@@ -97,12 +97,12 @@ protected:
     int data_;  ///< the folders; their owner keeps them open
     int anel_;
     std::filesystem::path path_;  ///< of the data folder, for messages
-    Series series_;
+    Manifest manifest_;
     mutable std::map<std::uint64_t, OpenFile> open_;  ///< by number; the newest is always there
 
 private:
     [[nodiscard]] std::uint64_t bytes_of_file(std::uint64_t number) const {
-        return end_of(number) - series_.file(number).base;
+        return end_of(number) - manifest_.file(number).base;
     }
     /// Opens the plain file or its archive, whichever counts. The descriptor is invalid if there is neither.
     [[nodiscard]] Result<OpenFile> open_text(std::uint64_t number) const;

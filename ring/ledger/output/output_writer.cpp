@@ -37,7 +37,7 @@ Result<OutputWriter::OpenFile*> OutputWriter::kept_open(std::uint64_t number) co
 }
 
 Result<void> OutputWriter::reserve(std::uint64_t from, std::uint64_t end) {
-    const auto& one = series_.with_offset(from);
+    const auto& one = manifest_.with_offset(from);
     auto* file = ANEL_TRY(opened(one.number));
     if (file == nullptr || file->archive) return {};
     return file->reservation.ensure(*files_, file->fd.get(), from - one.base, end - one.base, "output.reserve",
@@ -47,7 +47,7 @@ Result<void> OutputWriter::reserve(std::uint64_t from, std::uint64_t end) {
 Result<void> OutputWriter::write(std::string_view text, std::uint64_t offset) {
     const auto effect = fail_points::pass("output.write");
     if (effect.error != 0) return io_failure("write output.txt", effect.error);
-    const auto& one = series_.with_offset(offset);
+    const auto& one = manifest_.with_offset(offset);
     const auto* file = ANEL_TRY(kept_open(one.number));
     if (file == nullptr) return {};
     const int fd = file->fd.get();
@@ -89,11 +89,11 @@ Result<void> for_each_filler(std::uint64_t begin, std::uint64_t end,
 
 Result<void> OutputWriter::write_filler(std::uint64_t begin, std::uint64_t end) {
     if (begin == end) return {};
-    ANEL_TRY(reserve(begin, std::min(end, end_of(series_.with_offset(begin).number))));
+    ANEL_TRY(reserve(begin, std::min(end, end_of(manifest_.with_offset(begin).number))));
     return for_each_filler(begin, end, [this](std::string_view part, std::uint64_t offset) -> Result<void> {
         // Only a repair fills a gap that continues in the next file.
         while (!part.empty()) {
-            const auto& one = series_.with_offset(offset);
+            const auto& one = manifest_.with_offset(offset);
             const auto here = part.substr(0, std::min<std::uint64_t>(part.size(), end_of(one.number) - offset));
             if (const auto* file = ANEL_TRY(kept_open(one.number))) {
                 ANEL_TRY(write_all(*files_, file->fd.get(), {as_bytes(here)}, offset - one.base, "output.filler",
@@ -116,7 +116,7 @@ Result<void> OutputWriter::cut_off(std::uint64_t end) {
 Result<void> OutputWriter::make_durable(std::uint64_t from) {
     const auto effect = fail_points::pass("output.sync");
     if (effect.error != 0) return sync_failure(output_name, effect.error);
-    for (auto number = series_.with_offset(from).number;; number = series_.after(number).number) {
+    for (auto number = manifest_.with_offset(from).number;; number = manifest_.after(number).number) {
         auto found = ANEL_TRY(opened(number));
         if (found != nullptr && files_->fdatasync(found->fd.get()) != 0) return sync_failure(output_name, errno);
         if (number == newest().number) return {};
@@ -142,7 +142,7 @@ void OutputWriter::opened_before(Round round) {
 }
 
 Result<bool> OutputWriter::reports_write_errors(Round round, std::uint64_t offset) const {
-    const auto* one = ANEL_TRY(opened(series_.with_offset(offset).number));
+    const auto* one = ANEL_TRY(opened(manifest_.with_offset(offset).number));
     return one == nullptr || round > one->opened_after;
 }
 
@@ -176,7 +176,7 @@ Result<void> OutputWriter::check_end(std::uint64_t bytes) const {
 
 void OutputWriter::take(OutputWriter other) {
     open_.merge(other.open_);
-    set_series(std::move(other.series_));
+    set_manifest(std::move(other.manifest_));
 }
 
 void OutputWriter::forget_removed() {

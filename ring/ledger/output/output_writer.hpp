@@ -53,7 +53,7 @@ public:
     void take(OutputWriter other);
     /// Closes files that were removed, because the disk gets their space back only then.
     void forget_removed();
-    [[nodiscard]] bool has_finished() const { return open_.size() > 1; }
+    [[nodiscard]] bool has_rotated() const { return open_.size() > 1; }
 
     /// Checks that output.txt is still this file, and that the output has at least `bytes`. Cheap.
     /// `modified_externally`.
@@ -79,7 +79,7 @@ private:
     [[nodiscard]] Result<OpenFile*> kept_open(std::uint64_t number) const;
     /// The size of output.txt, after a check that it is still this file and has its part of the first `bytes`.
     [[nodiscard]] Result<std::uint64_t> checked_size(std::uint64_t bytes) const;
-    [[nodiscard]] Result<void> name_finished(const OutputFile& next);
+    [[nodiscard]] Result<void> name_rotated(const OutputFile& next);
 
     int journal_;
     std::uint64_t shown_ = 1;  ///< show_move() was done for the files up to this one

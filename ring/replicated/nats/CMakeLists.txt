@@ -6,7 +6,7 @@ find_library(NATS_LIBRARY nats)
 # libnats uses OpenSSL, too. Here it is needed for monitoring pages with TLS, and for the public half of an nkey.
 find_package(OpenSSL 3)
 if(NATS_INCLUDE_DIR AND NATS_LIBRARY AND OPENSSL_FOUND)
-  target_sources(ring_engines PRIVATE nats_check.cpp nats_connection.cpp nats_doctor.cpp nats_engine.cpp nats_follower.cpp
+  target_sources(ring_engines PRIVATE nats_check.cpp nats_connection.cpp nats_doctor.cpp nats_engine.cpp nats_consumer.cpp
                                       nats_log.cpp nats_login.cpp nats_pages.cpp nats_register.cpp nats_watch.cpp)
   target_sources(ring_engines PRIVATE nats_value.cpp)
   target_include_directories(ring_engines SYSTEM PRIVATE ${NATS_INCLUDE_DIR})

@@ -79,12 +79,12 @@ std::optional<Error> lack_of_copies(const EngineAddress& address, const std::opt
                   fmt::format("it needs at least {}", nats_servers_least));
 }
 
-std::string lack_of_room(const PagesRead& read, const EngineAddress& address) {
-    const auto with_room = static_cast<std::size_t>(std::ranges::count_if(
-        read.by_name, [](const auto& server) { return server.second.room_bytes >= nats_log_bytes; }));
-    if (with_room == read.by_name.size() || with_room + read.silent.size() >= replicas_for(address)) return {};
-    return fmt::format("{} of {} servers have storage left for a new ledger; {}", with_room, read.by_name.size(),
-                       how_to_make_room);
+std::string lack_of_space(const PagesRead& read, const EngineAddress& address) {
+    const auto with_space = static_cast<std::size_t>(std::ranges::count_if(
+        read.by_name, [](const auto& server) { return server.second.free_bytes >= nats_log_bytes; }));
+    if (with_space == read.by_name.size() || with_space + read.silent.size() >= replicas_for(address)) return {};
+    return fmt::format("{} of {} servers have storage left for a new ledger; {}", with_space, read.by_name.size(),
+                       how_to_free_space);
 }
 
 }  // namespace
@@ -110,7 +110,7 @@ ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address, con
         else if (!verdict.unsafe) verdict.unsafe = fault_of(read.by_name.at(name));
     }
     if (!verdict.unsafe) verdict.unsafe = lack_of_copies(address, stream);
-    if (!stream) verdict.no_room = lack_of_room(read, address);
+    if (!stream) verdict.no_space = lack_of_space(read, address);
     if (unknown.empty()) return verdict;
     if (read.silent.empty()) read.silent.emplace_back("ANEL_LEDGER does not name them");
     verdict.unknown = fmt::format("no monitoring page says whether these servers sync each write: {} ({})",

@@ -19,7 +19,7 @@ struct ServersVerdict {
     std::optional<Error> unsafe;  ///< a server is too old, or does not sync, or there are too few
     std::string unknown;          ///< these servers do not say
     bool none_says = false;
-    std::string no_room;  ///< for a stream that is still to be made
+    std::string no_space;  ///< for a stream that is still to be made
 };
 
 /// Judges the servers that have the copies of the stream, whether or not the address names them.

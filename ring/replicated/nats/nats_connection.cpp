@@ -81,8 +81,8 @@ std::string new_inbox() { return fmt::format("_INBOX.{:016x}{:016x}", random_num
 
 // --- keeping it open -----------------------------------------------------------------------------
 
-NatsConnection::NatsConnection(EngineAddress address, std::shared_ptr<Troubles> troubles)
-    : address_{std::move(address)}, troubles_{std::move(troubles)}, thread_{[this](const std::stop_token& stop) {
+NatsConnection::NatsConnection(EngineAddress address, std::shared_ptr<Warnings> warnings)
+    : address_{std::move(address)}, warnings_{std::move(warnings)}, thread_{[this](const std::stop_token& stop) {
           keep_open(stop);
       }} {}
 
@@ -107,7 +107,7 @@ void NatsConnection::keep_open(const std::stop_token& stop) {
 Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, const std::stop_token& stop) {
     // Before the first connection, the start decides when to say these: the servers may be starting, too.
     const auto fails = [&](const Error& error) {
-        if (openings_ > 0 && !stop.stop_requested()) troubles_->note(error);
+        if (openings_ > 0 && !stop.stop_requested()) warnings_->report(error);
         return tl::unexpected{error};
     };
     if (!options_) {
@@ -123,7 +123,7 @@ Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, c
         auto handle = log_in(options_.get(), server);
         if (handle && *handle) return std::make_shared<NatsSocket>(std::move(*handle), server);
         if (handle) continue;
-        troubles_->note(handle.error());
+        warnings_->report(handle.error());
         if (!refused) refused = handle.error();
     }
     if (refused) {
@@ -138,7 +138,7 @@ void NatsConnection::watch(const Socket& current, const std::stop_token& stop) {
     while (!stop.stop_requested()) {
         // A server does not take up a subscription again that it has refused, so only a new connection can work.
         if (const auto refusal = current->refusal(); !refusal.empty()) {
-            troubles_->note({ErrorCode::bad_configuration, refusal});
+            warnings_->report({ErrorCode::bad_configuration, refusal});
             std::unique_lock lock{mutex_};
             changed_.wait_for(lock, stop, after_a_refusal, [] { return false; });
             return;
@@ -159,9 +159,9 @@ Result<void> NatsConnection::wait_until_tried() {
                                                          : tl::unexpected{*failed_};
 }
 
-NatsConnection::Socket NatsConnection::socket(std::chrono::milliseconds patience) {
+NatsConnection::Socket NatsConnection::socket(std::chrono::milliseconds timeout) {
     std::unique_lock lock{mutex_};
-    if (!socket_) changed_.wait_for(lock, patience, [this] { return socket_ != nullptr; });
+    if (!socket_) changed_.wait_for(lock, timeout, [this] { return socket_ != nullptr; });
     return socket_;
 }
 
@@ -181,25 +181,24 @@ bool NatsConnection::publish(const NatsOutgoing& message) {
     return used && worked(used->publish(message), used);
 }
 
-std::optional<JetStreamAnswer> NatsConnection::request(const NatsOutgoing& message,
-                                                       std::chrono::milliseconds patience) {
+std::optional<JetStreamAnswer> NatsConnection::request(const NatsOutgoing& message, std::chrono::milliseconds timeout) {
     const auto used = socket();
     if (!used) return std::nullopt;
     natsMsg* came = nullptr;
-    const auto status = natsConnection_RequestMsg(&came, used->get(), message_of(message).get(), patience.count());
+    const auto status = natsConnection_RequestMsg(&came, used->get(), message_of(message).get(), timeout.count());
     if (!worked(status, used)) return std::nullopt;
     auto answer = parse_answer(text_of(NatsMessage{came}.get()));
-    note_refusal(answer);
+    report_refusal(answer);
     return answer;
 }
 
 std::optional<JetStreamAnswer> NatsConnection::ask(const std::string& what, const nlohmann::json& body,
-                                                   std::chrono::milliseconds patience) {
-    return request({.subject = "$JS.API." + what, .text = body.dump()}, patience);
+                                                   std::chrono::milliseconds timeout) {
+    return request({.subject = "$JS.API." + what, .text = body.dump()}, timeout);
 }
 
-void NatsConnection::note_refusal(const JetStreamAnswer& answer) const {
-    if (answer.is_refusal()) troubles_->note(refusal_in(answer));
+void NatsConnection::report_refusal(const JetStreamAnswer& answer) const {
+    if (answer.is_refusal()) warnings_->report(refusal_in(answer));
 }
 
 Result<void> NatsConnection::try_subjects(const std::vector<std::string>& to_publish,
@@ -233,9 +232,9 @@ void NatsSubscriber::unsubscribe() {
     socket_.reset();
 }
 
-bool NatsSubscriber::subscribe(std::chrono::milliseconds patience) {
+bool NatsSubscriber::subscribe(std::chrono::milliseconds timeout) {
     constexpr int unread_bytes_max = 256 * 1024 * 1024;
-    const auto present = connection_.socket(patience);
+    const auto present = connection_.socket(timeout);
     if (present == socket_) return present != nullptr;
     unsubscribe();
     natsSubscription* made = nullptr;
@@ -249,10 +248,10 @@ bool NatsSubscriber::subscribe(std::chrono::milliseconds patience) {
     return true;
 }
 
-NatsMessage NatsSubscriber::next(std::chrono::milliseconds patience) {
+NatsMessage NatsSubscriber::next(std::chrono::milliseconds timeout) {
     natsMsg* came = nullptr;
-    if (!subscribe(patience)) return nullptr;
-    connection_.worked(natsSubscription_NextMsg(&came, subscription_.get(), patience.count()), socket_);
+    if (!subscribe(timeout)) return nullptr;
+    connection_.worked(natsSubscription_NextMsg(&came, subscription_.get(), timeout.count()), socket_);
     return NatsMessage{came};
 }
 

@@ -20,7 +20,7 @@
 #include "ring/replicated/engine_address.hpp"
 #include "ring/replicated/nats/nats_handles.hpp"
 #include "ring/replicated/nats/nats_text.hpp"
-#include "ring/replicated/troubles.hpp"
+#include "ring/replicated/warnings.hpp"
 
 namespace anel {
 
@@ -40,10 +40,10 @@ class NatsConnection {
 public:
     /// During an election the servers answer nothing, and they never answer it later. So it is better to ask again
     /// soon.
-    static constexpr std::chrono::milliseconds usual_patience{500};
+    static constexpr std::chrono::milliseconds usual_timeout{500};
 
     /// Begins to connect, to the first server of the address that takes this node.
-    NatsConnection(EngineAddress address, std::shared_ptr<Troubles> troubles);
+    NatsConnection(EngineAddress address, std::shared_ptr<Warnings> warnings);
 
     /// Waits until there is a connection, or each server has been tried once.
     /// `unreachable`: none answers, or they refuse, in their words. `bad_configuration`: a file cannot be used.
@@ -53,11 +53,11 @@ public:
     /// Sends the message to JetStream and waits for the answer. A refusal is noted as a trouble, too.
     /// @return none: no answer came, so nobody knows what was done
     [[nodiscard]] std::optional<JetStreamAnswer> request(const NatsOutgoing& message,
-                                                         std::chrono::milliseconds patience = usual_patience);
+                                                         std::chrono::milliseconds timeout = usual_timeout);
     /// The same for the API of JetStream. @param what  for example "STREAM.INFO.ANEL_orders"
     [[nodiscard]] std::optional<JetStreamAnswer> ask(const std::string& what,
                                                      const nlohmann::json& body = nlohmann::json::object(),
-                                                     std::chrono::milliseconds patience = usual_patience);
+                                                     std::chrono::milliseconds timeout = usual_timeout);
     /// Publishes `{}` to some subjects, and subscribes to others for a moment, to see whether that is permitted.
     /// `unreachable`, with the server's words if it refuses.
     [[nodiscard]] Result<void> try_subjects(const std::vector<std::string>& to_publish,
@@ -67,15 +67,15 @@ public:
     [[nodiscard]] std::size_t payload_bytes_max() const { return payload_bytes_max_; }
     /// How many connections there have been. If this has changed, messages may have been missed.
     [[nodiscard]] std::uint64_t openings() const { return openings_; }
-    [[nodiscard]] Troubles& troubles() const { return *troubles_; }
+    [[nodiscard]] Warnings& warnings() const { return *warnings_; }
     /// Notes the answer as a trouble if it is a refusal. For answers that come to a NatsSubscriber.
-    void note_refusal(const JetStreamAnswer& answer) const;
+    void report_refusal(const JetStreamAnswer& answer) const;
 
 private:
     friend class NatsSubscriber;
     using Socket = std::shared_ptr<NatsSocket>;
     /// The present one; null: none came within `patience`.
-    [[nodiscard]] Socket socket(std::chrono::milliseconds patience = {});
+    [[nodiscard]] Socket socket(std::chrono::milliseconds timeout = {});
     /// Looks at what a call of the library has returned. @return whether it has worked
     bool worked(natsStatus status, const Socket& used);
     void keep_open(const std::stop_token& stop);
@@ -85,7 +85,7 @@ private:
     void watch(const Socket& current, const std::stop_token& stop);
 
     const EngineAddress address_;
-    const std::shared_ptr<Troubles> troubles_;
+    const std::shared_ptr<Warnings> warnings_;
     NatsOptions options_;  ///< of the thread
     std::atomic<std::size_t> payload_bytes_max_ = 0;
     std::atomic<std::uint64_t> openings_ = 0;
@@ -108,14 +108,14 @@ public:
 
     /// Null: nothing came within `patience`, or the connection was lost, or nobody listened to a message whose answer
     /// was to come here.
-    [[nodiscard]] NatsMessage next(std::chrono::milliseconds patience);
+    [[nodiscard]] NatsMessage next(std::chrono::milliseconds timeout);
     /// As NatsConnection::publish(), but the subscription is made first, so that it gets the answer.
     bool publish(const NatsOutgoing& message);
     [[nodiscard]] const std::string& subject() const { return subject_; }
 
 private:
     /// Subscribes on the present connection, unless that was done. @return false: there is none
-    bool subscribe(std::chrono::milliseconds patience);
+    bool subscribe(std::chrono::milliseconds timeout);
     void unsubscribe();
 
     NatsConnection& connection_;

@@ -47,17 +47,17 @@ Result<void> try_new_stream(NatsConnection& connection, const EngineAddress& add
     ANEL_TRY(connection.try_subjects({"$JS.API.STREAM.CREATE." + stream_of(address), log_subject_of(address, {})}, {}));
     ANEL_TRY(connection.try_subjects({"$JS.API.STREAM.CREATE." + keys_stream_of(address)}, {}));
     const auto account = connection.ask("INFO");
-    const auto room = account ? room_of_account(*account, replicas_for(address)) : std::nullopt;
-    if (!room || *room >= nats_log_bytes) return {};
+    const auto free_bytes = account ? free_space_of_account(*account, replicas_for(address)) : std::nullopt;
+    if (!free_bytes || *free_bytes >= nats_log_bytes) return {};
     return failure(ErrorCode::unreachable, fmt::format("the account has storage left for {} MiB on each server; {}",
-                                                       *room / 1024 / 1024, how_to_make_room));
+                                                       *free_bytes / 1024 / 1024, how_to_free_space));
 }
 
 }  // namespace
 
 Result<ServersFound> check_nats_servers(const EngineAddress& address) {
     ANEL_TRY(check_hosts(address));
-    NatsConnection connection{address, std::make_shared<Troubles>()};
+    NatsConnection connection{address, std::make_shared<Warnings>()};
     ANEL_TRY(check_connection(connection, address));
     auto warnings = ANEL_TRY(refused_logins(address));
     const auto stream = ANEL_TRY(wait_for_stream(connection, address));
@@ -65,7 +65,7 @@ Result<ServersFound> check_nats_servers(const EngineAddress& address) {
     const auto verdict = judge_servers(pages, address, stream);
     if (!address.unchecked && verdict.unsafe) return wrong_ledger(verdict.unsafe->cause, verdict.unsafe->hint);
     if (!address.unchecked && verdict.none_says) return failure(ErrorCode::unreachable, verdict.unknown);
-    if (!verdict.no_room.empty()) return failure(ErrorCode::unreachable, verdict.no_room);
+    if (!verdict.no_space.empty()) return failure(ErrorCode::unreachable, verdict.no_space);
     ANEL_TRY(stream ? try_append(connection, address, *stream) : try_new_stream(connection, address));
     if (verdict.unsafe) warnings.push_back(verdict.unsafe->message());
     if (!verdict.unknown.empty()) warnings.push_back(verdict.unknown);

@@ -22,7 +22,7 @@ using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
 /// Servers that start together need some seconds to elect a leader.
-constexpr auto engine_patience = 60s;
+constexpr auto engine_timeout = 60s;
 constexpr auto ask_every = 200ms;
 /// A start that is held up for longer says why.
 constexpr auto quiet_for = 3s;
@@ -33,12 +33,12 @@ constexpr int denials_to_believe = 25;
 /// Calls `attempt` until it works, or fails with another error than `unreachable`, or the time is over. A refusal is
 /// tried again, too: it may be a mistake of a moment, and a node that ends as misconfigured is not started again.
 template <class Attempt>
-auto keep_trying(Troubles& troubles, Attempt attempt) {
+auto keep_trying(Warnings& warnings, Attempt attempt) {
     for (const auto began = Clock::now();; std::this_thread::sleep_for(ask_every)) {
         auto result = attempt();
         if (result || result.error().code != ErrorCode::unreachable) return result;
-        if (Clock::now() > began + quiet_for) troubles.note(result.error());
-        if (Clock::now() < began + engine_patience) continue;
+        if (Clock::now() > began + quiet_for) warnings.report(result.error());
+        if (Clock::now() < began + engine_timeout) continue;
         result.error().cause.insert(0, "ledger (ANEL_LEDGER): gave up after a minute: ");
         return result;
     }
@@ -50,8 +50,8 @@ struct SecondConnection {
     std::unique_ptr<NatsRegister> nodes;
 
     /// May be called again. The errors are those of NatsConnection::wait_until_tried().
-    Result<void> open(const EngineAddress& address, const std::shared_ptr<Troubles>& troubles) {
-        if (!connection) connection = std::make_shared<NatsConnection>(address, troubles);
+    Result<void> open(const EngineAddress& address, const std::shared_ptr<Warnings>& warnings) {
+        if (!connection) connection = std::make_shared<NatsConnection>(address, warnings);
         ANEL_TRY(connection->wait_until_tried());
         if (!nodes) nodes = std::make_unique<NatsRegister>(connection, register_subject_of(address));
         return {};
@@ -81,7 +81,7 @@ public:
           may_make_{std::move(may_make)},
           pages_{address.ca} {}
 
-    Result<StreamDescription> look() {
+    Result<StreamDescription> refresh() {
         const auto denials = std::exchange(denials_, 0);
         ANEL_TRY(check_connection(connection_, address_));
         const auto stream = ANEL_TRY(ask_for_stream(connection_, address_));
@@ -137,27 +137,27 @@ private:
 Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogStart>& new_log, OutputFormat format) {
     ANEL_TRY(check_hosts(address));
     Engine engine;
-    engine.troubles =
-        std::make_shared<Troubles>([](const std::string& text) { spdlog::warn("ledger (ANEL_LEDGER): {}", text); },
+    engine.warnings =
+        std::make_shared<Warnings>([](const std::string& text) { spdlog::warn("ledger (ANEL_LEDGER): {}", text); },
                                    [](const std::string& text) { spdlog::info("no longer true: {}", text); });
-    auto for_log = std::make_unique<NatsConnection>(address, engine.troubles);
+    auto for_log = std::make_unique<NatsConnection>(address, engine.warnings);
     SecondConnection other;
-    const auto open_second = [&] { return other.open(address, engine.troubles); };
+    const auto open_second = [&] { return other.open(address, engine.warnings); };
     const auto may_make = [&] {
         return open_second().and_then([&] { return check_no_node_lives(*other.nodes, address); });
     };
     const auto described = new_log ? std::optional{StreamDescription{*new_log, format}} : std::nullopt;
     StreamSearch search{*for_log, address, described, may_make};
-    const auto about = ANEL_TRY(keep_trying(*engine.troubles, [&] { return search.look(); }));
+    const auto about = ANEL_TRY(keep_trying(*engine.warnings, [&] { return search.refresh(); }));
     if (about.format != format) {
         return failure(
             ErrorCode::bad_configuration,
             fmt::format("format (ANEL_FORMAT): it must be that of the replicated ledger: {}", name_of(about.format)));
     }
     engine.start = about.start;
-    ANEL_TRY(keep_trying(*engine.troubles, open_second));
+    ANEL_TRY(keep_trying(*engine.warnings, open_second));
     const auto second = other.connection;
-    engine.troubles->end_noted();
+    engine.warnings->end_reported();
     other.nodes->belong_to(about.start.id);
     engine.nodes = std::move(other.nodes);
     engine.log =

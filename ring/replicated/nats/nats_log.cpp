@@ -11,9 +11,9 @@ using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
 /// An append that has no answer after this long counts as unknown. An engine that elects a leader takes longer.
-constexpr std::chrono::milliseconds answer_patience{1000};
+constexpr std::chrono::milliseconds answer_backoff{1000};
 /// An entry may have a megabyte.
-constexpr std::chrono::milliseconds read_patience{5000};
+constexpr std::chrono::milliseconds read_timeout{5000};
 /// The headers of an append need less, with the longest name.
 constexpr std::size_t header_bytes_max = 256;
 
@@ -25,7 +25,7 @@ NatsLog::NatsLog(std::unique_ptr<NatsConnection> connection, std::string name, s
       subject_{std::move(subject)},
       inbox_{new_inbox()},
       answers_{*connection_, inbox_ + ".*"},
-      follower_{*connection_, name_} {}
+      consumer_{*connection_, name_} {}
 
 std::size_t NatsLog::entry_bytes_max() const {
     return std::max(connection_->payload_bytes_max(), header_bytes_max) - header_bytes_max;
@@ -41,12 +41,12 @@ NatsLog::ReplyTo NatsLog::send(const Blob& entry, std::optional<std::uint64_t> p
 
 std::optional<std::uint64_t> NatsLog::wait_for_ack(const ReplyTo& reply_to) {
     if (!reply_to) return std::nullopt;
-    for (const auto until = Clock::now() + answer_patience;;) {
+    for (const auto until = Clock::now() + answer_backoff;;) {
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now());
         const auto came = left > 0ms ? answers_.next(left) : nullptr;
         if (!came) return std::nullopt;
         const auto answer = parse_answer(text_of(came.get()));
-        connection_->note_refusal(answer);
+        connection_->report_refusal(answer);
         const std::string_view subject = natsMsg_GetSubject(came.get());
         if (subject == *reply_to) return position_of(answer);
         // A refusal comes at once, before the acks of earlier appends. Answers to those that were given up are dropped.
@@ -84,12 +84,12 @@ std::optional<LedgerId> NatsLog::ledger() {
 }
 
 std::optional<ReplicatedLog::Entry> NatsLog::read(std::uint64_t position) {
-    const auto get = [&](std::chrono::milliseconds patience) {
-        return connection_->ask("STREAM.MSG.GET." + name_, {{"seq", position}}, patience);
+    const auto get = [&](std::chrono::milliseconds timeout) {
+        return connection_->ask("STREAM.MSG.GET." + name_, {{"seq", position}}, timeout);
     };
-    auto answer = get(NatsConnection::usual_patience);
+    auto answer = get(NatsConnection::usual_timeout);
     // Waiting longer helps only if there is a leader. Otherwise it would make the pause outlast the election.
-    if (!answer && range()) answer = get(read_patience);
+    if (!answer && range()) answer = get(read_timeout);
     auto entry = answer ? entry_of(*answer) : std::nullopt;
     return entry && entry->position == position ? entry : std::nullopt;
 }

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "ring/replicated/nats/nats_connection.hpp"
-#include "ring/replicated/nats/nats_follower.hpp"
+#include "ring/replicated/nats/nats_consumer.hpp"
 #include "ring/replicated/replicated_log.hpp"
 
 namespace anel {
@@ -23,9 +23,9 @@ public:
     [[nodiscard]] std::optional<Range> range() override;
     [[nodiscard]] std::optional<LedgerId> ledger() override;
     [[nodiscard]] std::optional<Entry> read(std::uint64_t position) override;
-    void follow_from(std::uint64_t position) override { follower_.follow_from(position); }
-    [[nodiscard]] std::optional<Entry> next(std::chrono::milliseconds patience) override {
-        return follower_.next(patience, *this);
+    void subscribe_from(std::uint64_t position) override { consumer_.subscribe_from(position); }
+    [[nodiscard]] std::optional<Entry> next(std::chrono::milliseconds timeout) override {
+        return consumer_.next(timeout, *this);
     }
 
 private:
@@ -47,7 +47,7 @@ private:
     NatsSubscriber answers_;
     std::uint64_t calls_ = 0;
     std::vector<Begun> begun_;
-    NatsFollower follower_;
+    NatsConsumer consumer_;
 };
 
 }  // namespace anel

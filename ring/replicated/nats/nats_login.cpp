@@ -124,9 +124,9 @@ Result<NatsHandle> log_in(natsOptions* options, const std::string& server) {
     NatsHandle handle{made};
     if (status == NATS_OK) return handle;
     const auto words = last_words(status);
-    const auto refused = [&](std::string_view cure) {
+    const auto refused = [&](std::string_view hint) {
         return failure(ErrorCode::unreachable,
-                       fmt::format("no connection to {}: \"{}\"; {}", without_login(server), words, cure));
+                       fmt::format("no connection to {}: \"{}\"; {}", without_login(server), words, hint));
     };
     if (status == NATS_CONNECTION_AUTH_FAILED) return refused("check the password, token or creds= in ANEL_LEDGER");
     if (status == NATS_SECURE_CONNECTION_WANTED) return refused("ANEL_LEDGER demands TLS, and this server has none");

@@ -158,7 +158,7 @@ void NatsRegister::sign_off() {
     self_.reset();
 }
 
-const Registrations& NatsRegister::look() {
+const Registrations& NatsRegister::refresh() {
     const std::lock_guard lock{mutex_};
     known_.clear();
     for (const auto& [node, heard] : heard_) {

@@ -28,7 +28,7 @@ public:
     /// `id_taken`: a node with a lower number has this id, too. One of the two was paused for long.
     [[nodiscard]] Result<void> sign_on(const Registration& own) override;
     void sign_off() override;
-    const Registrations& look() override;
+    const Registrations& refresh() override;
     [[nodiscard]] const Registrations& known() const override { return known_; }
     [[nodiscard]] int descriptor() const override { return changes_.descriptor(); }
     [[nodiscard]] bool take_changes() override { return !changes_.take().empty(); }

@@ -109,7 +109,7 @@ Error refusal_in(const JetStreamAnswer& answer) {
     const auto says = [&](std::string_view word) { return answer.error.find(word) != std::string::npos; };
     const bool is_full = says("storage") || says("resource") || says("space");
     return {ErrorCode::unreachable, fmt::format("the servers say \"{}\"", answer.error),
-            is_full ? how_to_make_room : ""};
+            is_full ? how_to_free_space : ""};
 }
 
 std::optional<std::uint64_t> position_of(const JetStreamAnswer& ack) {
@@ -160,7 +160,7 @@ std::optional<ReplicatedLog::Entry> entry_of(const JetStreamAnswer& got) {
                                 is_misplaced(position, header_in(headers, expected_header))};
 }
 
-std::optional<std::uint64_t> room_of_account(const JetStreamAnswer& info, std::uint64_t replicas) {
+std::optional<std::uint64_t> free_space_of_account(const JetStreamAnswer& info, std::uint64_t replicas) {
     // An account has limits for each number of copies, or one limit in which each copy counts.
     const auto& tier = member(member(info.body, "tiers"), fmt::format("R{}", replicas).c_str());
     const auto& account = tier.is_null() ? info.body : tier;

@@ -83,7 +83,7 @@ inline constexpr auto expected_header = "Nats-Expected-Last-Sequence";
 [[nodiscard]] std::optional<ReplicatedLog::Entry> entry_of(const JetStreamAnswer& got);
 
 /// How many more bytes the account may reserve for each copy of a stream, by the answer to INFO; none: any number.
-[[nodiscard]] std::optional<std::uint64_t> room_of_account(const JetStreamAnswer& info, std::uint64_t replicas);
+[[nodiscard]] std::optional<std::uint64_t> free_space_of_account(const JetStreamAnswer& info, std::uint64_t replicas);
 
 /// What a consumer says about an entry, in the subject for the reply.
 struct Delivery {
@@ -97,7 +97,7 @@ struct ServerFacts {
     std::string name;
     std::string version;
     bool syncs_always = false;
-    std::uint64_t room_bytes = 0;      ///< of its storage that no stream has reserved
+    std::uint64_t free_bytes = 0;      ///< of its storage that no stream has reserved
     std::vector<std::string> cluster;  ///< where the servers of its cluster take clients, as host:port
 };
 /// Whether the page `/jsz` has the settings of JetStream. It has none while the server starts.

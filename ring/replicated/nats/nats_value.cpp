@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t value_bytes_max = 1024 * 1024;
 constexpr std::size_t value_stream_bytes = 4 * value_bytes_max;
-constexpr std::chrono::seconds value_patience{1};
+constexpr std::chrono::seconds value_timeout{1};
 // The servers' numbers for errors.
 constexpr std::uint64_t no_value_yet = 10037;
 constexpr std::uint64_t value_has_moved = 10071;
@@ -34,7 +34,7 @@ tl::unexpected<Error> NatsValue::failed(const std::optional<JetStreamAnswer>& an
 
 Result<SharedValue::Seen> NatsValue::read() {
     const auto get = [&] {
-        return connection_->ask("STREAM.MSG.GET." + stream_, {{"last_by_subj", subject_}}, value_patience);
+        return connection_->ask("STREAM.MSG.GET." + stream_, {{"last_by_subj", subject_}}, value_timeout);
     };
     auto answer = get();
     if (answer && answer->error_code == JetStreamAnswer::no_such_stream) {
@@ -42,7 +42,7 @@ Result<SharedValue::Seen> NatsValue::read() {
                                     {"storage", "file"},         {"num_replicas", replicas_},
                                     {"max_msgs_per_subject", 1}, {"max_bytes", value_stream_bytes},
                                     {"discard", "old"}};
-        answer = connection_->ask("STREAM.CREATE." + stream_, config, value_patience);
+        answer = connection_->ask("STREAM.CREATE." + stream_, config, value_timeout);
         if (answer && answer->error.empty()) answer = get();
     }
     if (answer && answer->error_code == no_value_yet) return Seen{};
@@ -56,7 +56,7 @@ Result<bool> NatsValue::replace(std::uint64_t position, const std::string& text)
         connection_->request({.subject = subject_,
                               .text = text,
                               .headers = {{"Nats-Expected-Last-Subject-Sequence", std::to_string(position)}}},
-                             2 * value_patience);
+                             2 * value_timeout);
     if (answer && position_of(*answer)) return true;
     if (answer && (answer->error_code == value_has_moved || answer->error_code == value_is_moving)) return false;
     return failed(answer);

@@ -23,22 +23,22 @@ void NatsWatch::run(const std::stop_token& stop) {
     std::unique_lock lock{mutex};
     std::condition_variable_any never;
     do {
-        look();
-        static_cast<void>(connection_->troubles().all());  // so that the log says which are over, although nobody asks
+        refresh();
+        static_cast<void>(connection_->warnings().all());  // so that the log says which are over, although nobody asks
     } while (!never.wait_for(lock, stop, pause, [&] { return stop.stop_requested(); }));
 }
 
-void NatsWatch::look() {
-    auto& troubles = connection_->troubles();
+void NatsWatch::refresh() {
+    auto& warnings = connection_->warnings();
     const auto stream = ask_for_stream(*connection_, address_);
     if (!stream) return;  // what was known stays
     const Error missing{ErrorCode::log_missing,
                         fmt::format("the servers say that there is no stream {}", stream_of(address_)),
                         fmt::format("if that lasts, {}", keep_this_folder)};
-    troubles.set("stream", *stream ? std::nullopt : std::optional{missing});
+    warnings.set("stream", *stream ? std::nullopt : std::optional{missing});
     if (!*stream || address_.unchecked) return;
     const auto verdict = judge_servers(pages_, address_, *stream);
-    if (!verdict.none_says) troubles.set("settings", verdict.unsafe);
+    if (!verdict.none_says) warnings.set("settings", verdict.unsafe);
     if (std::exchange(all_said_, verdict.unknown.empty()) && !all_said_) {
         spdlog::warn("ledger (ANEL_LEDGER): {}", verdict.unknown);
     }

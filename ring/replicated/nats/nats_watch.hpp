@@ -16,7 +16,7 @@ public:
 
 private:
     void run(const std::stop_token& stop);
-    void look();
+    void refresh();
 
     std::shared_ptr<NatsConnection> connection_;
     EngineAddress address_;

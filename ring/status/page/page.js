@@ -84,7 +84,7 @@ function ringOf(picture) {
     gone: all.filter((id) => !alive.includes(id)),
     holder: holder ? holder.id : null,
     parked: Boolean(holder && holder.status.parked),
-    troubled: talking.some((node) => (node.status.troubles || []).length > 0),
+    troubled: talking.some((node) => (node.status.warnings || []).length > 0),
     serving: inRing.some((node) => node.status.taking_pushes),
   };
 }
@@ -326,7 +326,7 @@ function drawNodes(ring, picture) {
     }
     const status = node.status;
     const state = status.state + (status.refuses_because ? ", refuses clients: " + status.refuses_because : "");
-    make(row, "td", {}, [state, ...(status.troubles || [])].join("; "));
+    make(row, "td", {}, [state, ...(status.warnings || [])].join("; "));
     make(row, "td", {}, status.holder ? (status.parked ? "parked here" : "here") : "");
     for (const text of [number(status.epoch), number(status.round), number(status.durable_round),
       number(status.pending_messages), number(node.acks), number(node.rejects + node.busys), number(status.clients),

@@ -80,7 +80,7 @@ void Guard::run() {
         const auto left = std::max(std::chrono::ceil<milliseconds>(check_at - Clock::now()), milliseconds{0});
         set.wait(checks() ? std::optional{left} : std::nullopt);
         if (woken) static_cast<void>(wake_.take());
-        for (auto* port : ports_) port->note_events();
+        for (auto* port : ports_) port->read_events();
         if (!checks() || Clock::now() < check_at) continue;
         const auto until_next = check_memory();
         check_at = Clock::now() + until_next;
@@ -98,8 +98,8 @@ milliseconds Guard::check_memory() {
         cut_at_ = Clock::now();
         for (auto* port : ports_) cut_ += port->is_public() ? port->cut_all() : 0;
     }
-    const auto room = has_too_much_ ? 0 : bounds_.memory_bytes - resident;
-    return std::clamp(milliseconds{room / bytes_per_millisecond}, check_soonest, check_latest);
+    const auto capacity = has_too_much_ ? 0 : bounds_.memory_bytes - resident;
+    return std::clamp(milliseconds{capacity / bytes_per_millisecond}, check_soonest, check_latest);
 }
 
 std::size_t Guard::connections_allowed(std::size_t most) const {

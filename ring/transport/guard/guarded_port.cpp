@@ -24,14 +24,14 @@ GuardedPort::~GuardedPort() {
 void GuardedPort::when_ended(int descriptor, std::function<void()> ended) {
     const auto lock = guard_.pause();
     has_events_ = true;  // events that wait may be about an earlier connection with this descriptor
-    note_events();
-    followed_ = descriptor;
-    followed_ended_ = std::move(ended);
+    read_events();
+    watched_ = descriptor;
+    watched_ended_ = std::move(ended);
     if (connections_.contains(descriptor)) silent_.erase(connections_.at(descriptor).serial);
-    else followed_ended_();
+    else watched_ended_();
 }
 
-void GuardedPort::note_events() {
+void GuardedPort::read_events() {
     if (!has_events_) return;
     while (const auto event = monitor_.next()) {
         switch (event->event) {
@@ -71,7 +71,7 @@ void GuardedPort::closed(int descriptor) {
     const char* refusal = std::exchange(refusal_, nullptr);
     const auto gone = connections_.extract(descriptor);
     if (gone.empty()) return;
-    if (descriptor == followed_) followed_ended_();
+    if (descriptor == watched_) watched_ended_();
     const auto address = gone.mapped().serial <= confirmed_serial_ ? gone.mapped().address : unknown_address;
     if (refusal != nullptr && !gone.mapped().cut)
         guard_.refusals().add(&RefusalCounters::bad_handshakes, address, refusal);

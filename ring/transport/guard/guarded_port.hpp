@@ -43,7 +43,7 @@ private:
     void watch(PollSet& set) { set.add(monitor_.socket(), has_events_); }
     [[nodiscard]] bool is_public() const { return open_ != nullptr; }
     [[nodiscard]] bool may_take_memory() const { return is_public() && !connections_.empty(); }
-    void note_events();
+    void read_events();
     /// Also drops what these connections have sent and libzmq has not read yet. @return how many there were
     std::size_t cut_all();
 
@@ -67,8 +67,8 @@ private:
     std::uint64_t confirmed_serial_ = 0;
     std::map<std::uint64_t, int> silent_;  ///< uncut connections that may not have sent anything yet, by their serial
     const char* refusal_ = nullptr;        ///< why the handshake failed of the connection that closes next
-    int followed_ = -1;
-    std::function<void()> followed_ended_;
+    int watched_ = -1;
+    std::function<void()> watched_ended_;
     bool has_events_ = false;
 };
 

@@ -65,7 +65,7 @@ Result<ControlFrame> decode_control(BytesView frame) {
         return failure(ErrorCode::too_large, "the control message is too large");
     Reader reader{frame};
     const auto head = ANEL_TRY(read_head(reader));
-    std::variant<AskFigures, Figures> own;
+    std::variant<AskMetrics, Metrics> own;
     if (get_any(reader, head.kind, head.field_count, own)) {
         if (!reader.done()) return malformed("the fields of a message about figures are wrong");
         return std::visit([](auto& message) -> ControlFrame { return std::move(message); }, own);

@@ -26,18 +26,18 @@ struct ControlEnvelope {
     friend bool operator==(const ControlEnvelope&, const ControlEnvelope&) = default;
 };
 /// A request for a node's figures, sent by a node whose status page is being viewed.
-struct AskFigures {
+struct AskMetrics {
     std::uint64_t nonce = 0;
-    friend bool operator==(const AskFigures&, const AskFigures&) = default;
+    friend bool operator==(const AskMetrics&, const AskMetrics&) = default;
 };
 /// One JSON document, for people only.
-struct Figures {
+struct Metrics {
     std::uint64_t nonce = 0;
     NodeId id;
     Blob json;
-    friend bool operator==(const Figures&, const Figures&) = default;
+    friend bool operator==(const Metrics&, const Metrics&) = default;
 };
-using ControlFrame = std::variant<ControlEnvelope, AskFigures, Figures>;
+using ControlFrame = std::variant<ControlEnvelope, AskMetrics, Metrics>;
 
 [[nodiscard]] Bytes encode_control(const ControlFrame& frame);
 [[nodiscard]] Result<ControlFrame> decode_control(BytesView frame);

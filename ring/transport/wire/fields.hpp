@@ -28,8 +28,8 @@ template <> inline constexpr Shape shape_of<Suspect>{3, "suspect"};
 template <> inline constexpr Shape shape_of<Wake>{4, "wake"};
 template <> inline constexpr Shape shape_of<WakeAck>{1, "wake_ack"};
 template <> inline constexpr Shape shape_of<DurableNotice>{3, "durable"};
-template <> inline constexpr Shape shape_of<AskFigures>{1, "ask_figures"};
-template <> inline constexpr Shape shape_of<Figures>{3, "figures"};
+template <> inline constexpr Shape shape_of<AskMetrics>{1, "ask_metrics"};
+template <> inline constexpr Shape shape_of<Metrics>{3, "metrics"};
 template <> inline constexpr Shape shape_of<LinkHello>{3, "hello"};
 template <> inline constexpr Shape shape_of<LinkWelcome>{3, "welcome"};
 template <> inline constexpr Shape shape_of<HopAck>{2, "hop_ack"};
@@ -37,12 +37,12 @@ template <> inline constexpr Shape shape_of<Token>{4, "token"};
 template <> inline constexpr Shape shape_of<View>{4, {}};
 template <> inline constexpr Shape shape_of<Member>{3, {}};
 template <> inline constexpr Shape shape_of<BidEntry>{2, {}};
-template <> inline constexpr Shape shape_of<PlacedBytes>{2, {}};
+template <> inline constexpr Shape shape_of<SpilledBytes>{2, {}};
 template <> inline constexpr Shape shape_of<OpenRound>{5, {}};
 template <> inline constexpr Shape shape_of<ClosedRound>{6, {}};
 template <> inline constexpr Shape shape_of<RoundResult>{8, {}};
 template <> inline constexpr Shape shape_of<SessionChange>{3, {}};
-template <> inline constexpr Shape shape_of<Session>{8, {}};
+template <> inline constexpr Shape shape_of<SessionEntry>{8, {}};
 template <> inline constexpr Shape shape_of<SequenceRun>{2, {}};
 // clang-format on
 

@@ -61,7 +61,7 @@ void Reader::get(SequenceRuns& runs) {
 void Writer::put(const Bid& bid) {
     array(4);
     put(bid.node);
-    put(bid.placed);
+    put(bid.spilled);
     std::size_t bytes = 0;
     for (const auto& chunk : bid.chunks) bytes += chunk.size();
     packer_.pack_bin(static_cast<std::uint32_t>(bytes));
@@ -75,7 +75,7 @@ void Writer::put(const Bid& bid) {
 void Reader::get(Bid& bid) {
     require(array() == 4);
     get(bid.node);
-    get(bid.placed);
+    get(bid.spilled);
     const auto frames = value_or_zero(reader_.binary());
     const auto numbers = array();
     require(numbers % 2 == 0);
@@ -87,7 +87,7 @@ void Reader::get(Bid& bid) {
     bid.entries.reserve(numbers / 2);
     while (bid.entries.size() < numbers / 2 && ok()) fields(*this, bid.entries.emplace_back());
     // The bytes are either in the message or on the volume, never both.
-    if (bid.placed) require(bid.is_away() && bid.bytes() > 0);
+    if (bid.spilled) require(bid.is_away() && bid.bytes() > 0);
     require(entries_fill(bid.entries, bid.bytes()));
 }
 

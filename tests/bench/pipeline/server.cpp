@@ -91,7 +91,9 @@ void PipelineServer::close_round() {
         if (!client.in_round) continue;
         client.in_round = false;
         open_.changes.push_back(
-            {client_id, Session{Instance{1}, Round{1}, client.last, written_, open_.round, open_.wall_us, {}}, {}});
+            {client_id,
+             SessionEntry{Instance{1}, Round{1}, client.last, written_, open_.round, open_.wall_us, {}},
+             {}});
     }
     log_.append(open_);
     open_.round = open_.round.next();

@@ -32,7 +32,7 @@ public:
     std::string hit(int signal, Gaps& gaps) {
         for (std::uint64_t time = 0; time < times_ && !signalled(); ++time) {
             sleep_for(300ms);
-            ring_.remove_finished_output();
+            ring_.remove_rotated_output();
             if (auto problem = hit_once(signal, gaps); !problem.empty()) return problem;
         }
         return {};

@@ -86,7 +86,7 @@ Producer::Producer(client::Options options, std::size_t size, double rate, Acked
 void Producer::push_freely() {
     Timestamp time = 0;
     while (!stop_) {
-        if (!client_->post(payload_, ++time)) (void)client_->wait_for_room(100ms);
+        if (!client_->post(payload_, ++time)) (void)client_->wait_for_capacity(100ms);
     }
 }
 
@@ -97,7 +97,7 @@ void Producer::push_at_rate() {
     while (!stop_) {
         for (const auto now = steady_clock::now(); due(message + 1) <= now && !stop_; ++message) {
             while (!stop_ && !client_->post(payload_, static_cast<Timestamp>(message)))
-                (void)client_->wait_for_room(100ms);
+                (void)client_->wait_for_capacity(100ms);
         }
         std::this_thread::sleep_until(std::max(due(message + 1), steady_clock::now() + 1ms));
     }

@@ -69,7 +69,7 @@ bool Ring::verify() {
     return code == 0;
 }
 
-void Ring::remove_finished_output() {
+void Ring::remove_rotated_output() {
     std::error_code ignored;
     for (const auto& entry : std::filesystem::directory_iterator{data(), ignored}) {
         const auto name = entry.path().filename().string();

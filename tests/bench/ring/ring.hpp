@@ -37,7 +37,7 @@ public:
     [[nodiscard]] bool verify();
     /// Removes the files of the output that are finished. Under full load the output grows by gigabytes a minute, and
     /// the ring goes on without its oldest files.
-    void remove_finished_output();
+    void remove_rotated_output();
     /// Deletes the folder if it is our own.
     void tidy();
 

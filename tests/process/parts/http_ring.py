@@ -4,7 +4,7 @@ import json
 import urllib.error
 import urllib.request
 
-from common import BINARIES, PATIENCE, wait_until
+from common import BINARIES, TIMEOUT, wait_until
 from ring import HttpRing as RingWithHttp
 
 
@@ -17,7 +17,7 @@ def wait_picture(port, condition, what):
     """Asks a node for its picture of the ring, as the status page does. @return the first one that meets the condition"""
     def look():
         try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{port}/picture", timeout=PATIENCE) as answer:
+            with urllib.request.urlopen(f"http://127.0.0.1:{port}/picture", timeout=TIMEOUT) as answer:
                 picture = json.load(answer)
         except urllib.error.HTTPError:
             return None  # its loop is late

@@ -12,12 +12,12 @@ class RingWithKeys(RingWithFeeds):
         return os.path.join(self.folder, f"{name}.key_secret")
 
     def anel_key(self, *arguments):
-        done = self.anel("key", *arguments, "--data", self.data, cwd=self.folder)
+        done = self.anel("key", *arguments, self.data, cwd=self.folder)
         assert done.returncode == 0, done
 
     def send(self, *arguments, seconds=1):
         """`anel send`, which tries for so long. @return what it printed"""
-        done = self.anel("send", "--retry-for", str(seconds), "--json", *arguments)
+        done = self.anel("send", "--timeout", str(seconds), "--json", *arguments)
         return done.stdout + done.stderr
 
     def wait_told(self, words, *arguments):

@@ -13,7 +13,7 @@ import random
 import threading
 import time
 
-from common import PATIENCE, Dealer, TimedOut, output_bytes, wait_until
+from common import TIMEOUT, Dealer, TimedOut, output_bytes, wait_until
 
 FINAL = ("too_large", "malformed", "conflict", "session_retired")
 
@@ -129,7 +129,7 @@ class Load:
         for pusher in self.pushers:
             pusher.aborted = True
         for pusher in self.pushers:
-            pusher.join(PATIENCE)
+            pusher.join(TIMEOUT)
 
     def start(self, client_id, nodes, **options):
         pusher = Pusher(self.ring, client_id, nodes, limit=0 if self.on_demand else math.inf, **options)
@@ -174,12 +174,12 @@ class Load:
         """No new messages; waits until all are acked."""
         for pusher in self.pushers:
             pusher.ending = True
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT
         for pusher in self.pushers:
             pusher.join(max(0.0, deadline - time.monotonic()))
             self.look()
             if pusher.is_alive():
-                raise TimedOut(f"{pusher.client_id}: {pusher.acked} of {pusher.sent} acked within {PATIENCE} s")
+                raise TimedOut(f"{pusher.client_id}: {pusher.acked} of {pusher.sent} acked within {TIMEOUT} s")
 
 
 def check(test, ring, load):

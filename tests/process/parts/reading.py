@@ -13,7 +13,7 @@ import signal
 import subprocess
 import unittest
 
-from common import PATIENCE, Dealer, wait_until
+from common import TIMEOUT, Dealer, wait_until
 from parts.load import numbers_in
 from parts.readers import ANEL, RingWithFeeds
 
@@ -23,7 +23,7 @@ csv.field_size_limit(2**30)
 
 def run(*words, **options):
     """Runs `anel`. @return (exit code, standard output as bytes, standard error as text)"""
-    done = subprocess.run([ANEL, *map(str, words)], timeout=PATIENCE, check=False, stderr=subprocess.PIPE,
+    done = subprocess.run([ANEL, *map(str, words)], timeout=TIMEOUT, check=False, stderr=subprocess.PIPE,
                           **{"stdout": subprocess.PIPE} | options)
     return done.returncode, done.stdout, done.stderr.decode()
 

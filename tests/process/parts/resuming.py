@@ -7,7 +7,7 @@ import subprocess
 import sys
 import unittest
 
-from common import BINARIES, PATIENCE, REPOSITORY, Dealer, Ring, wait_until
+from common import BINARIES, TIMEOUT, REPOSITORY, Dealer, Ring, wait_until
 
 sys.path.insert(0, os.path.join(REPOSITORY, "client", "python"))
 
@@ -54,7 +54,7 @@ class Sending(unittest.TestCase):
         """Runs a sender to its end. @return what it has said on standard error"""
         self.errors.write_bytes(b"")
         sender = self.start(*arguments, **options)
-        self.printed = sender.communicate(given, timeout=PATIENCE)[0]
+        self.printed = sender.communicate(given, timeout=TIMEOUT)[0]
         self.assertEqual(sender.returncode, code, self.said())
         return self.said()
 
@@ -92,7 +92,7 @@ class Sending(unittest.TestCase):
         self.assertIsNone(sender.poll(), self.said())
         return sender
 
-    def kill_with_a_portion_open(self, sender, give, written):
+    def kill_with_a_batch_open(self, sender, give, written):
         """The sender dies when it has noted new lines, of which the ledger has the first `written` messages.
         @param give  gives it the lines, and returns their messages"""
         wait_until(lambda: not self.state()["portions"], "the sender has its acks")

@@ -4,7 +4,7 @@ import os
 import pathlib
 import random
 
-from common import PATIENCE, SEED, wait_until
+from common import TIMEOUT, SEED, wait_until
 from parts.load import Load
 from parts.reading import ReadingTest, exported, json_rows, lines, payload_of
 
@@ -89,7 +89,7 @@ class RoundTrip(ReadingTest):
             watch = self.start("watch", where, "--raw", "--sequence", f"1..{len(messages)}", stdout=file)
 
         def check():
-            said = watch.communicate(timeout=PATIENCE)[1]
+            said = watch.communicate(timeout=TIMEOUT)[1]
             self.assertEqual(watch.returncode, 0, said)
             self.assert_same(path.read_bytes().split(b"\n"), lines(messages).split(b"\n"), f"watch {where}")
         return check

@@ -53,7 +53,7 @@ class SigningTest(ReadingTest):
         code, out, said = run("verify", data, "--heads", heads or self.heads, "--public-key", self.public, "--json")
         report = json.loads(out)
         self.assertEqual(report["clean"], code == 0)
-        return code, {kind: [(one["first"], one["last"]) for one in report["heads"][kind]]
+        return code, {kind: [(one["first_sequence"], one["last_sequence"]) for one in report["heads"][kind]]
                       for kind in ("vouched", "unvouched", "differing") if report["heads"][kind]}, said
 
     def assert_passes(self, data, heads=None, **ranges):

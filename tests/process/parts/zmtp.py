@@ -2,7 +2,7 @@
 
 import socket
 
-from common import PATIENCE
+from common import TIMEOUT
 
 GREETING = bytes.fromhex("ff00000000000000017f0300") + b"NULL".ljust(20, b"\0") + bytes(32)
 LONG, MORE, COMMAND = 2, 1, 4
@@ -41,7 +41,7 @@ class Raw:
             self.socket.bind((address, 0))
         if receive_buffer:
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_buffer)
-        self.socket.settimeout(PATIENCE)
+        self.socket.settimeout(TIMEOUT)
         self.socket.connect(("127.0.0.1", port))
         if greet:
             self.socket.sendall(GREETING + READY)

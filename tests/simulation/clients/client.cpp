@@ -28,7 +28,7 @@ void Client::new_instance() {
     instance_ = {world_.random.number() | 1U};
     sent_ = {};
     acked_ = {};
-    birth_ = {};
+    session_epoch_ = {};
     probing_ = false;
     for (auto& item : unacked_) item.sequence = {};
     cursor_ = 0;
@@ -67,7 +67,7 @@ void Client::become_copy_of(const Client& other) {
     instance_ = other.instance_;
     sent_ = other.sent_;
     acked_ = other.acked_;
-    birth_ = other.birth_;
+    session_epoch_ = other.session_epoch_;
     history_.clear();
     is_copy_ = true;
     probing_ = true;
@@ -79,7 +79,7 @@ void Client::take_over() {
     const auto pushed = unacked_.begin() + static_cast<std::ptrdiff_t>(may_push());
     in_doubt_.assign(unacked_.begin(), pushed);
     unacked_.erase(unacked_.begin(), pushed);
-    probed_birth_ = birth_;
+    probed_session_epoch_ = session_epoch_;
     new_instance();
 }
 
@@ -87,7 +87,8 @@ void Client::take_over() {
 void Client::settle_in_doubt(const Welcome& welcome) {
     auto items = std::exchange(in_doubt_, {});
     // A producer's count is exact only if no stranger gets between its probe and its takeover (decision 0051).
-    if (!judge_.took_over(id_, welcome.birth, probed_birth_)) return world_.count("resumes with somebody in between");
+    if (!judge_.took_over(id_, welcome.session_epoch, probed_session_epoch_))
+        return world_.count("resumes with somebody in between");
     if (welcome.last.next() < items.front().sequence || (welcome.last > items.back().sequence && !is_copy_))
         throw Violation{fmt::format("S2: client {} resumes at {}, outside of its messages", id_, welcome.last.value)};
     world_.count("resumes");
@@ -136,10 +137,10 @@ void Client::hello() {
     leaving_ = false;
     cursor_ = 0;
     world_.tell([&] {
-        return fmt::format("client {} -> node {} hello sent={} birth={}", id_, node_.value, sent_.value,
-                           birth_to_name().value);
+        return fmt::format("client {} -> node {} hello sent={} session_epoch={}", id_, node_.value, sent_.value,
+                           session_epoch_to_name().value);
     });
-    const auto frame = Blob::of(encode(HelloRequest{id_, instance_, sent_, birth_to_name()}));
+    const auto frame = Blob::of(encode(HelloRequest{id_, instance_, sent_, session_epoch_to_name()}));
     mail_.send(*line_, frame);
     // The same was said to a node that is frozen, and given up there.
     if (world_.fault(world_.plan.hello_sleeps)) mail_.sleep({world_.random.below(world_.plan.nodes)}, frame);
@@ -147,14 +148,14 @@ void Client::hello() {
 }
 
 void Client::wait_for(Duration at_least, Duration at_most) {
-    patience_until_ = world_.now() + world_.random.between(at_least, at_most);
+    timeout_until_ = world_.now() + world_.random.between(at_least, at_most);
 }
 
 void Client::tick() {
     make_messages();
     const bool owed = !welcomed_ || leaving_ || cursor_ > 0;
     if (world_.now() >= quiet_until_) {
-        if (owed && world_.now() >= patience_until_) lose_patience();
+        if (owed && world_.now() >= timeout_until_) time_out();
         else if (welcomed_ && !leaving_) push_some();
     }
     ticking_ = !done() || world_.faults || leaving_;
@@ -227,7 +228,7 @@ void Client::push_acked_again() {
     push(history_, from, std::min<std::size_t>(1 + world_.random.below(4), history_.size() - from));
 }
 
-void Client::lose_patience() {
+void Client::time_out() {
     world_.count("client time-outs");
     // Without a birth to name it could be read when the session is over, and bring pushes behind it into another one.
     const bool hello_again = world_.random.chance(0.3) && sent_.value > 0;
@@ -251,11 +252,11 @@ void Client::heard(LineNumber line, const ClientReply& reply) {
 
 void Client::on(const Welcome& welcome) {
     if (welcome.client_id != id_ || welcome.node != node_) throw Violation{"a welcome for another client or node"};
-    if (sent_.value > 0 && welcome.birth != birth_) {
-        throw Violation{fmt::format("S3: client {} pushed under the birth {} and is welcomed to {}", id_, birth_.value,
-                                    welcome.birth.value)};
+    if (sent_.value > 0 && welcome.session_epoch != session_epoch_) {
+        throw Violation{fmt::format("S3: client {} pushed under the birth {} and is welcomed to {}", id_,
+                                    session_epoch_.value, welcome.session_epoch.value)};
     }
-    birth_ = welcome.birth;
+    session_epoch_ = welcome.session_epoch;
     // What an instance that has sent nothing believes is what it inherited; that session may have retired since.
     if (sent_.value > 0 && (welcome.last < acked_ || (welcome.last > sent_ && !(probing_ && is_copy_)))) {
         throw Violation{fmt::format("S2: client {} is welcomed at {}, acked are {}, sent {}", id_, welcome.last.value,
@@ -321,7 +322,7 @@ void Client::on(const Reject& reject) {
         case RejectCode::ledger_away:
             if (world_.random.chance(0.5)) return connect();
             cursor_ = 0;
-            patience_until_ = std::max(patience_until_, quiet_until_);
+            timeout_until_ = std::max(timeout_until_, quiet_until_);
     }
 }
 

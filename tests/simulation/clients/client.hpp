@@ -52,14 +52,14 @@ private:
     [[nodiscard]] std::size_t may_push() const;
     void connect();
     void hello();
-    [[nodiscard]] Round birth_to_name() const { return sent_.value == 0 ? Round{} : birth_; }
+    [[nodiscard]] Round session_epoch_to_name() const { return sent_.value == 0 ? Round{} : session_epoch_; }
     void tick();
     void make_messages();
     void number_new();
     void push_some();
     void push(const std::deque<Item>& items, std::size_t from, std::size_t count);
     void push_acked_again();
-    void lose_patience();
+    void time_out();
 
     void heard(LineNumber line, const ClientReply& reply);
     void on(const Welcome& welcome);
@@ -83,14 +83,14 @@ private:
     Instance instance_;
     ClientSequence sent_;  ///< highest ever pushed by this instance
     ClientSequence acked_;
-    Round birth_;  ///< of the session that it pushed under
+    Round session_epoch_;  ///< of the session that it pushed under
     std::deque<Item> unacked_;
     std::deque<Item> history_;  ///< acked lately
     bool probing_ = false;      ///< the instance is an earlier process's. It only says hello, and pushes nothing
     bool is_copy_ = false;      ///< its original still has the same messages, and may push them
     /// What the probed instance has pushed without an ack. The welcome of the takeover says how much of it is written.
     std::deque<Item> in_doubt_;
-    Round probed_birth_;
+    Round probed_session_epoch_;
 
     std::uint64_t left_ = 0;  ///< messages still to make
     std::uint64_t made_ = 0;
@@ -100,7 +100,7 @@ private:
     bool welcomed_ = false;
     bool leaving_ = false;    ///< bye was sent on this line
     std::size_t cursor_ = 0;  ///< items before it were pushed on this line
-    SimTime patience_until_{0};
+    SimTime timeout_until_{0};
     SimTime quiet_until_{0};  ///< after busy or reject
 };
 

@@ -31,19 +31,19 @@ void Reader::restart() {
     if (program_ != nullptr) site_.kernel.kill(*program_, "it starts again");
 }
 
-std::optional<Cursor> Reader::keep(FolderReader& folder, std::optional<Cursor> done) {
-    const auto kept = folder.keep({"tea", done, done && !site_.reader_has_name});
+std::optional<Cursor> Reader::commit_cursor(FolderReader& folder, std::optional<Cursor> done) {
+    const auto committed = folder.commit_cursor({"tea", done, done && !site_.reader_has_name});
     site_.kernel.check_alive();
-    if (kept) return kept->place;
-    if (program_->met_error || program_->met_full_disk) site_.kernel.exit(kept.error().text);
-    throw Violation{fmt::format("S6: the name of {} is refused without a cause: {}", name_, kept.error().text)};
+    if (committed) return committed->cursor;
+    if (program_->met_error || program_->met_full_disk) site_.kernel.exit(committed.error().text);
+    throw Violation{fmt::format("S6: the name of {} is refused without a cause: {}", name_, committed.error().text)};
 }
 
-void Reader::take_place(FolderReader& folder) {
-    const auto place = keep(folder, std::nullopt);
-    if (!place && site_.reader_has_name) throw Violation{"S2: the name of a reader is lost"};
-    if (place && place->sequence > handled_) throw Violation{"S2: a name is ahead of its reader"};
-    cursor_ = place ? *place : keep(folder, Cursor{}).value();
+void Reader::take_cursor(FolderReader& folder) {
+    const auto cursor = commit_cursor(folder, std::nullopt);
+    if (!cursor && site_.reader_has_name) throw Violation{"S2: the name of a reader is lost"};
+    if (cursor && cursor->sequence > handled_) throw Violation{"S2: a name is ahead of its reader"};
+    cursor_ = cursor ? *cursor : commit_cursor(folder, Cursor{}).value();
     site_.reader_has_name = true;
 }
 
@@ -51,7 +51,7 @@ void Reader::follow(Station& station) {
     // Its name must not be in a ledger whose own name a power cut may still take.
     while (is_named_ && !station.folder->is_in_use()) site_.kernel.sleep(20ms);
     FolderReader folder{station.data()};
-    if (is_named_) take_place(folder);
+    if (is_named_) take_cursor(folder);
     while (true) {
         if (read_some(station, folder)) continue;
         // Now and then it falls behind by many checkpoints.
@@ -64,22 +64,22 @@ bool Reader::read_some(Station& station, FolderReader& folder) {
     const auto closings = station.closings;
     const bool was_closed = station.is_closed;
     const Before before{.was_empty = site_.judge.newest() == Round{}, .was_recovered = station.folder->is_recovered()};
-    const auto looked = folder.look();
-    const auto portion = looked ? folder.read(cursor_, world_.random.between(1, 3000)) : tl::unexpected{looked.error()};
+    const auto looked = folder.refresh();
+    const auto batch = looked ? folder.read(cursor_, world_.random.between(1, 3000)) : tl::unexpected{looked.error()};
     site_.kernel.check_alive();
     const bool is_disturbed = was_closed || closings != station.closings;
-    if (!portion) {
-        told(portion.error(), before, is_disturbed);
+    if (!batch) {
+        told(batch.error(), before, is_disturbed);
         return false;
     }
-    for (const auto& round : portion->rounds) {
+    for (const auto& round : batch->rounds) {
         // A backup may have a round that was decided and not durable yet.
         site_.judge.given(name_, cursor_, round, !is_disturbed);
-        cursor_ = {portion->next.ledger, round.last(), round.hash};
+        cursor_ = {batch->next.ledger, round.last(), round.hash};
     }
     handled_ = std::max(handled_, cursor_.sequence);
-    if (is_named_ && !portion->rounds.empty()) keep(folder, cursor_);
-    return !portion->rounds.empty();
+    if (is_named_ && !batch->rounds.empty()) commit_cursor(folder, cursor_);
+    return !batch->rounds.empty();
 }
 
 void Reader::told(const ReadError& error, Before before, bool is_disturbed) {
@@ -89,14 +89,14 @@ void Reader::told(const ReadError& error, Before before, bool is_disturbed) {
     const auto& judge = site_.judge;
     if (error.fault == ReadFault::no_ledger && (before.was_empty || judge.newest() == Round{})) return;
     // A snapshot may have the reader's round without the mark that it is durable. The first grant makes up for that.
-    const bool may_lack_place = site_.has_log() || !before.was_recovered || !judge.has(cursor_.hash);
+    const bool may_lack_cursor = site_.has_log() || !before.was_recovered || !judge.has(cursor_.hash);
     if (error.fault == ReadFault::removed && !is_named_ && error.resume > cursor_.sequence.next() &&
         (judge.was_restored() || judge.are_removed(cursor_.sequence.next(), error.resume))) {
         world_.strike(Fault::reader_told_removed);
         cursor_ = {cursor_.ledger, {error.resume.value - 1}, 0};
     } else if (error.fault == ReadFault::other_ledger && judge.was_restored()) {
         cursor_.ledger = {};  // its hash says whether the new ledger has its place
-    } else if (error.fault == ReadFault::other_history && judge.was_restored() && may_lack_place) {
+    } else if (error.fault == ReadFault::other_history && judge.was_restored() && may_lack_cursor) {
         world_.strike(Fault::reader_told_restored);
         cursor_ = {};
     } else {

@@ -30,9 +30,9 @@ private:
 
     void follow(Station& station);
     /// A named reader keeps no cursor of its own.
-    void take_place(FolderReader& folder);
+    void take_cursor(FolderReader& folder);
     /// Asks as Keep does, and ends the process if the disk fails. @return the place of the name; none: there is no name
-    std::optional<Cursor> keep(FolderReader& folder, std::optional<Cursor> done);
+    std::optional<Cursor> commit_cursor(FolderReader& folder, std::optional<Cursor> done);
     /// @return whether there may be more
     [[nodiscard]] bool read_some(Station& station, FolderReader& folder);
     void told(const ReadError& error, Before before, bool is_disturbed);

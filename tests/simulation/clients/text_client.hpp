@@ -36,7 +36,7 @@ private:
     void tick() {
         using namespace std::chrono_literals;
         // Whether a message came through is unknown after a time-out; a resend is a new message.
-        if (!payload_.empty() && world_.now() >= patience_until_) {
+        if (!payload_.empty() && world_.now() >= timeout_until_) {
             world_.strike(Fault::text_given_up);
             payload_.clear();
             line_.reset();
@@ -57,7 +57,7 @@ private:
         payload_ = fmt::format("{}/{}{}", id_, ++made_, world_.random.chance(0.2) ? "\n\\\u00e9" : "");
         judge_.pushed(payload_, {}, node_);
         mail_.send(*line_, Blob::copy(payload_));
-        patience_until_ = world_.now() + world_.random.between(500ms, 2000ms);
+        timeout_until_ = world_.now() + world_.random.between(500ms, 2000ms);
     }
 
     void heard(LineNumber line, const ClientReply& reply) {
@@ -96,7 +96,7 @@ private:
     std::string payload_;  ///< the one not yet answered
     std::optional<LineNumber> line_;
     NodeId node_;
-    SimTime patience_until_{0};
+    SimTime timeout_until_{0};
 };
 
 }  // namespace anel::simulation

@@ -39,8 +39,8 @@ std::string_view name_of(Fault fault) {
         case Fault::power_cut: return "power cut";
         case Fault::bytes_lost: return "bytes lost";
         case Fault::name_lost: return "name lost";
-        case Fault::no_room: return "no room";
-        case Fault::no_room_for_a_word: return "no room for a word";
+        case Fault::no_space: return "no room";
+        case Fault::no_space_for_a_word: return "no room for a word";
         case Fault::round_refused: return "no room for a round";
         case Fault::no_descriptor: return "no descriptor";
         case Fault::call_slow: return "call slow";
@@ -56,7 +56,7 @@ std::string_view name_of(Fault fault) {
         case Fault::bid_spoilt: return "bid spoilt";
         case Fault::segment_used_again: return "segment used again";
         case Fault::pruned: return "file pruned";
-        case Fault::series_trimmed: return "series trimmed";
+        case Fault::manifest_trimmed: return "series trimmed";
         case Fault::archived: return "file archived";
         case Fault::append_lost: return "append lost";
         case Fault::append_late: return "append late";

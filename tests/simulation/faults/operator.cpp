@@ -4,9 +4,9 @@
 
 #include "ring/inspect/audit.hpp"
 #include "ring/inspect/backup.hpp"
-#include "ring/keeping/compress.hpp"
-#include "ring/keeping/prune.hpp"
 #include "ring/ledger/file_ledger.hpp"
+#include "ring/retention/compress.hpp"
+#include "ring/retention/prune.hpp"
 
 namespace anel::simulation {
 
@@ -32,21 +32,21 @@ void Operator::run_tool(const std::string& name, const std::function<void(Statio
 
 void Operator::remove_oldest_file() {
     run_tool("rm", [this](Station& station) {
-        const auto finished = station.folder->finished_files();
+        const auto finished = station.folder->rotated_files();
         if (finished.empty()) return;
         const auto number = *finished.begin();
         world_.strike(Fault::file_removed);
         site_.judge.removed(number);
         // At once and durably. Otherwise a power cut could bring back an older file and not a newer one.
-        for (const auto& name : {finished_name(number), waiting_archive_name(number), archive_name(number)}) {
+        for (const auto& name : {rotated_name(number), waiting_archive_name(number), archive_name(number)}) {
             kernel_.disk.remove(station.data() + "/" + name);
         }
         world_.tell([&] { return fmt::format("rm removes file {} of {}", number, station.data()); });
     });
 }
 
-void Operator::run_keeper(const std::string& name,
-                          const std::function<Result<void>(FileSystem&, const std::string&)>& work) {
+void Operator::run_retention(const std::string& name,
+                             const std::function<Result<void>(FileSystem&, const std::string&)>& work) {
     auto& station = site_.any_station();
     // Also after a power cut, before any grant.
     if (station.is_closed || !station.folder->is_in_use()) return;
@@ -62,17 +62,17 @@ void Operator::run_keeper(const std::string& name,
 
 void Operator::prune() {
     if (world_.plan.has_named_reader && !site_.reader_has_name) return;
-    run_keeper("prune", [this](FileSystem& files, const std::string& folder) {
+    run_retention("prune", [this](FileSystem& files, const std::string& folder) {
         PruneOptions options;
-        options.limits.bytes = world_.plan.keep_bytes;
+        options.limits.bytes = world_.plan.retention_bytes;
         return anel::prune(files, folder, options).map([](const PruneReport&) {});
     });
 }
 
 void Operator::compress() {
-    run_keeper("compress", [this](FileSystem& files, const std::string& folder) -> Result<void> {
+    run_retention("compress", [this](FileSystem& files, const std::string& folder) -> Result<void> {
         PutOff put_off;
-        const auto report = ANEL_TRY(compress_finished(files, folder, put_off));
+        const auto report = ANEL_TRY(compress_rotated(files, folder, put_off));
         if (!report.archived.empty()) world_.strike(Fault::archived);
         if (!report.failed.empty()) return tl::unexpected{report.failed.begin()->second};
         return {};

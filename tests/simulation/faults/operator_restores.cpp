@@ -150,9 +150,9 @@ void Operator::migrate() {
 
 void Operator::follow_advice(Station& station, const Error& error) {
     const auto says = [&](std::string_view words) { return error.message().find(words) != std::string::npos; };
-    const auto soon = [&](std::function<void()> cure) {
+    const auto soon = [&](std::function<void()> hint) {
         station.is_closed = true;
-        world_.events.after(world_.random.between(1ms, 100ms), [this, &station, work = std::move(cure)] {
+        world_.events.after(world_.random.between(1ms, 100ms), [this, &station, work = std::move(hint)] {
             close(station);
             work();
         });

@@ -58,7 +58,7 @@ void draw_node_faults(Plan& plan, Random& random) {
 void draw_disk_faults(Plan& plan, Random& random) {
     if (random.chance(0.3)) plan.disk_full_mean = random.between(200ms, 2000ms);
     if (random.chance(0.2)) plan.sync_failure = 0.01;
-    plan.words_need_room = random.chance(0.3);
+    plan.words_need_space = random.chance(0.3);
     if (random.chance(0.2)) plan.no_descriptors_mean = random.between(200ms, 2000ms);
     if (random.chance(0.2)) plan.call_failure = 0.0005;
     if (random.chance(0.4)) plan.slow_call = random.chance(0.3) ? 0.02 : 0.003;
@@ -69,11 +69,11 @@ void draw_disk_faults(Plan& plan, Random& random) {
     if (random.chance(0.3)) plan.log_away_mean = random.between(500ms, 3000ms);
 }
 
-void draw_keeping(Plan& plan, Random& random) {
+void draw_retention(Plan& plan, Random& random) {
     if (random.chance(0.5)) plan.compress_mean = random.between(20ms, 300ms);
     if (!random.chance(0.5)) return;
     plan.prune_mean = random.between(20ms, 300ms);
-    plan.keep_bytes = random.between(1, 60'000);
+    plan.retention_bytes = random.between(1, 60'000);
     const bool stays = plan.restore_mean + plan.migrate_mean == Duration{0} && !plan.config.remote_ledger;
     plan.has_named_reader = stays && random.chance(0.5);
     if (!plan.has_named_reader) return;
@@ -100,11 +100,11 @@ void draw_config(NodeConfig& config, Random& random) {
     if (random.chance(0.3)) config.checkpoint_bytes = random.between(500, 20'000);
     if (random.chance(0.3)) config.bid_bytes = random.between(100, 4000);
     if (random.chance(0.2)) config.token_bytes = random.between(2000, 8000);
-    if (random.chance(0.7)) config.place_bids_from = random.between(1, 300);
+    if (random.chance(0.7)) config.spill_bids_from = random.between(1, 300);
     if (random.chance(0.2)) config.pending_bytes = random.between(2000, 8000);
     if (random.chance(0.2)) config.linger = random.between(Duration{100}, Duration{3000});
     if (random.chance(0.2)) config.client_limits.window_bytes = random.between(1000, 4000);
-    config.timing.leave_patience = random.between(100ms, 3000ms);
+    config.timing.leave_timeout = random.between(100ms, 3000ms);
 }
 
 /// Files of the output that are full within seconds.
@@ -137,7 +137,7 @@ void work_the_ledger(Plan& plan, Random& random) {
 void keep_little(Plan& plan, Random& random) {
     plan.config.rotation.bytes = random.between(200, 1000) + 10 * plan.padding;
     plan.config.checkpoint_rounds = random.between(2, 4);
-    plan.keep_bytes = random.between(1, 40'000);
+    plan.retention_bytes = random.between(1, 40'000);
     plan.prune_mean = random.between(10ms, 50ms);
     plan.compress_mean /= 4;
     plan.remove_mean = {};
@@ -225,7 +225,7 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
         if (random.chance(0.5)) stop_at_links(plan);
     }
     if (!is_small) plan.migrate_mean = {};
-    if (range.level == FaultLevel::all) draw_keeping(plan, random);
+    if (range.level == FaultLevel::all) draw_retention(plan, random);
     plan.readers = random.between(1, 2);
     plan.client_rotates = plan.clients > 1 && random.chance(0.2);
     if (is_about_ledger && plan.prune_mean > Duration{0} && random.chance(0.5)) keep_little(plan, random);

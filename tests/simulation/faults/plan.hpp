@@ -82,7 +82,7 @@ struct Plan {
     double stop_at_link = 0;       ///< a process is killed or frozen just before or after a file gets its name
     Duration disk_full_mean{0};
     double sync_failure = 0;
-    bool words_need_room = false;  ///< as on btrfs
+    bool words_need_space = false;  ///< as on btrfs
     Duration no_descriptors_mean{0};
     double call_failure = 0;
     double slow_call = 0;  ///< only this thread waits
@@ -97,7 +97,7 @@ struct Plan {
 
     // What the nodes do with finished files, each at times of its own.
     Duration prune_mean{0};
-    std::uint64_t keep_bytes = 0;
+    std::uint64_t retention_bytes = 0;
     bool has_named_reader = false;  ///< the first one. Nothing but retention removes files then
     Duration compress_mean{0};
 
@@ -123,7 +123,7 @@ struct Plan {
     /// From now on the ledger is a replicated log, and each node has a machine of its own.
     void use_log() {
         config.remote_ledger = true;
-        config.place_bids_from = 0;
+        config.spill_bids_from = 0;
     }
 };
 

@@ -68,7 +68,7 @@ std::vector<PrintedMessage> read_classic(std::string_view text) {
         if (!head.starts_with(container) || !head.ends_with(' ')) odd("not a container line", head);
         const auto digits = head.substr(container.size(), head.size() - container.size() - 1);
         PrintedMessage made;
-        const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), made.container.value);
+        const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), made.node.value);
         if (read.ptr != digits.data() + digits.size() || digits.empty()) odd("not a container line", head);
         const auto line = take_line(text);
         if (!line.starts_with(message)) odd("not a message line", line);

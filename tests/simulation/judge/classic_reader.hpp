@@ -10,7 +10,7 @@
 namespace anel::simulation {
 
 struct PrintedMessage {
-    NodeId container;
+    NodeId node;
     std::string payload;
 };
 

@@ -32,9 +32,9 @@ std::vector<SessionChange> read_changes(std::string_view bytes) {
     for (auto& change : changes) {
         change.client_id = take(number(1));
         if (number(1) == 1) {
-            change.session =
-                Session{{number()}, {number()}, {number()}, {number()}, {number()}, static_cast<WallTime>(number()),
-                        {number()}};
+            change.session = SessionEntry{{number()}, {number()}, {number()},
+                                          {number()}, {number()}, static_cast<WallTime>(number()),
+                                          {number()}};
         }
         change.runs.resize(number(4));
         for (auto& run : change.runs) run = {{number()}, number()};

@@ -8,7 +8,7 @@ namespace anel::simulation {
 namespace {
 
 /// 0: the name is not that of a finished file.
-std::uint64_t number_of_finished(const std::string& name) {
+std::uint64_t number_of_rotated(const std::string& name) {
     return name.starts_with("output.") ? std::strtoull(name.c_str() + 7, nullptr, 10) : 0;
 }
 
@@ -33,9 +33,9 @@ SharedFile FolderWatch::newest_segment() const {
 
 std::uint64_t FolderWatch::newest_file() const { return read_segment_head(newest_segment()->bytes).value().file; }
 
-std::set<std::uint64_t> FolderWatch::finished_files() const {
+std::set<std::uint64_t> FolderWatch::rotated_files() const {
     std::set<std::uint64_t> numbers;
-    for (const auto& [name, file] : disk_.find(data_)->names) numbers.insert(number_of_finished(name));
+    for (const auto& [name, file] : disk_.find(data_)->names) numbers.insert(number_of_rotated(name));
     numbers.erase(0);
     return numbers;
 }
@@ -56,9 +56,9 @@ void FolderWatch::saw(const Program& program, const FileCall& call, const Shared
         judge_.check_text(base->second + offset, first);
     } else if (call.kind == FileCall::sync) {
         find_durable();
-    } else if (call.kind == FileCall::unlink && program.name == "prune" && number_of_finished(call.name) != 0) {
+    } else if (call.kind == FileCall::unlink && program.name == "prune" && number_of_rotated(call.name) != 0) {
         world_.strike(Fault::pruned);
-        judge_.removed(number_of_finished(call.name));
+        judge_.removed(number_of_rotated(call.name));
     } else {
         count_names(call, file);
     }
@@ -69,8 +69,8 @@ void FolderWatch::count_names(const FileCall& call, const SharedFile& folder) {
     if (call.kind == FileCall::rename && std::string_view{call.name} == "output.txt") {
         world_.strike(Fault::output_goes_on);
     }
-    if (call.kind == FileCall::unlink && std::string_view{call.name}.starts_with("series.")) {
-        world_.strike(Fault::series_trimmed);
+    if (call.kind == FileCall::unlink && std::string_view{call.name}.starts_with("manifest.")) {
+        world_.strike(Fault::manifest_trimmed);
     }
     if (folder != find(".anel/journal")) return;
     if (call.kind == FileCall::unlink) world_.strike(Fault::trimmed);
@@ -160,7 +160,7 @@ void FolderWatch::read_again(Judge::Cause cause) {
 void FolderWatch::check_end() const {
     const auto base_of = [&](std::uint64_t file) -> std::uint64_t {
         if (file == 1) return 0;
-        const auto chunk = find(fmt::format(".anel/series.{}", file - (file - 2) % 32));
+        const auto chunk = find(fmt::format(".anel/manifest.{}", file - (file - 2) % 32));
         if (!chunk) throw Violation{fmt::format("S2: {} has file {}, but not its entry of the series", data_, file)};
         return number_at(chunk->bytes, (file - 2) % 32 * 128 + 16);
     };

@@ -24,7 +24,7 @@ public:
     /// The number of output.txt, as the newest segment says.
     [[nodiscard]] std::uint64_t newest_file() const;
     /// The numbers of the finished files that are there.
-    [[nodiscard]] std::set<std::uint64_t> finished_files() const;
+    [[nodiscard]] std::set<std::uint64_t> rotated_files() const;
 
 private:
     struct Unsynced {

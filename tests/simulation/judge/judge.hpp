@@ -90,7 +90,7 @@ public:
     void check_last_period() const;
 
 private:
-    using Sessions = std::map<std::string, Session>;
+    using Sessions = std::map<std::string, SessionEntry>;
     struct WrittenMessage {
         Round round;
         Sequence sequence;
@@ -109,7 +109,8 @@ private:
     void check_messages(const DecidedRound& round) const;
     void check_order(const DecidedRound& round) const;
     void check_changes(const DecidedRound& round) const;
-    void check_end_of_session(const DecidedRound& round, const std::string& client_id, const Session& session) const;
+    void check_end_of_session(const DecidedRound& round, const std::string& client_id,
+                              const SessionEntry& session) const;
     void check_runs(const DecidedRound& round) const;
     void check_runs(NodeId node, const Ack& ack) const;
     void check_file(const DecidedRound& round) const;

@@ -22,9 +22,9 @@ void Judge::add(const DecidedRound& round) {
         if (before != sessions_.end() && (!change.session || change.session->instance != before->second.instance)) {
             retired_[{change.client_id, before->second.instance}] = record.round;
         }
-        if (change.session && change.session->birth == record.round)
+        if (change.session && change.session->session_epoch == record.round)
             predecessors_[{change.client_id, record.round}] =
-                before == sessions_.end() ? Round{} : before->second.birth;
+                before == sessions_.end() ? Round{} : before->second.session_epoch;
     }
     apply(record, sessions_);
     for (std::size_t index = 0; index < round.messages.size(); ++index) {

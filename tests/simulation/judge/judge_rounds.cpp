@@ -63,7 +63,8 @@ void Judge::check_file(const DecidedRound& round) const {
     if (!text) return;
     const auto& record = round.record;
     const bool asked = std::any_of(record.changes.begin(), record.changes.end(), [&](const SessionChange& change) {
-        return change.client_id.starts_with(rotate_prefix) && change.session && change.session->birth == record.round;
+        return change.client_id.starts_with(rotate_prefix) && change.session &&
+               change.session->session_epoch == record.round;
     });
     if (!asked && period_of(record.wall_us) == period_of(text->record.wall_us)) return;
     // The writer's copy may have begun its next file already, for a round that was lost when the log went back.
@@ -97,9 +98,9 @@ void Judge::check_messages(const DecidedRound& round) const {
             throw Violation{
                 fmt::format("S3: '{}' is written twice, again in round {}", message.payload, round.record.round.value)};
         }
-        if (!pushed.nodes.contains(message.container)) {
+        if (!pushed.nodes.contains(message.node)) {
             throw Violation{
-                fmt::format("S5: '{}' was never sent to container {}", message.payload, message.container.value)};
+                fmt::format("S5: '{}' was never sent to container {}", message.payload, message.node.value)};
         }
         if (pushed.client_id.empty()) continue;
         const auto session = sessions_.find(pushed.client_id);
@@ -123,7 +124,7 @@ void Judge::check_order(const DecidedRound& round) const {
         const auto& pushed = known(message.payload);
         // The node gives anonymous messages their time; where they stand is not known here.
         if (pushed.client_id.empty()) continue;
-        const std::pair own{pushed.timestamp, message.container.value};
+        const std::pair own{pushed.timestamp, message.node.value};
         auto& highest = raised.try_emplace(pushed.client_id, own).first->second;
         highest = std::max(highest, own);
         places.emplace_back(highest.first, highest.second, pushed.client_id, pushed.sequence.value);
@@ -135,7 +136,7 @@ void Judge::check_order(const DecidedRound& round) const {
 
 /// Who did not say bye keeps its session, unless there are too many and it was idle for long enough.
 void Judge::check_end_of_session(const DecidedRound& round, const std::string& client_id,
-                                 const Session& session) const {
+                                 const SessionEntry& session) const {
     if (client_id.starts_with(anonymous_prefix) || leaving_.contains({client_id, session.instance})) return;
     const auto& config = world_.plan.config;
     world_.strike(Fault::session_retired);
@@ -198,11 +199,11 @@ void Judge::check_changes(const DecidedRound& round) const {
         if (now.round != record.round) broken(id, "its round is not this one");
         if (now.instance.value == 0 && !id.starts_with(anonymous_prefix)) broken(id, "no instance");
         const bool reborn = !was || before->second.instance != now.instance;
-        if (reborn && now.birth != record.round) broken(id, "its birth is not this round");
-        if (was && !reborn && now.birth != before->second.birth && now.birth != record.round)
+        if (reborn && now.session_epoch != record.round) broken(id, "its birth is not this round");
+        if (was && !reborn && now.session_epoch != before->second.session_epoch && now.session_epoch != record.round)
             broken(id, "an odd birth");
         if (now.inherited > now.last) broken(id, "it inherited more than there is");
-        if (!reborn && now.birth == before->second.birth && now.inherited != before->second.inherited) {
+        if (!reborn && now.session_epoch == before->second.session_epoch && now.inherited != before->second.inherited) {
             broken(id, "its inheritance changed");
         }
         if (id.starts_with(anonymous_prefix)) continue;

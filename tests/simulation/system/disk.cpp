@@ -146,7 +146,7 @@ void Disk::disguise(struct statx& status) {
     status.stx_mask |= STATX_BTIME;
 }
 
-bool Disk::needs_room(const FileCall& call) {
+bool Disk::needs_space(const FileCall& call) {
     const auto file = subject_of(call);
     if (!file) return false;
     const auto offset = static_cast<std::size_t>(call.offset);

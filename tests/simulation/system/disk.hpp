@@ -65,7 +65,7 @@ public:
     // --- calls of processes (disk.cpp) -----------------------------------------------------------
     /// The file or, for a call on names, the folder; null: none.
     [[nodiscard]] SharedFile subject_of(const FileCall& call);
-    [[nodiscard]] bool needs_room(const FileCall& call);
+    [[nodiscard]] bool needs_space(const FileCall& call);
     std::int64_t perform(const FileCall& call, const std::function<std::int64_t()>& make);
     /// Writes only the first half of the first piece.
     std::int64_t write_half(const FileCall& call);

@@ -100,8 +100,8 @@ int Kernel::error_for(const FileCall& what) {
         return EMFILE;
     }
     if (machine.is_disk_full &&
-        (what.kind == FileCall::exchange ? world_.plan.words_need_room : disk.needs_room(what))) {
-        world_.strike(what.kind == FileCall::exchange ? Fault::no_room_for_a_word : Fault::no_room);
+        (what.kind == FileCall::exchange ? world_.plan.words_need_space : disk.needs_space(what))) {
+        world_.strike(what.kind == FileCall::exchange ? Fault::no_space_for_a_word : Fault::no_space);
         return ENOSPC;
     }
     if (is_sync(what)) {

@@ -41,9 +41,9 @@ public:
         return is_answered() ? std::optional{seen} : std::nullopt;
     }
 
-    void follow_from(std::uint64_t position) override { next_ = position; }
-    [[nodiscard]] std::optional<Entry> next(std::chrono::milliseconds patience) override {
-        const auto until = world_.now() + patience;
+    void subscribe_from(std::uint64_t position) override { next_ = position; }
+    [[nodiscard]] std::optional<Entry> next(std::chrono::milliseconds timeout) override {
+        const auto until = world_.now() + timeout;
         while (next_ > servers_.entries.size() || world_.now() < servers_.away_until) {
             if (world_.now() >= until) return std::nullopt;
             kernel_.wait_for(&servers_.entries, until);

@@ -18,11 +18,11 @@ BOOST_AUTO_TEST_SUITE(resume)
 namespace {
 
 /// Lines 1 to 500 are in the ledger. Two portions of 100 lines follow, and a line of the second is cut in three.
-command::SendState state_with_portions() {
+command::SendState state_with_batches() {
     return {.client_id = "tea",
             .count = 500,
             .durable = 500,
-            .portions = {{7, {6000, 600, 2}, 100, 64}, {7, {7000, 700, 3}, 102, 64}},
+            .batches = {{7, {6000, 600, 2}, 100, 64}, {7, {7000, 700, 3}, 102, 64}},
             .files = {{.key = 7, .head = {10, 1, 9}, .counted = {5000, 500, 1}}}};
 }
 
@@ -51,8 +51,8 @@ BOOST_AUTO_TEST_CASE(a_state_file_of_a_newer_version_is_called_newer_also_after_
     BOOST_TEST(file.error().message().find("a newer anel") != std::string::npos);
 }
 
-BOOST_AUTO_TEST_CASE(a_count_inside_a_portion_says_how_many_of_its_messages_are_in_the_ledger) {
-    auto state = state_with_portions();
+BOOST_AUTO_TEST_CASE(a_count_inside_a_batch_says_how_many_of_its_messages_are_in_the_ledger) {
+    auto state = state_with_batches();
     BOOST_TEST(state.noted() == 702U);
     state.settle(599);
     BOOST_TEST(state.durable_lines(state.files[0]) == 599U);
@@ -62,13 +62,13 @@ BOOST_AUTO_TEST_CASE(a_count_inside_a_portion_says_how_many_of_its_messages_are_
     BOOST_TEST(state.begun_of(8) == 0U);
     BOOST_TEST(state.durable_lines(state.files[0]) == 628U);
     state.settle(702);
-    BOOST_TEST(state.portions.empty());
+    BOOST_TEST(state.batches.empty());
     BOOST_TEST(state.durable_lines(state.files[0]) == 700U);
 }
 
 BOOST_AUTO_TEST_CASE(a_state_file_that_is_torn_at_any_byte_of_its_last_line_has_the_state_before) {
     const test_disk::Folder folder;
-    const auto before = state_with_portions();
+    const auto before = state_with_batches();
     auto after = before;
     after.settle(630);
     const auto last = command::line_of_state(after);
@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(a_state_file_that_is_torn_at_any_byte_of_its_last_line_has_
 BOOST_AUTO_TEST_CASE(a_state_is_synced_with_its_name_and_a_failed_sync_is_never_tried_again) {
     const test_disk::Folder folder;
     auto file = command::StateFile::open(folder.file());
-    auto state = state_with_portions();
+    auto state = state_with_batches();
     test_disk::synced.clear();
     BOOST_REQUIRE(file->save(state));
     BOOST_REQUIRE(test_disk::synced.size() == 2U);  // the file under its hidden name, and then the folder

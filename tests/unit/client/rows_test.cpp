@@ -40,12 +40,11 @@ BOOST_AUTO_TEST_CASE(raw_rows_are_the_payloads_in_both_formats) {
 }
 
 BOOST_AUTO_TEST_CASE(json_has_the_payload_itself_or_else_its_base64) {
-    BOOST_TEST(
-        rows_of({"C:\\tmp \"x\"", "\xff"}, OutputFormat::classic, RowFormat::json) ==
-        R"({"sequence":7,"round":2,"time":"2026-12-26T12:00:00.000250Z","container":1,"message":"C:\\tmp \"x\""})"
-        "\n"
-        R"({"sequence":8,"round":2,"time":"2026-12-26T12:00:00.000250Z","container":1,"message_base64":"/w=="})"
-        "\n");
+    BOOST_TEST(rows_of({"C:\\tmp \"x\"", "\xff"}, OutputFormat::classic, RowFormat::json) ==
+               R"({"sequence":7,"round":2,"time":"2026-12-26T12:00:00.000250Z","node":1,"message":"C:\\tmp \"x\""})"
+               "\n"
+               R"({"sequence":8,"round":2,"time":"2026-12-26T12:00:00.000250Z","node":1,"message_base64":"/w=="})"
+               "\n");
 }
 
 BOOST_AUTO_TEST_CASE(csv_quotes_each_text_and_has_a_column_for_base64) {

@@ -84,7 +84,7 @@ private:
     void perform(const Step& step) {
         const auto& verb = step.words.at(0);
         step.set("ledger", ledger_.value);
-        step.set("birth", birth_.value);
+        step.set("session_epoch", session_epoch_.value);
         if (step.named.contains("living")) living_ = split(step.named.at("living"), '/');
         if (verb == "connect" || verb == "meet") note(world_.step(Connected{}));
         if (verb == "nodes" || verb == "welcome" || verb == "meet") announce();
@@ -104,7 +104,7 @@ private:
         const auto& session = world_.session;
         const auto& error = session.last_error();
         const auto& verb = step.words.at(0);
-        if (verb == "room?") return session.has_room() ? "yes" : "no";
+        if (verb == "room?") return session.has_capacity() ? "yes" : "no";
         if (verb == "error?") return error ? std::string{name_of(error->code)} : "none";
         if (verb == "says?") return error && to_text(*error).find(step.words.at(1)) != std::string::npos ? "yes" : "no";
         if (verb == "count?")
@@ -123,7 +123,8 @@ private:
         step.set("message_bytes", limits.message_bytes);
         step.set("batch_bytes", limits.batch_bytes);
         step.set("window_bytes", limits.window_bytes);
-        note(world_.reply(Welcome{"tea", {step.words.at(1) == "all" ? acked_ : step.number(1)}, {0}, limits, birth_}));
+        note(world_.reply(
+            Welcome{"tea", {step.words.at(1) == "all" ? acked_ : step.number(1)}, {0}, limits, session_epoch_}));
     }
     void add(const Step& step) {
         for (const auto& word : std::span{step.words}.subspan(1)) {
@@ -182,8 +183,8 @@ private:
         const auto request = World::request_of(send);
         if (std::holds_alternative<ByeRequest>(request)) log_.emplace_back("bye");
         if (const auto* hello = std::get_if<HelloRequest>(&request)) {
-            log_.push_back(fmt::format("hello {} sent={} birth={}{}", hello->instance.value, hello->sent.value,
-                                       hello->birth.value, shown(hello->place)));
+            log_.push_back(fmt::format("hello {} sent={} session_epoch={}{}", hello->instance.value, hello->sent.value,
+                                       hello->session_epoch.value, shown(hello->cursor)));
         }
         if (const auto* batch = std::get_if<PushRequest>(&request)) {
             log_.push_back(fmt::format("push {}", batch->first.value));
@@ -209,7 +210,7 @@ private:
 
     World world_;
     LedgerId ledger_{5};
-    Round birth_{3};
+    Round session_epoch_{3};
     Texts living_;
     std::uint64_t acked_ = 0;
     Texts names_;  ///< of the messages, by ordinal

@@ -18,7 +18,7 @@ class PlayedNode {
 public:
     PlayedNode() {
         socket_.set(zmq::sockopt::linger, 0);
-        socket_.set(zmq::sockopt::rcvtimeo, testing::patience_ms);
+        socket_.set(zmq::sockopt::rcvtimeo, testing::timeout_ms);
         socket_.bind("tcp://127.0.0.1:*");
     }
     std::string address() { return socket_.get(zmq::sockopt::last_endpoint).substr(std::strlen("tcp://")); }
@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(a_slow_callback_does_not_count_against_the_node) {
     node.ack(1);
     node.await<PushRequest>();
     node.ack(2);
-    BOOST_TEST(client.flush(testing::patience));
+    BOOST_TEST(client.flush(testing::timeout));
 }
 
 BOOST_AUTO_TEST_CASE(each_push_that_races_with_close_is_refused_or_gets_an_outcome) {
@@ -133,14 +133,15 @@ BOOST_AUTO_TEST_CASE(close_fails_if_an_outcome_is_unknown) {
     BOOST_REQUIRE(client.post("a", 1));
     node.welcome();
     node.say(Reject{"tea", {0}, RejectCode::conflict, "why"});
-    BOOST_TEST(!client.close(testing::patience));
+    BOOST_TEST(!client.close(testing::timeout));
 }
 
 BOOST_AUTO_TEST_CASE(close_tells_whether_the_bye_is_durable) {
     for (const auto& answer : std::vector<ClientReply>{Byed{"tea"}, Reject{"tea", {0}, RejectCode::conflict, "why"}}) {
         Client client{wanted};
         BOOST_REQUIRE(client.post("a", 1));
-        auto closed = std::async(std::launch::async, [&] { return client.close(testing::patience, Farewell::bye); });
+        auto closed =
+            std::async(std::launch::async, [&] { return client.close(testing::timeout, OnClose::end_session); });
         node.welcome();
         node.ack(1);
         node.await<ByeRequest>();

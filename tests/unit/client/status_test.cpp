@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_serves_is_healthy_though_another_is_missing) {
 
 BOOST_AUTO_TEST_CASE(a_trouble_degrades_the_ring_is_told_once_and_takes_no_node_out_of_service) {
     auto troubled = node("operational", true, {0, 1, 2});
-    (*troubled.status)["troubles"] = json::array({"a copy is missing"});
+    (*troubled.status)["warnings"] = json::array({"a copy is missing"});
     BOOST_TEST((health_of({troubled}) == Health::degraded));
     BOOST_TEST(is_serving(troubled));
     const auto table = table_of({troubled, troubled});

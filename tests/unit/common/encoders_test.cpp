@@ -35,8 +35,8 @@ std::string bin(std::string_view text) {
     return "\xc4" + std::string{static_cast<char>(text.size())} + std::string{text};
 }
 
-std::string hello(const std::string& instance, const std::string& sent, const std::string& birth) {
-    return "\x96\x01" + str("hello") + str("tea") + instance + sent + birth;
+std::string hello(const std::string& instance, const std::string& sent, const std::string& session_epoch) {
+    return "\x96\x01" + str("hello") + str("tea") + instance + sent + session_epoch;
 }
 std::string push(const std::string& first, const std::string& message) {
     return "\x96\x01" + str("push") + str("tea") + "\x07" + first + "\x91" + message;

@@ -36,7 +36,7 @@ struct Crowd : Desk {
 BOOST_FIXTURE_TEST_CASE(a_client_whose_session_retired_is_told_so_and_none_of_its_messages_is_taken, Crowd) {
     let_idle();
     greet("d", "d", 7);  // the idlest, "a", made place
-    BOOST_TEST(birth("a") == 0U);
+    BOOST_TEST(session_epoch("a") == 0U);
     BOOST_TEST(context.sessions.size() == few_sessions);
     arrive("a", push("a", 7, 1, {"too late"}));
     BOOST_TEST((only<Reject>().code == RejectCode::session_retired));
@@ -59,7 +59,7 @@ BOOST_FIXTURE_TEST_CASE(a_batch_that_waits_while_its_session_retires_is_refused_
     BOOST_TEST(silent());
     // Another node's client takes the place before this node's bid comes into a round.
     decide({bid_of(1, {{0, hello("d", 9)}})});
-    BOOST_TEST(birth("a") == 0U);
+    BOOST_TEST(session_epoch("a") == 0U);
     run();
     BOOST_TEST((only<Reject>().code == RejectCode::session_retired));
     BOOST_TEST(output.empty());
@@ -69,7 +69,7 @@ BOOST_FIXTURE_TEST_CASE(where_none_is_idle_a_hello_is_refused_until_one_says_bye
     arrive("d", hello("d", 7));
     run();
     BOOST_TEST((only<Reject>().code == RejectCode::too_many_sessions));
-    BOOST_TEST(birth("d") == 0U);
+    BOOST_TEST(session_epoch("d") == 0U);
     arrive("d", push("d", 7, 1, {"not welcomed"}));
     BOOST_TEST((only<Reject>().code == RejectCode::hello_first));
     arrive("b", bye("b", 7));
@@ -85,7 +85,7 @@ BOOST_FIXTURE_TEST_CASE(a_retired_client_that_starts_anew_does_not_get_its_old_b
     BOOST_TEST(said_of<Ack>().size() == 1U);
     let_idle();
     for (const char* id : {"d", "e", "f"}) greet(id, id, 7);
-    BOOST_TEST(birth("a") == 0U);
+    BOOST_TEST(session_epoch("a") == 0U);
     let_idle();
     greet("a", "a", 8);
     arrive("a", push("a", 8, 1, {"second life"}));

@@ -30,7 +30,7 @@ BOOST_AUTO_TEST_CASE(a_welcome_comes_only_after_the_hello_is_decided_durable_and
     const auto welcome = desk.only<Welcome>();
     BOOST_TEST(welcome.client_id == "id");
     BOOST_TEST(welcome.last.value == 0U);
-    BOOST_TEST(desk.context.sessions.find("id")->birth.value == 1U);
+    BOOST_TEST(desk.context.sessions.find("id")->session_epoch.value == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_push_without_a_hello_is_refused_and_not_taken) {
@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(an_ack_tells_the_sequence_of_each_message_but_that_of_a_rep
     desk.decide({bid_of(1, {{0, hello("other", 8)}})});
     const auto mine = Blob::of(encode_push("id", {7}, {1}, {{1, "a"}, {2, "b"}, {200, "c"}}));
     desk.arrive("c", mine);
-    desk.round({bid_of(1, {{desk.birth("other"), push("other", 8, 1, {"x", "y"})}})});
+    desk.round({bid_of(1, {{desk.session_epoch("other"), push("other", 8, 1, {"x", "y"})}})});
     desk.durable();
     BOOST_TEST((desk.only<Ack>() == Ack{"id", {3}, {5}, {3}, {{{1}, 2}, {{5}, 1}}}));
     desk.arrive("c", mine);
@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(when_two_instances_greet_at_two_nodes_in_one_round_one_is_t
 BOOST_AUTO_TEST_CASE(after_a_takeover_the_older_instance_is_told_conflict) {
     Desk desk;
     desk.greet("c", "id", 7);
-    desk.decide({bid_of(1, {{desk.birth("id"), hello("id", 8)}})});
+    desk.decide({bid_of(1, {{desk.session_epoch("id"), hello("id", 8)}})});
     desk.arrive("c", push("id", 7, 1, {"x"}));
     BOOST_TEST(desk.silent());  // a power cut could still undo the takeover
     desk.durable();
@@ -169,7 +169,7 @@ BOOST_AUTO_TEST_CASE(what_was_written_in_the_round_of_a_takeover_is_acked_before
     Desk desk;
     desk.greet("c", "id", 7);
     desk.arrive("c", push("id", 7, 1, {"one", "two"}));
-    desk.round({bid_of(1, {{desk.birth("id"), hello("id", 8)}})});
+    desk.round({bid_of(1, {{desk.session_epoch("id"), hello("id", 8)}})});
     desk.arrive("c", push("id", 7, 3, {"three"}));
     desk.arrive("c", push("id", 7, 4, {"four"}));
     desk.durable();
@@ -184,9 +184,9 @@ BOOST_AUTO_TEST_CASE(what_was_written_in_the_round_of_a_takeover_is_acked_before
 BOOST_AUTO_TEST_CASE(a_batch_of_which_half_was_written_elsewhere_before_a_takeover_is_refused_from_the_other_half_on) {
     Desk desk;
     desk.greet("c", "id", 7);
-    const auto birth = desk.birth("id");
-    desk.decide({bid_of(1, {{birth, push("id", 7, 1, {"one", "two"})}, {birth, hello("id", 8)}})});
-    desk.decide({bid_of(1, {{desk.birth("id"), push("id", 8, 3, {"theirs"})}})});
+    const auto session_epoch = desk.session_epoch("id");
+    desk.decide({bid_of(1, {{session_epoch, push("id", 7, 1, {"one", "two"})}, {session_epoch, hello("id", 8)}})});
+    desk.decide({bid_of(1, {{desk.session_epoch("id"), push("id", 8, 3, {"theirs"})}})});
     desk.arrive("c", push("id", 7, 1, {"one", "two", "three"}));
     desk.durable();
     const auto said = desk.said();
@@ -199,7 +199,7 @@ BOOST_AUTO_TEST_CASE(where_a_snapshot_hides_how_a_session_ended_its_client_is_se
     Desk desk;
     desk.greet("c", "id", 7);
     desk.arrive("c", push("id", 7, 1, {"x"}));
-    desk.clients.apply_snapshot({{9}, {5}, 0, {{"id", Session{{8}, {8}, {5}, {5}, {9}, 0, {3}}}}});
+    desk.clients.apply_snapshot({{9}, {5}, 0, {{"id", SessionEntry{{8}, {8}, {5}, {5}, {9}, 0, {3}}}}});
     desk.round();
     const auto reject = desk.only<Reject>();
     BOOST_TEST((reject.code == RejectCode::hello_first));
@@ -210,7 +210,7 @@ BOOST_AUTO_TEST_CASE(a_batch_in_the_queue_when_another_instance_takes_over_is_re
     Desk desk;
     desk.greet("c", "id", 7);
     desk.arrive("c", push("id", 7, 1, {"x"}));
-    desk.decide({bid_of(1, {{desk.birth("id"), hello("id", 8)}})});
+    desk.decide({bid_of(1, {{desk.session_epoch("id"), hello("id", 8)}})});
     desk.round();
     desk.durable();
     BOOST_TEST((desk.only<Reject>().code == RejectCode::conflict));
@@ -221,8 +221,8 @@ BOOST_AUTO_TEST_CASE(a_batch_in_the_queue_is_not_acked_because_another_instance_
     Desk desk;
     desk.greet("c", "id", 7);
     desk.arrive("c", push("id", 7, 1, {"mine"}));
-    desk.decide({bid_of(1, {{desk.birth("id"), hello("id", 8)}})});
-    desk.decide({bid_of(1, {{desk.birth("id"), push("id", 8, 1, {"theirs"})}})});
+    desk.decide({bid_of(1, {{desk.session_epoch("id"), hello("id", 8)}})});
+    desk.decide({bid_of(1, {{desk.session_epoch("id"), push("id", 8, 1, {"theirs"})}})});
     desk.round();
     desk.durable();
     BOOST_TEST((desk.only<Reject>().code == RejectCode::conflict));
@@ -247,8 +247,8 @@ BOOST_AUTO_TEST_CASE(the_same_instance_born_again_does_not_get_the_batches_of_it
     Desk desk;
     desk.greet("c", "id", 7);
     desk.arrive("c", push("id", 7, 1, {"first life"}));
-    desk.decide({bid_of(1, {{desk.birth("id"), hello("id", 8)}})});
-    desk.decide({bid_of(1, {{desk.birth("id"), hello("id", 7)}})});
+    desk.decide({bid_of(1, {{desk.session_epoch("id"), hello("id", 8)}})});
+    desk.decide({bid_of(1, {{desk.session_epoch("id"), hello("id", 7)}})});
     desk.round();
     BOOST_TEST(desk.context.tip.sequence.value == 0U);
     desk.durable();
@@ -367,7 +367,7 @@ BOOST_AUTO_TEST_CASE(small_and_large_frames_of_a_bid_come_back_byte_for_byte_in_
         if (left == 0) left = bid->chunks[++chunk].size();
         BOOST_REQUIRE_LE(entry.bytes, left);
         left -= entry.bytes;
-        BOOST_TEST((entry.birth == Round{1}));
+        BOOST_TEST((entry.session_epoch == Round{1}));
     }
 }
 

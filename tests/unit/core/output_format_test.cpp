@@ -258,10 +258,10 @@ BOOST_AUTO_TEST_CASE(every_message_is_read_back_exactly_in_both_formats) {
         MessageParser parser{part};
         for (auto at = skipped; at < skipped + part.count; ++at) {
             const auto* message = parser.next();
-            BOOST_REQUIRE(message != nullptr && message->sequence.value == 10 + at && message->container.value == 3);
+            BOOST_REQUIRE(message != nullptr && message->sequence.value == 10 + at && message->node.value == 3);
             BOOST_REQUIRE(message->payload == payloads[at]);
             if (format == OutputFormat::classic) continue;
-            const auto& sender = message->sender.value();
+            const auto& sender = message->client.value();
             BOOST_REQUIRE(sender.client_id == client_id && sender.client_sequence.value == 4 + at);
             BOOST_REQUIRE(sender.timestamp == -7);
         }
@@ -271,7 +271,7 @@ BOOST_AUTO_TEST_CASE(every_message_is_read_back_exactly_in_both_formats) {
 
 BOOST_AUTO_TEST_CASE(jsonl_writes_one_object_a_message_and_nothing_at_the_end_of_a_round) {
     BOOST_TEST(json_line("hi \"you\"\n") ==
-               R"({"sequence":5,"round":6,"time":"noon","container":3,"client":"id","client_sequence":4,)"
+               R"({"sequence":5,"round":6,"time":"noon","node":3,"client":"id","client_sequence":4,)"
                R"("timestamp":-7,"message":"hi \"you\"\u000a"})"
                "\n");
     std::string text;

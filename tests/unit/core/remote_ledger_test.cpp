@@ -121,7 +121,7 @@ BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_the_holder_tells_its_clients_too
 
 BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_a_slow_append_gets_in_its_way_only_once, RemoteRing) {
     ring.ledger_delay = std::chrono::seconds{5};
-    ring.look_delay = std::chrono::milliseconds{10};
+    ring.poll_delay = std::chrono::milliseconds{10};
     ring.looks = 0;
     for (std::uint64_t id = 0; id < 3; ++id) push_at(id);
     ring.run(std::chrono::seconds{4});
@@ -131,7 +131,7 @@ BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_a_slow_append_gets_in_its_way_on
 /// The holder decides more rounds during each look of node 1, so that node never finds its own table up to date.
 BOOST_FIXTURE_TEST_CASE(a_hello_is_answered_while_another_node_decides_without_a_pause, RemoteRing) {
     ring.ledger_delay = std::chrono::milliseconds{1};
-    ring.look_delay = std::chrono::milliseconds{10};
+    ring.poll_delay = std::chrono::milliseconds{10};
     for (int turn = 0; turn < 300; ++turn) {
         if (turn == 50) ring.say(1, "new", hello("tea", 7));
         push_at(0);

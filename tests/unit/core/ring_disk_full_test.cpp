@@ -38,9 +38,9 @@ BOOST_AUTO_TEST_CASE(all_nodes_say_that_there_is_no_room_until_there_is) {
     ring.ledger.disk_full = true;
     ring.say(1, "before", push("before1", 7, 2, {"no space"}));
     ring.run(100ms);
-    all_are(Readiness::no_room);
+    all_are(Readiness::no_space);
     ring.run(60s);
-    all_are(Readiness::no_room);
+    all_are(Readiness::no_space);
     ring.ledger.disk_full = false;
     ring.run(1s);
     all_are(Readiness::ready);
@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(a_round_that_fits_into_reserved_space_does_not_make_a_full_
     ring.ledger.disk_full = true;
     BOOST_TEST(ring.told<Ack>(1, "before").size() == acks + 1);
     ring.run(5s);
-    for (std::uint64_t node = 0; node < 3; ++node) BOOST_TEST((ring.status(node).readiness == Readiness::no_room));
+    for (std::uint64_t node = 0; node < 3; ++node) BOOST_TEST((ring.status(node).readiness == Readiness::no_space));
 }
 
 BOOST_AUTO_TEST_CASE(a_node_whose_clients_wait_for_a_disk_that_hangs_says_so) {
@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_finds_no_space_for_an_epoch_lets_all_others_try
         SmallRing ring{count};
         ring.boot_all();
         ring.run(2s);
-        for (std::uint64_t node = 0; node < count / 2; ++node) ring.without_room.insert({node});
+        for (std::uint64_t node = 0; node < count / 2; ++node) ring.without_space.insert({node});
         ring.kill(count - 1);
         ring.boot(count - 1);
         ring.run(10s);
@@ -135,7 +135,7 @@ BOOST_AUTO_TEST_CASE(every_node_of_a_large_ring_learns_that_there_is_no_space_fo
     for (int step = 0; step < 100; ++step) {
         ring.run(100ms);
         std::uint64_t know = 0;
-        for (std::uint64_t node = 1; node < nodes; ++node) know += ring.status(node).readiness == Readiness::no_room;
+        for (std::uint64_t node = 1; node < nodes; ++node) know += ring.status(node).readiness == Readiness::no_space;
         BOOST_REQUIRE_GE(know, knew);
         knew = know;
     }

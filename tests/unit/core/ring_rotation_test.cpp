@@ -163,7 +163,7 @@ BOOST_AUTO_TEST_CASE(all_follow_into_a_new_segment_in_which_nothing_could_be_dec
     const auto segments = ring.ledger.segments.size();
     const auto sequence = other == 0 ? 3U : 2U;
     // The holder makes a new segment for the first frame, and finds no space. The second one is closed by its own node.
-    ring.ledger.disk_full = ring.ledger.room_for_segments = true;
+    ring.ledger.disk_full = ring.ledger.space_for_segments = true;
     for (const int attempt : {1, 2}) {
         ring.say(other, "one", push("one" + name, 7, sequence, {"no space"}));
         ring.say(other, "two", push("two" + name, 7, 2, {"no space"}));

@@ -14,13 +14,13 @@ namespace {
 
 constexpr std::int64_t day_us = std::int64_t{24} * 3600 * 1'000'000;
 
-Session session_of(std::uint64_t instance, std::uint64_t birth, std::uint64_t last) {
-    Session session;
+SessionEntry session_of(std::uint64_t instance, std::uint64_t session_epoch, std::uint64_t last) {
+    SessionEntry session;
     session.instance = {instance};
-    session.birth = {birth};
+    session.session_epoch = {session_epoch};
     session.last = {last};
     session.sequence = {last};
-    session.round = {birth};
+    session.round = {session_epoch};
     return session;
 }
 
@@ -30,7 +30,7 @@ struct Builder : Desk {
         context.tip.round = {10};
         context.tip.sequence = {100};
     }
-    void has(const std::string& client_id, const Session& session) {
+    void has(const std::string& client_id, const SessionEntry& session) {
         context.sessions.change({client_id, session, {}});
     }
     std::optional<RoundRecord> build(std::vector<Bid> bids) { return build_round(context, view, std::move(bids)); }
@@ -49,8 +49,8 @@ Blob push_at(std::string_view client_id, std::uint64_t instance, std::uint64_t f
 
 std::string lines(const std::vector<std::pair<std::uint64_t, std::string>>& containers_and_payloads) {
     std::string text;
-    for (const auto& [container, payload] : containers_and_payloads) {
-        text += "Container " + std::to_string(container) + " \nMensagem: " + payload + "\n";
+    for (const auto& [node, payload] : containers_and_payloads) {
+        text += "Container " + std::to_string(node) + " \nMensagem: " + payload + "\n";
     }
     return text + std::string(56, '#') + "\n";
 }
@@ -69,38 +69,39 @@ struct Plain {
     std::uint64_t rank;
     std::string client_id;
     std::uint64_t sequence;
-    std::uint64_t container;
+    std::uint64_t node;
     std::string payload;
 };
 
 struct Expected {
     std::string text;
-    std::map<std::string, std::optional<Session>> changes;
+    std::map<std::string, std::optional<SessionEntry>> changes;
 };
 
 /// A push of a bid as the test made it, before any encoding.
 struct PlainPush {
-    std::uint64_t container, birth;
+    std::uint64_t node, session_epoch;
     std::string client_id;
     std::uint64_t instance, first;
     std::vector<std::pair<std::int64_t, std::string>> messages;
 };
 struct PlainHello {
-    std::uint64_t container;
+    std::uint64_t node;
     std::string client_id;
     std::uint64_t instance, sent;
-    std::uint64_t birth;  ///< of the session by which it was judged; 0: none
+    std::uint64_t session_epoch;  ///< of the session by which it was judged; 0: none
 };
 
 Expected expect(const Context& context, const std::vector<PlainPush>& pushes, const std::vector<PlainHello>& hellos) {
     std::vector<Plain> all;
     for (const auto& push : pushes) {
         const auto* session = context.sessions.find(push.client_id);
-        if (!session || session->birth.value != push.birth || session->instance.value != push.instance) continue;
+        if (!session || session->session_epoch.value != push.session_epoch || session->instance.value != push.instance)
+            continue;
         if (push.first <= session->inherited.value) continue;
         for (std::size_t index = 0; index < push.messages.size(); ++index) {
-            all.push_back({push.messages[index].first, push.container, push.client_id, push.first + index,
-                           push.container, push.messages[index].second});
+            all.push_back({push.messages[index].first, push.node, push.client_id, push.first + index, push.node,
+                           push.messages[index].second});
         }
     }
     Expected expected;
@@ -110,7 +111,7 @@ Expected expect(const Context& context, const std::vector<PlainPush>& pushes, co
             const Plain* copy = nullptr;
             for (const auto& plain : all) {
                 if (plain.client_id != client_id || plain.sequence != wanted) continue;
-                if (!copy || plain.container < copy->container) copy = &plain;
+                if (!copy || plain.node < copy->node) copy = &plain;
             }
             if (!copy) break;
             auto& mine = taken[client_id];
@@ -134,7 +135,7 @@ Expected expect(const Context& context, const std::vector<PlainPush>& pushes, co
     auto sequence = context.tip.sequence;
     for (const auto& item : order) {
         sequence = sequence.next();
-        expected.text += "Container " + std::to_string(item.container) + " \nMensagem: " + item.payload + "\n";
+        expected.text += "Container " + std::to_string(item.node) + " \nMensagem: " + item.payload + "\n";
         auto& change = expected.changes[item.client_id];
         if (!change) change = *context.sessions.find(item.client_id);
         change->last = {item.sequence};
@@ -144,17 +145,17 @@ Expected expect(const Context& context, const std::vector<PlainPush>& pushes, co
     std::map<std::string, PlainHello> greeted;  // the lowest container's first
     for (const auto& hello : hellos) {
         const auto* judged_by = context.sessions.find(hello.client_id);
-        if (hello.sent != 0 || hello.birth != (judged_by ? judged_by->birth.value : 0)) continue;
+        if (hello.sent != 0 || hello.session_epoch != (judged_by ? judged_by->session_epoch.value : 0)) continue;
         const auto found = greeted.find(hello.client_id);
-        if (found == greeted.end() || hello.container < found->second.container) greeted[hello.client_id] = hello;
+        if (found == greeted.end() || hello.node < found->second.node) greeted[hello.client_id] = hello;
     }
     for (const auto& [client_id, hello] : greeted) {
         const auto* session = context.sessions.find(client_id);
         if (session && session->instance.value == hello.instance) continue;
         auto& change = expected.changes[client_id];
-        if (!change) change = session ? *session : Session{};
+        if (!change) change = session ? *session : SessionEntry{};
         change->instance = {hello.instance};
-        change->birth = round;
+        change->session_epoch = round;
         change->inherited = change->last;
     }
     for (auto& [client_id, change] : expected.changes) {
@@ -182,7 +183,7 @@ BOOST_AUTO_TEST_CASE(messages_stand_by_timestamp_then_container_then_client) {
     BOOST_TEST(change_of(*record, "a")->session->last.value == 2U);
     BOOST_TEST(change_of(*record, "a")->session->sequence.value == 104U);
     BOOST_TEST(change_of(*record, "a")->session->round.value == 11U);
-    BOOST_TEST(change_of(*record, "a")->session->birth.value == 1U);
+    BOOST_TEST(change_of(*record, "a")->session->session_epoch.value == 1U);
     BOOST_TEST(change_of(*record, "b")->session->sequence.value == 103U);
     BOOST_TEST(messages_in(change_of(*record, "a")->runs) == 2U);
 }
@@ -244,7 +245,7 @@ BOOST_AUTO_TEST_CASE(a_round_of_repeats_alone_takes_no_slot) {
     BOOST_TEST(!world.build({bid_of(0, {{0, hello("a", 1)}})}).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_message_under_another_birth_or_instance_is_not_written) {
+BOOST_AUTO_TEST_CASE(a_message_under_another_session_epoch_or_instance_is_not_written) {
     Builder world;
     world.has("a", session_of(1, 5, 0));
     BOOST_TEST(!world.build({bid_of(0, {{4, push("a", 1, 1, {"x"})}})}).has_value());
@@ -272,7 +273,7 @@ BOOST_AUTO_TEST_CASE(a_hello_takes_over_and_goes_on_after_the_last_sequence) {
     BOOST_REQUIRE(record);
     const auto& session = *change_of(*record, "a")->session;
     BOOST_TEST(session.instance.value == 7U);
-    BOOST_TEST(session.birth.value == 11U);
+    BOOST_TEST(session.session_epoch.value == 11U);
     BOOST_TEST(session.last.value == 5U);  // the old instance's message was in time
 }
 
@@ -313,7 +314,7 @@ BOOST_AUTO_TEST_CASE(a_session_that_writes_in_the_round_of_its_bye_is_told_how_f
     BOOST_TEST(!record->changes.back().session.has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_bye_accepted_under_another_birth_retires_nothing) {
+BOOST_AUTO_TEST_CASE(a_bye_accepted_under_another_session_epoch_retires_nothing) {
     Builder world;
     world.has("a", session_of(1, 5, 4));  // the same instance, born again since that bye was accepted
     BOOST_TEST(!world.build({bid_of(1, {{3, bye("a", 1)}})}).has_value());
@@ -453,7 +454,7 @@ BOOST_AUTO_TEST_CASE(random_bids_agree_with_the_naive_reference) {
                 if (dice.once_in(6)) {
                     hellos.push_back({node, name(), 1 + dice.roll(3), dice.roll(2), dice.roll(3)});
                     const auto& said = hellos.back();
-                    entries.emplace_back(said.birth, hello(said.client_id, said.instance, said.sent));
+                    entries.emplace_back(said.session_epoch, hello(said.client_id, said.instance, said.sent));
                     continue;
                 }
                 PlainPush made{node, 1 + dice.roll(2), name(), 1 + dice.roll(2), 1 + dice.roll(6), {}};
@@ -461,7 +462,8 @@ BOOST_AUTO_TEST_CASE(random_bids_agree_with_the_naive_reference) {
                     made.messages.emplace_back(dice.roll(4),
                                                std::to_string(turn) + "/" + std::to_string(dice.roll(1000)));
                 }
-                entries.emplace_back(made.birth, push_at(made.client_id, made.instance, made.first, made.messages));
+                entries.emplace_back(made.session_epoch,
+                                     push_at(made.client_id, made.instance, made.first, made.messages));
                 pushes.push_back(made);
             }
             bids.push_back(bid_of(node, entries));

@@ -278,9 +278,9 @@ BOOST_AUTO_TEST_CASE(a_wake_brings_the_pushes_of_clients_past_the_texts_of_the_n
 BOOST_AUTO_TEST_CASE(a_client_that_failed_over_keeps_its_order_within_one_round) {
     Desk desk;
     desk.decide({bid_of(1, {{0, hello("id", 7)}})});
-    const auto birth = desk.birth("id");
-    desk.decide({bid_of(2, {{birth, push("id", 7, 1, {"first"})}}),
-                 bid_of(1, {{birth, push("id", 7, 1, {"first", "second"})}})});
+    const auto session_epoch = desk.session_epoch("id");
+    desk.decide({bid_of(2, {{session_epoch, push("id", 7, 1, {"first"})}}),
+                 bid_of(1, {{session_epoch, push("id", 7, 1, {"first", "second"})}})});
     const auto first = desk.output.find("first");
     const auto second = desk.output.find("second");
     BOOST_REQUIRE(first != std::string::npos);
@@ -306,10 +306,10 @@ BOOST_DATA_TEST_CASE(a_hello_that_slept_does_not_bring_an_ended_session_back,
     if (place == "in a bid") BOOST_REQUIRE(desk.clients.make_bid(1'000'000, true));
     desk.clients.epoch_left();
     desk.decide({bid_of(1, {{0, hello("id", 7)}})});
-    const auto birth = desk.birth("id");
-    desk.decide({bid_of(1, {{birth, push("id", 7, 1, {"one", "two"})}})});
-    desk.decide({bid_of(1, {{birth, hello("id", 8)}})});
-    desk.decide({bid_of(1, {{desk.birth("id"), bye("id", 8)}})});
+    const auto session_epoch = desk.session_epoch("id");
+    desk.decide({bid_of(1, {{session_epoch, push("id", 7, 1, {"one", "two"})}})});
+    desk.decide({bid_of(1, {{session_epoch, hello("id", 8)}})});
+    desk.decide({bid_of(1, {{desk.session_epoch("id"), bye("id", 8)}})});
     BOOST_REQUIRE(!desk.context.sessions.find("id"));
     desk.clients.bid_again();
     desk.tick(1s);

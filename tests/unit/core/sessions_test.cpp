@@ -11,10 +11,10 @@ BOOST_AUTO_TEST_SUITE(sessions)
 
 namespace {
 
-Session at_round(std::uint64_t round) {
-    Session session;
+SessionEntry at_round(std::uint64_t round) {
+    SessionEntry session;
     session.instance = {1};
-    session.birth = {1};
+    session.session_epoch = {1};
     session.last = {round};
     session.sequence = {round};
     session.round = {round};
@@ -76,7 +76,7 @@ BOOST_AUTO_TEST_CASE(random_changes_agree_with_a_plain_list) {
     ANEL_TELL_SEED();
     Dice dice{seed()};
     SessionTable table;
-    std::vector<std::pair<std::string, Session>> plain;
+    std::vector<std::pair<std::string, SessionEntry>> plain;
     for (std::uint64_t round = 1; round <= 5000; ++round) {
         const auto name = (dice.once_in(4) ? "anon:" : "c") + std::to_string(dice.roll(30));
         std::erase_if(plain, [&](const auto& entry) { return entry.first == name; });

@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(a_flood_of_byes_costs_no_more_than_the_window) {
 BOOST_AUTO_TEST_CASE(a_flood_of_pushes_to_an_ended_session_costs_one_refusal_for_each_sync) {
     Desk desk;
     desk.greet("c", "id", 7);
-    desk.round({bid_of(1, {{desk.birth("id"), bye("id", 7)}})});
+    desk.round({bid_of(1, {{desk.session_epoch("id"), bye("id", 7)}})});
     for (int index = 0; index < 1000; ++index) desk.arrive("c", push("id", 7, 1, {"late"}));
     BOOST_TEST(desk.silent());
     desk.durable();
@@ -290,7 +290,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_moves_to_another_connection_keeps_the_order_o
     desk.greet("old", "id", 1);
     const std::string payload(100'000, 'x');
     for (std::uint64_t first = 1; first <= 10; ++first) desk.arrive("old", push("id", 1, first, {payload}));
-    desk.arrive("new", hello("id", 1, 10, desk.birth("id")));
+    desk.arrive("new", hello("id", 1, 10, desk.session_epoch("id")));
     desk.words();
     desk.arrive("new", push("id", 1, 11, {"small"}));
     desk.run();

@@ -11,24 +11,24 @@ namespace {
 
 NodeConfig placing(std::size_t from) {
     auto config = one_of_three(1);
-    config.place_bids_from = from;
+    config.spill_bids_from = from;
     return config;
 }
 
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(only_large_bids_are_placed_and_none_where_it_is_switched_off) {
-    for (const auto& [from, placed] :
+    for (const auto& [from, spilled] :
          {std::pair{std::size_t{1}, true}, {std::size_t{1'000'000}, false}, {std::size_t{0}, false}}) {
         Stand idle{placing(from)};
         idle.take(idle.open_by_other(5));  // nothing to bid
-        BOOST_TEST(!idle.acts<SendLink>().at(0).place_bid);
+        BOOST_TEST(!idle.acts<SendLink>().at(0).spill_bid);
         Stand stand{placing(from)};
         stand.with_work();
         stand.take(stand.open_by_other(8));
-        BOOST_TEST(stand.acts<SendLink>().at(0).place_bid == placed);
+        BOOST_TEST(stand.acts<SendLink>().at(0).spill_bid == spilled);
         stand.wait(stand.context.config.timing.hop_resend);
-        BOOST_TEST(stand.acts<SendLink>().at(0).place_bid == placed);  // resent as it was
+        BOOST_TEST(stand.acts<SendLink>().at(0).spill_bid == spilled);  // resent as it was
     }
 }
 
@@ -36,16 +36,16 @@ BOOST_AUTO_TEST_CASE(a_placed_bid_that_is_lost_ends_the_epoch_and_none_of_its_ro
     Stand stand;
     auto token = stand.open_by_self(3);
     auto lost = bid_of(2, {{1, Blob::copy("three")}});
-    lost.placed = PlacedBytes{5, 7};
+    lost.spilled = SpilledBytes{5, 7};
     lost.chunks.clear();
     token.open->bids = {bid_of(0, {{1, Blob::copy("one")}}), lost};
     stand.take(std::move(token));
     BOOST_TEST(stand.acts<DecideRound>().empty());
     BOOST_TEST(stand.sent().empty());
-    const auto trouble = stand.token_handler.take_trouble();
-    BOOST_REQUIRE(trouble.has_value());
-    BOOST_TEST((trouble->reason == SuspectReason::bid_lost));
-    BOOST_TEST(trouble->about.value == 2U);
+    const auto warning = stand.token_handler.take_suspicion();
+    BOOST_REQUIRE(warning.has_value());
+    BOOST_TEST((warning->reason == SuspectReason::bid_lost));
+    BOOST_TEST(warning->about.value == 2U);
 }
 
 BOOST_AUTO_TEST_CASE(after_a_lost_bid_bids_travel_for_a_while) {
@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(after_a_lost_bid_bids_travel_for_a_while) {
         stand.context.bid_was_lost();
         if (a_while_ago) stand.tick(stand.context.config.timing.token_timeout * 200);
         stand.take(stand.open_by_other(5));
-        BOOST_TEST(stand.acts<SendLink>().at(0).place_bid == a_while_ago);
+        BOOST_TEST(stand.acts<SendLink>().at(0).spill_bid == a_while_ago);
     }
 }
 

@@ -64,17 +64,17 @@ BOOST_AUTO_TEST_CASE(a_hop_is_resent_as_it_was_until_its_own_ack_comes) {
     stand.token_handler.hop_acked({{1}, {6}});
     stand.wait(1h);
     BOOST_TEST(stand.sent().empty());
-    BOOST_TEST(!stand.token_handler.take_trouble().has_value());
+    BOOST_TEST(!stand.token_handler.take_suspicion().has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_hop_that_is_never_acked_ends_the_epoch) {
     Stand stand;
     stand.take(stand.open_by_other(5));
     stand.wait(stand.context.config.timing.token_timeout);
-    const auto trouble = stand.token_handler.take_trouble();
-    BOOST_REQUIRE(trouble);
-    BOOST_TEST((trouble->reason == SuspectReason::token_overdue));
-    BOOST_TEST(trouble->about.value == 2U);
+    const auto warning = stand.token_handler.take_suspicion();
+    BOOST_REQUIRE(warning);
+    BOOST_TEST((warning->reason == SuspectReason::token_overdue));
+    BOOST_TEST(warning->about.value == 2U);
 }
 
 BOOST_AUTO_TEST_CASE(a_round_is_written_before_the_token_is_forwarded) {
@@ -109,7 +109,7 @@ BOOST_AUTO_TEST_CASE(a_fenced_decide_ends_the_epoch_and_forwards_nothing) {
     stand.token_handler.round_refused(DecideRefusal::fenced);
     BOOST_TEST(stand.sent().empty());
     BOOST_TEST((stand.context.tip.round == before));
-    BOOST_REQUIRE(stand.token_handler.take_trouble().has_value());
+    BOOST_REQUIRE(stand.token_handler.take_suspicion().has_value());
     stand.token_handler.end();
     stand.token_handler.check_invariants();
     BOOST_TEST(stand.clients.has_bid());  // it is bid again in the next epoch
@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(a_round_without_every_vote_is_not_elected) {
     token.open->votes = 0b001;
     stand.take(token);
     BOOST_TEST(stand.acts<DecideRound>().empty());
-    BOOST_TEST(stand.token_handler.take_trouble().has_value());
+    BOOST_TEST(stand.token_handler.take_suspicion().has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -28,7 +28,7 @@ BOOST_AUTO_TEST_CASE(a_round_that_gathered_nothing_stays_open_and_elects_what_co
     BOOST_TEST(stand.sent().empty());
     BOOST_TEST(!stand.token_handler.may_leave());
     // Without more work, one lap tells both results and gathers the next votes.
-    stand.wait(stand.context.config.timing.keep_token);
+    stand.wait(stand.context.config.timing.hold_token);
     BOOST_REQUIRE_EQUAL(stand.sent().size(), 1U);
     BOOST_TEST(stand.sent()[0].closed.at(0).result->rounds == 2U);
     BOOST_REQUIRE(stand.sent()[0].open.has_value());
@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(a_token_that_is_kept_goes_round_when_4096_sessions_have_cha
     stand.take(stand.open_by_self(5));
     std::vector<std::pair<std::uint64_t, Blob>> pushes;
     for (int one = 0; one < 4095; ++one) {
-        stand.context.sessions.change({std::to_string(one), Session{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
+        stand.context.sessions.change({std::to_string(one), SessionEntry{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
         pushes.emplace_back(1, push(std::to_string(one), 7, 1, {"x"}));
     }
     const auto bid = bid_of(2, pushes);
@@ -81,7 +81,7 @@ BOOST_AUTO_TEST_CASE(a_slow_sync_in_the_loop_is_no_pause_of_the_client) {
     stand.token_handler.became_durable(stand.context.tip.round);
     stand.wait(1ms);
     BOOST_TEST(stand.sent().empty());
-    stand.wait(stand.context.config.timing.keep_token);
+    stand.wait(stand.context.config.timing.hold_token);
     BOOST_TEST(stand.sent().size() == 1U);
 }
 
@@ -91,7 +91,7 @@ BOOST_AUTO_TEST_CASE(a_round_that_gathered_nothing_and_lacks_a_vote_does_not_sta
     token.open->votes = 0b001;
     stand.take(token);
     BOOST_TEST(!stand.token_handler.parked());
-    BOOST_TEST(stand.token_handler.take_trouble().has_value());
+    BOOST_TEST(stand.token_handler.take_suspicion().has_value());
 }
 
 BOOST_AUTO_TEST_CASE(with_linger_a_resting_token_waits_from_the_first_work_on_whatever_comes_later) {

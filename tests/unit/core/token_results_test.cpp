@@ -13,8 +13,13 @@ namespace {
 /// A round with one message of this client, whose session was born in round 1.
 RoundResult round_of(const std::string& client_id, std::uint64_t round) {
     const auto time = static_cast<WallTime>(round);
-    return {
-        {1}, {round}, {round}, 1, time, 10, {{client_id, Session{{7}, {1}, {round}, {round}, {round}, time, {}}, {}}}};
+    return {{1},
+            {round},
+            {round},
+            1,
+            time,
+            10,
+            {{client_id, SessionEntry{{7}, {1}, {round}, {round}, {round}, time, {}}, {}}}};
 }
 
 }  // namespace
@@ -22,7 +27,7 @@ RoundResult round_of(const std::string& client_id, std::uint64_t round) {
 BOOST_AUTO_TEST_CASE(a_holder_that_keeps_the_token_tells_a_member_just_the_rounds_that_it_lacks) {
     Stand stand;
     stand.greet("c", "own", 7);
-    stand.context.sessions.change({"id", Session{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
+    stand.context.sessions.change({"id", SessionEntry{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
     stand.take(stand.open_by_self(5));
     const auto write_copy = [&](std::uint64_t sequence) {
         auto wake = Stand::wake_with(push("id", 7, sequence, {"x"}), 1);
@@ -73,7 +78,7 @@ BOOST_AUTO_TEST_CASE(a_round_that_does_more_than_advance_sessions_is_not_merged)
     using Edit = void (*)(RoundResult&);
     for (const Edit edit : std::initializer_list<Edit>{
              [](RoundResult& result) { result.changes[0].session.reset(); },
-             [](RoundResult& result) { result.changes[0].session->birth = result.round; },
+             [](RoundResult& result) { result.changes[0].session->session_epoch = result.round; },
              [](RoundResult& result) { result.segment = {2}; },
          }) {
         for (const std::size_t edited : {0U, 1U}) {
@@ -109,8 +114,8 @@ BOOST_AUTO_TEST_CASE(a_member_takes_the_runs_of_its_own_clients_off_the_token_an
     stand.greet("d", "gone", 7);
     stand.with_work();
     const auto record = build_round(stand.context, stand.view,
-                                    {bid_of(2, {{stand.birth("gone"), push("gone", 7, 1, {"y"})}}),
-                                     bid_of(1, {{stand.birth("id"), push("id", 7, 1, {"x"})}})});
+                                    {bid_of(2, {{stand.session_epoch("gone"), push("gone", 7, 1, {"y"})}}),
+                                     bid_of(1, {{stand.session_epoch("id"), push("id", 7, 1, {"x"})}})});
     auto token = stand.open_by_other(5);
     token.closed.push_back({{2}, {0}, {1}, false, RoundResult{{1}, record->round, {1}, 2, 0, 0, record->changes}});
     stand.take(token);
@@ -143,7 +148,7 @@ BOOST_AUTO_TEST_CASE(a_member_that_is_told_results_is_served_unless_it_missed_on
         Stand stand;
         stand.with_work();
         stand.token_handler.act_on_work();  // wakes the holder
-        Session after = *stand.context.sessions.find("id");
+        SessionEntry after = *stand.context.sessions.find("id");
         after.last = {1};
         after.round = {stand.context.tip.round.value + 1 + missed};
         stand.token_handler.results_told({0}, {{{1}, after.round, {1}, 1, 0, 10, {{"id", after, {}}}}});
@@ -174,7 +179,7 @@ BOOST_AUTO_TEST_CASE(a_result_that_does_not_follow_the_own_table_ends_the_epoch_
     auto token = Stand::parked(5);
     token.closed.push_back({{2}, {0}, {1}, false, RoundResult{{1}, {7}, {1}, 0, 0, 0, {}}});
     stand.take(token);
-    BOOST_TEST(stand.token_handler.take_trouble().has_value());
+    BOOST_TEST(stand.token_handler.take_suspicion().has_value());
     BOOST_TEST(stand.context.tip.round.value == 0U);
     BOOST_TEST(stand.sent().empty());
 }
@@ -184,7 +189,7 @@ BOOST_AUTO_TEST_CASE(a_result_that_the_own_table_has_already_changes_nothing) {
     stand.greet("c", "id", 7);
     const auto tip = stand.context.tip;
     const auto session = *stand.context.sessions.find("id");
-    Session other = session;
+    SessionEntry other = session;
     other.last = {9};
     ClosedRound closed;
     closed.opened = {2};
@@ -194,7 +199,7 @@ BOOST_AUTO_TEST_CASE(a_result_that_the_own_table_has_already_changes_nothing) {
     stand.take(token);
     BOOST_TEST((stand.context.tip == tip));
     BOOST_TEST((*stand.context.sessions.find("id") == session));
-    BOOST_TEST(!stand.token_handler.take_trouble().has_value());
+    BOOST_TEST(!stand.token_handler.take_suspicion().has_value());
     BOOST_TEST(stand.sent().size() == 1U);
 }
 

@@ -33,7 +33,7 @@ BOOST_AUTO_TEST_CASE(a_member_at_which_a_hello_waits_asks_for_the_token) {
 BOOST_AUTO_TEST_CASE(a_member_with_more_work_than_it_copied_gets_the_token) {
     for (const bool all : {true, false}) {
         Stand stand;
-        stand.context.sessions.change({"id", Session{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
+        stand.context.sessions.change({"id", SessionEntry{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
         stand.take(stand.open_by_self(5));
         stand.forget();
         auto wake = Stand::wake_with(push("id", 7, 1, {"x"}), 1);
@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(a_member_with_more_work_than_it_copied_gets_the_token) {
 
 BOOST_AUTO_TEST_CASE(what_comes_with_a_wake_is_in_the_round_that_closes_without_a_lap) {
     Stand stand;
-    stand.context.sessions.change({"id", Session{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
+    stand.context.sessions.change({"id", SessionEntry{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
     stand.take(stand.open_by_self(5));
     stand.forget();
     stand.woken(2, Stand::wake_with(push("id", 7, 1, {"x"}), 1));
@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(what_comes_with_a_wake_is_in_the_round_that_closes_without_
 
 BOOST_AUTO_TEST_CASE(a_wake_that_comes_twice_or_late_writes_nothing_twice) {
     Stand stand;
-    stand.context.sessions.change({"id", Session{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
+    stand.context.sessions.change({"id", SessionEntry{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
     stand.take(stand.open_by_self(5));
     const auto wake = Stand::wake_with(push("id", 7, 1, {"x"}), 1);
     stand.woken(2, wake);
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(a_member_with_work_sends_a_copy_of_it_with_its_wake_and_kee
     BOOST_TEST(stand.clients.has_work());
     // A round of another has it: it is not bid again.
     const auto session = *stand.context.sessions.find("id");
-    Session after = session;
+    SessionEntry after = session;
     after.last = {1};
     after.sequence = stand.context.tip.sequence.next();
     after.round = stand.context.tip.round.next();
@@ -135,7 +135,7 @@ BOOST_AUTO_TEST_CASE(work_without_a_token_wakes_the_holder_until_it_answers_and_
     stand.wait(stand.context.config.timing.wake_resend);
     BOOST_TEST(stand.acts<SendControl>().empty());
     stand.wait(stand.context.config.timing.token_timeout);
-    BOOST_TEST(stand.token_handler.take_trouble().has_value());
+    BOOST_TEST(stand.token_handler.take_suspicion().has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -19,14 +19,15 @@ Bytes with_byte(Bytes bytes, std::size_t at, unsigned value) {
 }
 
 const FeedRequest some_read = FeedRead{{{0xabc}, {1000}, 5}, 70'000};
-const FeedAnswer some_portion = Portion{{{{3}, 99, 5, {7}, 1, "abc"}}, {{0xabc}, {7}, 5}, {10}};
+const FeedAnswer some_batch = ReadBatch{{{{3}, 99, 5, {7}, 1, "abc"}}, {{0xabc}, {7}, 5}, {10}};
 
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_request_reads_back) {
-    for (const FeedRequest& request : {FeedRequest{FeedRead{}}, some_read, FeedRequest{Search{-1, 2, largest}},
-                                       FeedRequest{Keep{"a"}}, FeedRequest{Keep{"b", Cursor{{1}, {2}, 3}, true}},
-                                       FeedRequest{FeedRead{{{UINT64_MAX}, {largest}, UINT64_MAX}, UINT64_MAX}}}) {
+    for (const FeedRequest& request :
+         {FeedRequest{FeedRead{}}, some_read, FeedRequest{Search{-1, 2, largest}}, FeedRequest{CommitCursor{"a"}},
+          FeedRequest{CommitCursor{"b", Cursor{{1}, {2}, 3}, true}},
+          FeedRequest{FeedRead{{{UINT64_MAX}, {largest}, UINT64_MAX}, UINT64_MAX}}}) {
         const auto read = decode_feed_request(encode(request));
         BOOST_REQUIRE(read.has_value());
         BOOST_TEST((*read == request));
@@ -37,9 +38,10 @@ BOOST_AUTO_TEST_CASE(an_answer_reads_back) {
     const std::string text(300'000, 'm');
     const RoundText large{{largest}, -1, UINT64_MAX, {8}, 1000, text};
     for (const FeedAnswer& answer :
-         {FeedAnswer{Portion{}}, some_portion, FeedAnswer{Portion{{large, large}, {}, {}}},
-          FeedAnswer{Extent{{1}, OutputFormat::jsonl, {2}, {3}, {4}, {5}, 6, true}}, FeedAnswer{Kept{}},
-          FeedAnswer{Kept{Cursor{{1}, {2}, 0}, true}}, FeedAnswer{ReadError{ReadFault::removed, "why", {9}}}}) {
+         {FeedAnswer{ReadBatch{}}, some_batch, FeedAnswer{ReadBatch{{large, large}, {}, {}}},
+          FeedAnswer{Bounds{{1}, OutputFormat::jsonl, {2}, {3}, {4}, {5}, 6, true}}, FeedAnswer{CommittedCursor{}},
+          FeedAnswer{CommittedCursor{Cursor{{1}, {2}, 0}, true}},
+          FeedAnswer{ReadError{ReadFault::removed, "why", {9}}}}) {
         const auto frame = encode(answer);
         const auto read = decode_feed_answer(frame);
         BOOST_REQUIRE(read.has_value());
@@ -47,11 +49,11 @@ BOOST_AUTO_TEST_CASE(an_answer_reads_back) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(the_question_whether_a_portion_begins_a_file_and_both_answers_read_back) {
+BOOST_AUTO_TEST_CASE(the_question_whether_a_batch_begins_a_file_and_both_answers_read_back) {
     const FeedRequest request = FeedRead{.cursor = {}, .bytes = 1, .asks_files = true};
     BOOST_TEST((decode_feed_request(encode(request)).value() == request));
     for (const bool begins : {false, true}) {
-        const FeedAnswer answer = Portion{{}, {}, {}, begins};
+        const FeedAnswer answer = ReadBatch{{}, {}, {}, begins};
         BOOST_TEST((decode_feed_answer(encode(answer)).value() == answer));
     }
 }
@@ -81,7 +83,7 @@ BOOST_AUTO_TEST_CASE(a_feed_message_that_is_cut_or_has_extra_bytes_is_refused) {
     auto longer = request;
     longer.push_back(std::byte{0});
     BOOST_TEST(decode_feed_request(longer).error().message() == "there are bytes after the request");
-    const auto answer = encode(some_portion);
+    const auto answer = encode(some_batch);
     for (std::size_t length = 0; length < answer.size(); ++length) {
         BOOST_TEST(!decode_feed_answer(BytesView{answer}.first(length)).has_value());
     }
@@ -100,7 +102,7 @@ BOOST_AUTO_TEST_CASE(the_refusal_of_a_feed_request_says_what_is_wrong) {
 
 BOOST_AUTO_TEST_CASE(a_round_without_messages_or_with_more_than_it_has_bytes_is_not_believed) {
     for (const std::uint64_t count : {0U, 4U}) {
-        BOOST_TEST(!decode_feed_answer(encode(FeedAnswer{Portion{{{{3}, 99, 5, {7}, count, "abc"}}, {}, {}}})));
+        BOOST_TEST(!decode_feed_answer(encode(FeedAnswer{ReadBatch{{{{3}, 99, 5, {7}, count, "abc"}}, {}, {}}})));
     }
 }
 
@@ -114,7 +116,7 @@ BOOST_AUTO_TEST_CASE(a_randomly_changed_message_is_refused_or_is_the_same_after_
         if (const auto read = decode_feed_request(changed(encode(some_read)))) {
             BOOST_REQUIRE(decode_feed_request(encode(*read)).value() == *read);
         }
-        const auto frame = changed(encode(some_portion));
+        const auto frame = changed(encode(some_batch));
         if (const auto read = decode_feed_answer(frame))
             BOOST_REQUIRE(decode_feed_answer(encode(*read)).value() == *read);
     }

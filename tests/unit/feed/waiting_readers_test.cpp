@@ -50,7 +50,7 @@ struct World {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(a_reader_before_the_end_is_answered_at_once_with_a_bounded_portion, World) {
+BOOST_FIXTURE_TEST_CASE(a_reader_before_the_end_is_answered_at_once_with_a_bounded_batch, World) {
     must_ask("a", 10, UINT64_MAX);
     must_ask("b", 29, 5);
     BOOST_TEST(due(30) == fmt::format("a:{} b:5 ", limits::feed_answer_bytes_max));
@@ -101,10 +101,10 @@ BOOST_FIXTURE_TEST_CASE(without_room_readers_wait_in_their_order, World) {
     must_ask("c", 0, 10);
     BOOST_TEST(due(1000, 150) == "a:100 c:10 ");
     BOOST_TEST(due(1000, 99) == "");
-    BOOST_TEST(readers.lack_room());
+    BOOST_TEST(readers.lack_capacity());
     must_ask("d", 1000, 100);
     BOOST_TEST(due(1000, 100) == "b:100 ");
-    BOOST_TEST(!readers.lack_room());
+    BOOST_TEST(!readers.lack_capacity());
 }
 
 BOOST_FIXTURE_TEST_CASE(a_sender_that_has_all_places_gives_up_its_newest, World) {

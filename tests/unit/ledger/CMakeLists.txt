@@ -10,9 +10,9 @@ add_executable(unit_ledger
   descriptors_test.cpp
   disk_faults_test.cpp
   durable_file_test.cpp
-  finished_files_test.cpp
+  rotated_files_test.cpp
   folder_test.cpp
-  keeping_test.cpp
+  retention_test.cpp
   key_files_test.cpp
   ledger_test.cpp
   register_files_test.cpp
@@ -30,7 +30,7 @@ add_executable(unit_ledger
   world/site.cpp
   repair_test.cpp
   world/world.cpp)
-target_link_libraries(unit_ledger PRIVATE ring_inspect ring_keeping ring_core fail_points simulated_disk Boost::unit_test_framework)
+target_link_libraries(unit_ledger PRIVATE ring_inspect ring_retention ring_core fail_points simulated_disk Boost::unit_test_framework)
 target_compile_definitions(unit_ledger PRIVATE BOOST_TEST_DYN_LINK)
 anel_test(ledger SANITIZED COMMAND unit_ledger --run_test=!a_crash:!after_a_power_cut:!disk_faults:!@backups)
 # Each call of a whole life dies, fails or loses its power. A sanitizer would take hours, and sees the same code above.

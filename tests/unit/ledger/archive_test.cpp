@@ -7,8 +7,8 @@
 
 #include "ring/inspect/audit.hpp"
 #include "ring/inspect/backup.hpp"
-#include "ring/keeping/compress.hpp"
-#include "ring/keeping/prune.hpp"
+#include "ring/retention/compress.hpp"
+#include "ring/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
 #include "tests/unit/ledger/world/mortal.hpp"
@@ -51,12 +51,12 @@ struct Ledger {
         segment = node->rotate(segment, {rounds}, 1).value();
         add(filler);
     }
-    [[nodiscard]] fs::path plain(std::uint64_t file) const { return folder.path() / finished_name(file); }
+    [[nodiscard]] fs::path plain(std::uint64_t file) const { return folder.path() / rotated_name(file); }
     [[nodiscard]] fs::path archive(std::uint64_t file) const { return folder.path() / archive_name(file); }
 
     CompressReport compress(FileSystem& files) const {
         PutOff put_off;
-        const auto report = compress_finished(files, folder.path(), put_off);
+        const auto report = compress_rotated(files, folder.path(), put_off);
         BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
         return *report;
     }
@@ -132,8 +132,8 @@ BOOST_AUTO_TEST_CASE(an_archive_gives_any_part_of_its_text_with_or_without_its_s
     BOOST_TEST(ledger.names() == (Names{archive_name(1), archive_name(2)}));
     fs::resize_file(ledger.archive(2), fs::file_size(ledger.archive(2)) - 8 - 3 * 8 - 9);
     FileSystem files;
-    const auto opened = open_to_look(files, ledger.folder.path()).value();
-    const std::size_t second = opened.output.series().file(2).base;
+    const auto opened = open_to_read(files, ledger.folder.path()).value();
+    const std::size_t second = opened.output.manifest().file(2).base;
     for (const std::size_t at : {second + 500'000, archive_frame_bytes, second + 1, std::size_t{0}, second - 1,
                                  archive_frame_bytes - 1, ledger.text.size() - 250'000}) {
         for (const std::size_t bytes : {std::size_t{1}, archive_frame_bytes, std::size_t{700'000}}) {
@@ -183,13 +183,13 @@ BOOST_AUTO_TEST_CASE(a_power_cut_leaves_the_plain_file_or_the_archive_and_never_
     disk.record();
     FileSystem files;
     PutOff put_off;
-    BOOST_REQUIRE(compress_finished(files, disk.folder(), put_off).value().archived == Numbers{1});
+    BOOST_REQUIRE(compress_rotated(files, disk.folder(), put_off).value().archived == Numbers{1});
     const auto packed = content_of(disk.folder() / archive_name(1));
     testing::Dice dice{1};
     for (const auto& [cut, vouched] : disk.take_moments()) {
         for (const auto& outcome : cut.telling_outcomes([&](std::size_t limit) { return dice.roll(limit); }, 20)) {
             const auto image = cut.image(outcome);
-            const auto plain = image->find(finished_name(1));
+            const auto plain = image->find(rotated_name(1));
             const auto archive = image->find(archive_name(1));
             BOOST_TEST((archive ? archive->bytes == packed : plain && plain->bytes == text));
         }
@@ -247,15 +247,15 @@ BOOST_AUTO_TEST_CASE(changed_or_cut_text_is_not_compressed_and_is_not_tried_agai
     flip(ledger.plain(2), 30);
     fs::resize_file(ledger.plain(4), 30);
     PutOff put_off;
-    const auto report = compress_finished(ledger.disk, ledger.folder.path(), put_off).value();
+    const auto report = compress_rotated(ledger.disk, ledger.folder.path(), put_off).value();
     BOOST_TEST(report.archived == Numbers{3});
     BOOST_TEST(report.failed.size() == 3U);
     BOOST_TEST(report.failed.at(2).message().starts_with("output.000002.txt is not compressed: its text is not what"));
-    BOOST_TEST(ledger.names() == (Names{finished_name(1), finished_name(2), archive_name(3), finished_name(4)}));
+    BOOST_TEST(ledger.names() == (Names{rotated_name(1), rotated_name(2), archive_name(3), rotated_name(4)}));
     put_off.at(1) = put_off.at(4) = Env::Time::max();
     put_off.at(2) = {};
     flip(ledger.plain(2), 30);
-    const auto again = compress_finished(ledger.disk, ledger.folder.path(), put_off).value();
+    const auto again = compress_rotated(ledger.disk, ledger.folder.path(), put_off).value();
     BOOST_TEST(again.archived == Numbers{2});
     BOOST_TEST(again.failed.empty());
 }
@@ -268,8 +268,8 @@ BOOST_AUTO_TEST_CASE(a_full_disk_or_a_node_that_ends_leaves_the_plain_file_as_it
     }
     PutOff put_off;
     int calls = 0;
-    BOOST_TEST(compress_finished(ledger.disk, ledger.folder.path(), put_off, [&] { return ++calls < 3; }).has_value());
-    BOOST_TEST(ledger.names() == Names{finished_name(1)});
+    BOOST_TEST(compress_rotated(ledger.disk, ledger.folder.path(), put_off, [&] { return ++calls < 3; }).has_value());
+    BOOST_TEST(ledger.names() == Names{rotated_name(1)});
     ledger.check_whole();
 }
 
@@ -312,7 +312,7 @@ BOOST_AUTO_TEST_CASE(a_backup_has_the_archives_as_they_are_and_a_ring_goes_on_in
     BOOST_TEST(backup(ledger.folder.path(), copy.path()).value().sound());
     BOOST_TEST(must_adopt(copy.path()).archives_put_aside.empty());
     BOOST_TEST(content_of(copy.path() / archive_name(1)) == content_of(ledger.archive(1)));
-    BOOST_TEST(!fs::exists(copy.path() / finished_name(1)));
+    BOOST_TEST(!fs::exists(copy.path() / rotated_name(1)));
     const auto node = must_open(options_for(copy));
     const auto segment = must_grant(*node, 1).segment;
     must_append(*node, segment, make_round(8));
@@ -340,7 +340,7 @@ BOOST_AUTO_TEST_CASE(text_that_the_journal_still_has_is_not_written_into_an_arch
     flip(ledger.archive(1), 20);
     const auto report = repair({.folder = ledger.folder.path(), .files = nullptr, .boot = boot('B')});
     BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
-    BOOST_TEST(ledger.names() == (Names{finished_name(1), archive_name(1) + ".damaged"}));
+    BOOST_TEST(ledger.names() == (Names{rotated_name(1), archive_name(1) + ".damaged"}));
     ledger.check_whole();
 }
 

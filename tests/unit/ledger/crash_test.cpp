@@ -180,7 +180,7 @@ BOOST_AUTO_TEST_CASE(the_ledger_survives_a_crash_at_every_fail_point) {
           "decide.after",           "output.first_half", "output.middle",        "output.written", "segment.sync",
           "segment.synced",         "grant.before_seal", "grant.sealed",         "grant.durable",  "segment.write",
           "grant.before_link",      "grant.linked",      "rotate.sealed",        "output.sync",    "index.write",
-          "output.prepared",        "series.write",      "output.before_rename", "output.renamed", "checkpoint.write",
+          "output.prepared",        "manifest.write",    "output.before_rename", "output.renamed", "checkpoint.write",
           "checkpoint.before_link", "trim.unlink"}) {
         BOOST_TEST_CONTEXT(point) {
             const Folder folder;

@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_CASE(a_round_of_session_changes_alone_leaves_the_output_as_it_is
     const auto grant = must_grant(*ledger, 0);
     RoundRecord hello{.round = {1}, .first = {1}, .count = 0, .wall_us = 5, .text = "", .changes = {}};
     hello.changes = {{.client_id = "gone", .session = std::nullopt, .runs = {}},
-                     {.client_id = "anon:1:2", .session = Session{}, .runs = {{{4}, 2}, {{9}, 1}}}};
+                     {.client_id = "anon:1:2", .session = SessionEntry{}, .runs = {{{4}, 2}, {{9}, 1}}}};
     must_append(*ledger, grant.segment, hello);
     auto second = make_round(2);
     second.first = {1};

@@ -55,8 +55,8 @@ struct Deed {
     const char* name;
     std::function<void(const fs::path&)> hands;
     ErrorCode code;
-    const char* told;    ///< what is wrong
-    const char* remedy;  ///< and what to do
+    const char* told;  ///< what is wrong
+    const char* hint;  ///< and what to do
 };
 
 }  // namespace
@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(outside_changes_between_runs_are_noticed_and_named_and_the_
             const auto error = refusal(folder);
             BOOST_TEST((error.code == deed.code));
             BOOST_TEST(error.message().find(deed.told) != std::string::npos, error.message());
-            BOOST_TEST(error.message().find(deed.remedy) != std::string::npos, error.message());
+            BOOST_TEST(error.message().find(deed.hint) != std::string::npos, error.message());
             BOOST_TEST(error.message().find('\n') == std::string::npos);
             BOOST_TEST((contents(folder) == before));
             const auto audited = audit(folder.path());
@@ -163,7 +163,7 @@ BOOST_AUTO_TEST_CASE(outside_changes_while_the_ring_runs_are_noticed_before_the_
             BOOST_REQUIRE(!refused);
             BOOST_TEST((refused.error().code == deed.code));
             BOOST_TEST(refused.error().message().find(deed.told) != std::string::npos, refused.error().message());
-            BOOST_TEST(refused.error().message().find(deed.remedy) != std::string::npos, refused.error().message());
+            BOOST_TEST(refused.error().message().find(deed.hint) != std::string::npos, refused.error().message());
         }
     }
 }
@@ -181,12 +181,12 @@ BOOST_AUTO_TEST_CASE(text_appended_from_outside_stops_the_ring_until_it_is_gone_
             }
             std::ofstream{folder.path() / "output.txt", std::ios::app} << "mine";
             options.boot = boot(reboot ? 'B' : 'A');
-            const RepairOptions look{.folder = folder.path(),
-                                     .mode = RepairMode::rewrite,
-                                     .dry_run = false,
-                                     .files = nullptr,
-                                     .boot = options.boot};
-            BOOST_TEST(repair(look)->has(FindingKind::appended) == !reboot);
+            const RepairOptions refresh{.folder = folder.path(),
+                                        .mode = RepairMode::rewrite,
+                                        .dry_run = false,
+                                        .files = nullptr,
+                                        .boot = options.boot};
+            BOOST_TEST(repair(refresh)->has(FindingKind::appended) == !reboot);
             auto ledger = must_open(options);
             const auto segment = must_grant(*ledger, 1).segment;
             const auto done = append(*ledger, segment, make_round(2));

@@ -54,7 +54,7 @@ public:
         }
         if (messages > 0) append_round_end(record.text, OutputFormat::classic);
         const Sequence last{end_.sequence.value + messages};
-        const Session session{{7}, {1}, {last.value}, last, record.round, time, {}};
+        const SessionEntry session{{7}, {1}, {last.value}, last, record.round, time, {}};
         record.changes = {{"c", session, {}}};
         if (const auto done = append(*ledger_, segment_, record); !done) {
             BOOST_REQUIRE_MESSAGE(done.error().code == ErrorCode::output_full, why(done));
@@ -89,7 +89,7 @@ struct FiveFiles {
         writer.trim();
         BOOST_REQUIRE(fs::exists(file(4)) && !fs::exists(file(5)));
     }
-    [[nodiscard]] fs::path file(std::uint64_t number) const { return folder.path() / finished_name(number); }
+    [[nodiscard]] fs::path file(std::uint64_t number) const { return folder.path() / rotated_name(number); }
     [[nodiscard]] Given read(const Selection& selection = {}) const { return read_from(folder.path(), selection); }
 
     Folder folder;
@@ -301,11 +301,11 @@ BOOST_AUTO_TEST_CASE(after_an_adoption_no_sequence_names_other_bytes_than_those_
         const FiveFiles original;
         BOOST_REQUIRE(backup(original.folder.path(), copy.path()));
     }
-    change_byte(copy.path() / finished_name(2), 150);  // in a payload
+    change_byte(copy.path() / rotated_name(2), 150);  // in a payload
     const auto repaired = repair({.folder = copy.path(), .mode = RepairMode::adopt, .files = nullptr, .boot = {}});
     BOOST_REQUIRE_MESSAGE(repaired.has_value(), why(repaired));
     const auto given = read_from(copy.path());
-    BOOST_TEST(given.text.starts_with(content_of(copy.path() / finished_name(1))));
+    BOOST_TEST(given.text.starts_with(content_of(copy.path() / rotated_name(1))));
     check_error(given, ReadFault::removed, "sequences 9 to 10 cannot be read: anel repair --adopt", 11);
     BOOST_TEST(read_from(copy.path(), {.start = Sequence{11}}).sequences == from_to(11, 30));
 }

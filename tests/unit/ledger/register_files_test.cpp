@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_has_signed_off_does_not_come_back_under_any_id)
     seven.sign_on();
     seven.nodes->sign_off();
     seven.sign_on();
-    BOOST_TEST(eight.nodes->look().empty());
+    BOOST_TEST(eight.nodes->refresh().empty());
     BOOST_TEST(!std::filesystem::exists(folder.path() / ".anel" / "nodes" / "0"));
 }
 
@@ -77,19 +77,19 @@ BOOST_AUTO_TEST_CASE(nodes_see_each_other_from_sign_on_to_the_end_of_their_lives
     Registered zero{folder};
     std::optional<Registered> one{folder};
     zero.sign_on();
-    BOOST_TEST((zero.nodes->look() == Registrations{{zero.id, zero.own}}));
+    BOOST_TEST((zero.nodes->refresh() == Registrations{{zero.id, zero.own}}));
     one->sign_on();
     const Registrations both{{zero.id, zero.own}, {one->id, one->own}};
-    BOOST_TEST((zero.nodes->look() == both));
-    BOOST_TEST((one->nodes->look() == both));
+    BOOST_TEST((zero.nodes->refresh() == both));
+    BOOST_TEST((one->nodes->refresh() == both));
     one.reset();
-    BOOST_TEST((zero.nodes->look() == Registrations{{zero.id, zero.own}}));
+    BOOST_TEST((zero.nodes->refresh() == Registrations{{zero.id, zero.own}}));
     // The next one with this id has said nothing yet, and what is left of the last one is not taken for it.
     one.emplace(folder);
-    BOOST_TEST((zero.nodes->look() == Registrations{{zero.id, zero.own}}));
+    BOOST_TEST((zero.nodes->refresh() == Registrations{{zero.id, zero.own}}));
     one->sign_on();
     one->nodes->sign_off();
-    BOOST_TEST((zero.nodes->look() == Registrations{{zero.id, zero.own}}));
+    BOOST_TEST((zero.nodes->refresh() == Registrations{{zero.id, zero.own}}));
 }
 
 BOOST_AUTO_TEST_CASE(a_register_that_somebody_removed_is_made_again_by_the_nodes_that_live) {
@@ -100,11 +100,11 @@ BOOST_AUTO_TEST_CASE(a_register_that_somebody_removed_is_made_again_by_the_nodes
     one.sign_on();
     std::filesystem::remove_all(folder.path() / ".anel" / "nodes");
     zero.sign_on();
-    BOOST_TEST((zero.nodes->look() == Registrations{{zero.id, zero.own}}));
+    BOOST_TEST((zero.nodes->refresh() == Registrations{{zero.id, zero.own}}));
     one.sign_on();
     const Registrations both{{zero.id, zero.own}, {one.id, one.own}};
-    BOOST_TEST((zero.nodes->look() == both));
-    BOOST_TEST((one.nodes->look() == both));
+    BOOST_TEST((zero.nodes->refresh() == both));
+    BOOST_TEST((one.nodes->refresh() == both));
 }
 
 BOOST_AUTO_TEST_CASE(an_entry_that_somebody_has_written_over_is_written_again) {
@@ -113,9 +113,9 @@ BOOST_AUTO_TEST_CASE(an_entry_that_somebody_has_written_over_is_written_again) {
     Registered one{folder};
     zero.sign_on();
     std::ofstream{folder.path() / ".anel" / "nodes" / "0"} << "of an earlier life";
-    BOOST_TEST(one.nodes->look().empty());
+    BOOST_TEST(one.nodes->refresh().empty());
     zero.sign_on();
-    BOOST_TEST((one.nodes->look() == Registrations{{zero.id, zero.own}}));
+    BOOST_TEST((one.nodes->refresh() == Registrations{{zero.id, zero.own}}));
 }
 
 BOOST_AUTO_TEST_CASE(a_node_whose_file_was_removed_before_it_started_is_seen) {
@@ -124,12 +124,12 @@ BOOST_AUTO_TEST_CASE(a_node_whose_file_was_removed_before_it_started_is_seen) {
     std::optional<Registered> one{folder};
     zero.sign_on();
     one->sign_on();
-    BOOST_TEST(zero.nodes->look().size() == 2U);
+    BOOST_TEST(zero.nodes->refresh().size() == 2U);
     one.reset();
     std::filesystem::remove(folder.path() / ".anel" / "nodes" / "1");
     one.emplace(folder);
     one->sign_on();
-    BOOST_TEST((zero.nodes->look() == Registrations{{zero.id, zero.own}, {one->id, one->own}}));
+    BOOST_TEST((zero.nodes->refresh() == Registrations{{zero.id, zero.own}, {one->id, one->own}}));
 }
 
 BOOST_AUTO_TEST_CASE(a_node_hears_of_another_one_that_signs_on_and_of_a_register_that_is_removed) {

@@ -46,21 +46,21 @@ private:
 /// Something is looked at in front of each rename to output.txt.
 class AtRename : public FileSystem {
 public:
-    explicit AtRename(std::function<void()> look) : look_{std::move(look)} {}
+    explicit AtRename(std::function<void()> refresh) : poll_{std::move(refresh)} {}
     int rename(int folder, const char* from, const char* name) override {
-        if (std::string_view{name} == output_name) look_();
+        if (std::string_view{name} == output_name) poll_();
         return FileSystem::rename(folder, from, name);
     }
 
 private:
-    std::function<void()> look_;
+    std::function<void()> poll_;
 };
 
 /// Follows a name as `tail -F` does, and is quick: it sees every file that ever has it.
 class NameReader {
 public:
     explicit NameReader(fs::path file) : file_{std::move(file)} {}
-    void look() {
+    void refresh() {
         const auto identity = identity_of(Descriptor{::open(file_.c_str(), O_RDONLY | O_CLOEXEC)}.get(), "output.txt");
         BOOST_REQUIRE(identity.has_value());
         if (seen_.empty() || seen_.back() != identity->inode) {
@@ -86,12 +86,12 @@ struct Meanwhile {
         auto segment = must_grant(*other, tip.epoch.value).segment;
         round = tip.round.value;
         for (int file = 0; file < 2; ++file) {
-            name.look();
+            name.refresh();
             must_append(*other, segment, make_round(++round));
             auto next = other->rotate(segment, {round}, 1);
             BOOST_REQUIRE_MESSAGE(next.has_value(), why(next));
             segment = *next;
-            name.look();
+            name.refresh();
         }
         must_append(*other, segment, make_round(++round));
         must_sync(*other, segment, round);
@@ -121,7 +121,7 @@ public:
         struct stat named {};
         const std::lock_guard lock{mutex_};
         if (::fstat(fd, &written) != 0 || ::stat(newest_.c_str(), &named) != 0) {
-            ++failed_looks_;
+            ++failed_polls_;
         } else if (written.st_ino == named.st_ino && named.st_size == 0) {
             ++(heard() ? moves_before_first_byte_ : bytes_before_the_move_);
         }
@@ -131,7 +131,7 @@ public:
     void check(int new_files) const {
         BOOST_TEST(moves_before_first_byte_ == new_files);
         BOOST_TEST(bytes_before_the_move_ == 0);
-        BOOST_TEST(failed_looks_ == 0);
+        BOOST_TEST(failed_polls_ == 0);
     }
 
 private:
@@ -144,7 +144,7 @@ private:
     Descriptor events_;
     std::atomic<int> moves_before_first_byte_ = 0;
     std::atomic<int> bytes_before_the_move_ = 0;
-    std::atomic<int> failed_looks_ = 0;
+    std::atomic<int> failed_polls_ = 0;
 };
 
 /// Prepares a process for `work`. A process with threads cannot fork safely, so this comes before a ledger is opened.
@@ -176,7 +176,7 @@ bool sleeps(int calls, const std::function<Result<void>(FileLedger&, SegmentNumb
         const auto grant = must_grant(*first, 0);
         must_append(*first, grant.segment, make_round(1));
     }
-    name.look();
+    name.refresh();
     Meanwhile meanwhile{folder, name};
     bool asleep = false;
     Drowsy files;
@@ -189,7 +189,7 @@ bool sleeps(int calls, const std::function<Result<void>(FileLedger&, SegmentNumb
         meanwhile();
     });
     const auto done = work(*slow, segment);
-    name.look();
+    name.refresh();
     if (!asleep) {
         return false;
     }
@@ -203,7 +203,7 @@ bool sleeps(int calls, const std::function<Result<void>(FileLedger&, SegmentNumb
     BOOST_TEST(found.round.value == meanwhile.round);
     must_append(*next, must_grant(*next, found.epoch.value).segment, make_round(meanwhile.round + 1));
     must_checkpoint(*next, meanwhile.round + 1);
-    name.look();
+    name.refresh();
     const auto report = audit(folder.path());
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(folder.output().ends_with(text_of(meanwhile.round) + text_of(meanwhile.round + 1)));
@@ -288,7 +288,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_dies_at_any_call_of_its_rotation_leaves_it_to_t
                 must_append(*first, segment, make_round(1));
                 must_sync(*first, segment, 1);
             }
-            name.look();
+            name.refresh();
             code = in_process([&] {
                 Mortal files{calls, Cut::within_write};
                 auto options = options_for(folder);
@@ -308,7 +308,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_dies_at_any_call_of_its_rotation_leaves_it_to_t
             BOOST_REQUIRE_MESSAGE(further.has_value(), why(further));
             must_append(*next, *further, make_round(tip.round.value + 2));
             must_checkpoint(*next, tip.round.value + 2);
-            name.look();
+            name.refresh();
             const auto report = audit(folder.path());
             BOOST_TEST(!report->difference, report->difference.value_or(""));
             std::string expected;
@@ -397,16 +397,16 @@ BOOST_AUTO_TEST_CASE(a_series_that_is_gone_is_missed_and_nothing_is_accepted_in_
         }
         must_append(*ledger, segment, make_round(4));
     }
-    fs::rename(folder.path() / ".anel/series.2", folder.path() / "kept");
+    fs::rename(folder.path() / ".anel/manifest.2", folder.path() / "kept");
     const auto opened = FileLedger::open(options_for(folder));
     BOOST_REQUIRE(!opened);
-    BOOST_TEST(opened.error().message().find(".anel/series.* was removed or shortened") != std::string::npos,
+    BOOST_TEST(opened.error().message().find(".anel/manifest.* was removed or shortened") != std::string::npos,
                opened.error().message());
     const auto repaired =
         repair({.folder = folder.path(), .mode = RepairMode::adopt, .dry_run = false, .files = nullptr, .boot = {}});
     BOOST_REQUIRE(!repaired);
     BOOST_TEST((repaired.error().code == ErrorCode::ledger_damaged), repaired.error().message());
-    fs::rename(folder.path() / "kept", folder.path() / ".anel/series.2");
+    fs::rename(folder.path() / "kept", folder.path() / ".anel/manifest.2");
     static_cast<void>(must_open(options_for(folder)));
 }
 

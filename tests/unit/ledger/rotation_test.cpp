@@ -128,17 +128,17 @@ BOOST_AUTO_TEST_CASE(rotation_begins_a_file_by_bytes_or_time_and_never_after_an_
 }
 
 BOOST_AUTO_TEST_CASE(only_the_round_that_begins_a_session_of_anel_rotate_finishes_the_file) {
-    const auto begins = [](std::uint64_t bytes, const char* client_id, std::optional<Session> session) {
+    const auto begins = [](std::uint64_t bytes, const char* client_id, std::optional<SessionEntry> session) {
         auto record = make_round(5);
         record.changes.push_back({client_id, session, {}});
         return OutputRotation{.seconds_min = 10}.begins_file({.bytes = bytes, .begun_us = record.wall_us}, record);
     };
-    Session born;
-    born.birth = {5};
+    SessionEntry born;
+    born.session_epoch = {5};
     BOOST_TEST(begins(1, "rotate/1", born));
     BOOST_TEST(!begins(0, "rotate/1", born));
     BOOST_TEST(!begins(1, "rotate", born));
-    BOOST_TEST(!begins(1, "rotate/1", Session{}));
+    BOOST_TEST(!begins(1, "rotate/1", SessionEntry{}));
     BOOST_TEST(!begins(1, "rotate/1", std::nullopt));
 }
 
@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(rotation_is_off_unless_asked_for_and_leaves_the_volume_as_i
     holder.add(700'000);
     holder.add(700'000);
     holder.checkpoint();
-    BOOST_TEST(!fs::exists(folder.path() / ".anel/series.2"));
+    BOOST_TEST(!fs::exists(folder.path() / ".anel/manifest.2"));
     for (const auto& entry : fs::directory_iterator{folder.path()}) {
         BOOST_TEST((entry.path().filename() == "output.txt" || entry.path().filename() == ".anel"));
     }
@@ -265,7 +265,7 @@ BOOST_AUTO_TEST_CASE(an_audit_knows_the_files_that_were_made_since_it_opened_the
     Holder holder{rotating(folder, {.bytes = 900'000})};
     holder.add(700'000);
     FileSystem files;
-    auto opened = open_to_look(files, folder.path());
+    auto opened = open_to_read(files, folder.path());
     BOOST_REQUIRE(opened.has_value());
     for (int count = 0; count < 4; ++count) {
         holder.add(700'000);
@@ -329,7 +329,7 @@ BOOST_AUTO_TEST_CASE(an_audit_finds_nothing_wrong_with_a_file_that_gets_its_name
     });
     BOOST_TEST(code == 77);
     Meanwhile files;
-    auto opened = open_to_look(files, folder.path());
+    auto opened = open_to_read(files, folder.path());
     BOOST_REQUIRE_MESSAGE(opened.has_value(), why(opened));
     files.before_open("2", 2, [&] {
         auto other = must_open(options_for(folder));

@@ -85,7 +85,7 @@ struct Yard {
     }
     /// Of the newest segment; 0: its file is new.
     std::uint64_t life() {
-        const auto opened = open_to_look(quick, folder.path()).value();
+        const auto opened = open_to_read(quick, folder.path()).value();
         return opened.view(quick).open_segment(segment, Access::read).value()->header().life;
     }
     void check() {
@@ -142,7 +142,7 @@ BOOST_FIXTURE_TEST_CASE(nodes_that_take_turns_under_load_make_and_free_no_file, 
         }
         work(*nodes.at(static_cast<std::size_t>(turn) % nodes.size()), 1);
         const auto identity = identity_of(descriptor("journal", segment.value).get(), "").value();
-        files.emplace(identity.inode, identity.born_ns);
+        files.emplace(identity.inode, identity.created_ns);
         BOOST_TEST((life() != 0) == (turn >= 2));
     }
     BOOST_TEST(files.size() == 3U);
@@ -172,7 +172,7 @@ BOOST_FIXTURE_TEST_CASE(a_file_that_is_older_than_a_day_goes_and_takes_its_old_t
     } aging;
     const auto node = granted();
     const auto identity = identity_of(descriptor("journal", 1).get(), "").value();
-    if (identity.born_ns == 0) return;  // this file system does not tell the age of a file
+    if (identity.created_ns == 0) return;  // this file system does not tell the age of a file
     aging.old_inode = identity.inode;
     auto secret = make_round(++round);
     secret.text = std::string(20'000, 'x') + "secret\n";
@@ -266,7 +266,7 @@ BOOST_FIXTURE_TEST_CASE(an_old_name_that_leads_to_the_next_life_is_trimmed_and_n
     say(*granted());
     BOOST_REQUIRE(life() != 0U);
     std::filesystem::create_hard_link(file("journal", segment.value), file("journal", 1));
-    const auto opened = open_to_look(quick, folder.path()).value();
+    const auto opened = open_to_read(quick, folder.path()).value();
     const auto old = opened.view(quick).open_segment({1}, Access::read);
     BOOST_REQUIRE_MESSAGE(old.has_value(), why(old));
     BOOST_TEST((*old == nullptr));
@@ -384,7 +384,7 @@ BOOST_FIXTURE_TEST_CASE(a_full_disk_takes_spares_away_until_there_is_room, Yard)
     text += text_of(round);
     BOOST_TEST(folder.numbers("spare").size() == 2U);
     files.is_full = [&] { return folder.numbers("spare").size() > 1; };
-    BOOST_TEST(node->has_room(1));
+    BOOST_TEST(node->has_free_space(1));
     BOOST_TEST(folder.numbers("spare").size() == 1U);
     files.is_full = [] { return true; };
     BOOST_TEST((node->commit(segment, make_round(round + 1, "a", 100'000)).error().code == ErrorCode::disk_full));

@@ -1,5 +1,5 @@
 # The ledger over a replicated log in memory, with copies on real files.
-add_executable(unit_replicated log_ledger_test.cpp key_follower_test.cpp nats_text_test.cpp start_test.cpp ../ledger/world/world.cpp)
+add_executable(unit_replicated log_ledger_test.cpp key_sync_test.cpp nats_text_test.cpp start_test.cpp ../ledger/world/world.cpp)
 target_link_libraries(unit_replicated PRIVATE ring_replicated ring_inspect fail_points Boost::unit_test_framework)
 target_compile_definitions(unit_replicated PRIVATE BOOST_TEST_DYN_LINK)
 anel_test(replicated SANITIZED COMMAND unit_replicated)

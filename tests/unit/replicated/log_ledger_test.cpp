@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(a_round_without_text_finishes_the_file_on_every_machine) {
         one.lead();
         one.must_write();
         RoundRecord silent{.round = {2}, .first = {2}, .count = 0, .wall_us = 5'000'000, .text = {}, .changes = {}};
-        if (asked) silent.changes.push_back({"rotate/1", Session{{7}, {2}, {}, {}, {2}, silent.wall_us, {}}, {}});
+        if (asked) silent.changes.push_back({"rotate/1", SessionEntry{{7}, {2}, {}, {}, {2}, silent.wall_us, {}}, {}});
         BOOST_REQUIRE(one.ledger->commit(one.segment, std::move(silent)).has_value());
         for (auto* machine : {&one, &two}) {
             BOOST_TEST(machine->output() == texts(1));
@@ -171,7 +171,7 @@ BOOST_FIXTURE_TEST_CASE(an_entry_that_is_missing_ends_the_node, TwoMachines) {
     one.lead();
     one.must_write();
     BOOST_TEST(two.tip().round.value == 1U);
-    two.log->follow_from(engine.entries.size() + 2);
+    two.log->subscribe_from(engine.entries.size() + 2);
     one.must_write();
     one.must_write();
     BOOST_TEST((two.ledger->read({}).error().code == ErrorCode::ledger_damaged));

@@ -119,7 +119,7 @@ public:
             return std::nullopt;
         return Entry{position, engine_.entries.at(position - 1), position == engine_.misplaced};
     }
-    void follow_from(std::uint64_t position) override {
+    void subscribe_from(std::uint64_t position) override {
         const std::lock_guard lock{engine_.mutex};
         next_ = position;
     }

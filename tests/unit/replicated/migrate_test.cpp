@@ -120,7 +120,7 @@ BOOST_FIXTURE_TEST_CASE(a_migration_that_has_closed_its_source_is_finished_with_
     }
     BOOST_REQUIRE(move().has_value());
     FileSystem files;
-    BOOST_REQUIRE(put_note(files, open_folder_to_read(second.path()).value(), FolderNote::unfinished).has_value());
+    BOOST_REQUIRE(put_marker(files, open_folder_to_read(second.path()).value(), Marker::unfinished).has_value());
     BOOST_TEST(why(migrate(old.path(), {earlier.path()})).find("was moved") != std::string::npos);
     BOOST_TEST(is_refused_alone(earlier, "has not finished"));
     BOOST_TEST(move().value().was_copied_before);

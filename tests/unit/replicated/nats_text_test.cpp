@@ -68,10 +68,10 @@ BOOST_AUTO_TEST_CASE(an_entry_is_misplaced_if_it_is_not_right_after_the_position
 }
 
 BOOST_AUTO_TEST_CASE(each_copy_counts_in_an_account_unless_it_has_a_limit_for_that_many) {
-    const auto room = [](const char* text) { return room_of_account(parse_answer(text), 3).value_or(1); };
+    const auto room = [](const char* text) { return free_space_of_account(parse_answer(text), 3).value_or(1); };
     BOOST_TEST(room(R"({"reserved_storage": 30, "limits": {"max_storage": 90}})") == 20U);
     BOOST_TEST(room(R"({"tiers": {"R3": {"reserved_storage": 30, "limits": {"max_storage": 90}}}})") == 60U);
-    BOOST_TEST(!room_of_account(parse_answer(R"({"limits": {"max_storage": -1}})"), 3));
+    BOOST_TEST(!free_space_of_account(parse_answer(R"({"limits": {"max_storage": -1}})"), 3));
 }
 
 BOOST_AUTO_TEST_CASE(an_address_has_options_although_a_password_or_a_path_looks_like_another_part) {
@@ -89,17 +89,17 @@ BOOST_AUTO_TEST_CASE(an_address_has_options_although_a_password_or_a_path_looks_
 
 BOOST_AUTO_TEST_CASE(a_trouble_is_said_once_and_lasts_while_it_is_noted) {
     std::vector<std::string> said;
-    Troubles troubles{[&](const std::string& line) { said.push_back(line); },
+    Warnings warnings{[&](const std::string& line) { said.push_back(line); },
                       [&](const std::string& line) { said.push_back("over: " + line); }};
-    const Troubles::Clock::time_point first;
+    const Warnings::Clock::time_point first;
     const auto again = first + std::chrono::seconds{1};
-    troubles.note({.cause = "refused"}, first);
-    troubles.note({.cause = "refused"}, again);
-    troubles.set("settings", Error{.cause = "no sync", .hint = "set it"});
-    BOOST_TEST(troubles.all(first + Troubles::noted_for).size() == 2U);
-    BOOST_TEST(troubles.all(again + Troubles::noted_for).size() == 1U);
-    troubles.set("settings", std::nullopt);
-    BOOST_TEST(troubles.all().empty());
+    warnings.report({.cause = "refused"}, first);
+    warnings.report({.cause = "refused"}, again);
+    warnings.set("settings", Error{.cause = "no sync", .hint = "set it"});
+    BOOST_TEST(warnings.all(first + Warnings::lasts_for).size() == 2U);
+    BOOST_TEST(warnings.all(again + Warnings::lasts_for).size() == 1U);
+    warnings.set("settings", std::nullopt);
+    BOOST_TEST(warnings.all().empty());
     BOOST_TEST((said == std::vector<std::string>{"refused", "no sync: set it", "over: refused", "over: no sync"}));
 }
 

@@ -141,7 +141,7 @@ BOOST_FIXTURE_TEST_CASE(of_a_head_every_ten_minutes_one_is_kept_for_each_hour_al
 }
 
 BOOST_FIXTURE_TEST_CASE(a_head_is_kept_after_16_mib_also_across_restarts, Desk) {
-    const auto text = leaf_of(std::string(stretch_bytes_max / 2, 'x'));
+    const auto text = leaf_of(std::string(range_bytes_max / 2, 'x'));
     for (const auto& leaf : {text, text, leaf_of("a"), leaf_of("b")}) {
         auto signer = open();
         BOOST_REQUIRE(give(signer, leaf) && signer.sign());

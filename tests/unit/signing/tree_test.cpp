@@ -65,7 +65,7 @@ BOOST_AUTO_TEST_CASE(each_path_is_that_of_the_definition_at_whichever_edge_the_s
             const auto path = defined_path(index, leaves);
             BOOST_REQUIRE(root_by_path(leaves[index], index, size, path) == defined_root(leaves));
             for (Tree start; start.size() <= index; start.add(leaves[start.size()])) {
-                PathFinder finder{Tree::with_edge(start.size(), start.edge()).value(), index};
+                PathFinder finder{Tree::with_frontier(start.size(), start.frontier()).value(), index};
                 for (const auto& leaf : std::span{leaves}.subspan(start.size())) finder.add(leaf);
                 BOOST_REQUIRE(finder.path() == path);
             }
@@ -91,8 +91,8 @@ BOOST_AUTO_TEST_CASE(a_path_holds_at_no_other_index_and_with_no_hash_more_or_les
 }
 
 BOOST_AUTO_TEST_CASE(an_edge_has_one_hash_for_each_bit_of_the_size) {
-    BOOST_TEST(Tree::with_edge(13, some_leaves(3)).has_value());
-    BOOST_TEST(!Tree::with_edge(13, some_leaves(1)).has_value());
+    BOOST_TEST(Tree::with_frontier(13, some_leaves(3)).has_value());
+    BOOST_TEST(!Tree::with_frontier(13, some_leaves(1)).has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

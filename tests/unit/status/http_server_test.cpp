@@ -27,7 +27,7 @@ struct OnLoopback {
     void ask(const Descriptor& client) const {
         const sockaddr_in at{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
         const std::string_view request = "GET /healthz HTTP/1.1\r\n\r\n";
-        const timeval at_most{testing::patience.count(), 0};
+        const timeval at_most{testing::timeout.count(), 0};
         BOOST_REQUIRE(setsockopt(client.get(), SOL_SOCKET, SO_RCVTIMEO, &at_most, sizeof at_most) == 0);
         BOOST_REQUIRE(connect(client.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0);
         BOOST_REQUIRE(send(client.get(), request.data(), request.size(), MSG_NOSIGNAL) > 0);

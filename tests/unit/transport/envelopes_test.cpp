@@ -19,7 +19,7 @@ struct Desk {
     Desk() {
         port.raw().bind("tcp://127.0.0.1:*");
         peer.set(zmq::sockopt::linger, 0);
-        peer.set(zmq::sockopt::rcvtimeo, testing::patience_ms);
+        peer.set(zmq::sockopt::rcvtimeo, testing::timeout_ms);
         peer.connect(port.raw().get(zmq::sockopt::last_endpoint));
     }
     Received take(const Message& message) {
@@ -32,7 +32,7 @@ struct Desk {
             PollSet set;
             bool ready = false;
             set.add(port, ready);
-            set.wait(testing::patience);
+            set.wait(testing::timeout);
             BOOST_REQUIRE_MESSAGE(ready, "nothing came");
         }
     }

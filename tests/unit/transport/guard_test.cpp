@@ -21,7 +21,7 @@ namespace {
 std::optional<ClientArrived> next_of(ClientPort& port) {
     PollSet set;
     port.watch(set);
-    set.wait(testing::patience);
+    set.wait(testing::timeout);
     return port.next();
 }
 
@@ -210,7 +210,7 @@ BOOST_AUTO_TEST_CASE(a_message_names_its_address_when_its_connection_has_ended) 
     testing::wait_until([&] { return connections == 0; });
     PollSet set;
     port.watch(set);
-    set.wait(testing::patience);
+    set.wait(testing::timeout);
     BOOST_TEST(without_ipv4_mapping(port.receive().value().address) == "127.0.0.2");
 }
 

@@ -89,9 +89,9 @@ BOOST_AUTO_TEST_CASE(entries_must_fill_what_the_bid_brings) {
 }
 
 BOOST_AUTO_TEST_CASE(entries_must_fill_what_was_placed) {
-    const auto decodes = [](const std::vector<std::uint32_t>& entries, std::uint64_t placed,
+    const auto decodes = [](const std::vector<std::uint32_t>& entries, std::uint64_t spilled,
                             std::vector<Blob> chunks = {}) {
-        Bid bid{NodeId{1}, {}, std::move(chunks), PlacedBytes{placed, 7}};
+        Bid bid{NodeId{1}, {}, std::move(chunks), SpilledBytes{spilled, 7}};
         for (const auto bytes : entries) bid.entries.push_back({Round{1}, bytes});
         return decode_link(Blob::of(encode_link(token_with({bid})))).has_value();
     };
@@ -149,7 +149,7 @@ BOOST_AUTO_TEST_CASE(declared_counts_cost_no_memory) {
 }
 
 BOOST_AUTO_TEST_CASE(another_version_is_told_apart_from_rubbish) {
-    auto bytes = encode_control(AskFigures{1});
+    auto bytes = encode_control(AskMetrics{1});
     bytes[1] = static_cast<std::byte>(ring_protocol_version + 1);
     BOOST_TEST((decode_control(bytes).error().code == ErrorCode::unsupported));
 }

@@ -27,7 +27,7 @@ namespace {
 
 constexpr std::size_t bytes_max = 4 * 1024 * 1024;
 /// No heartbeat ends a link while a test waits, so each drop has the cause that the test gave it.
-constexpr Heartbeat slow_heartbeat{.timeout = 2 * testing::patience};
+constexpr Heartbeat slow_heartbeat{.timeout = 2 * testing::timeout};
 
 LinkOptions options(const KeyPair& key, PortRange ports = {}) {
     return {.bind_host = "127.0.0.1",
@@ -188,7 +188,7 @@ BOOST_AUTO_TEST_CASE(what_was_sent_before_the_end_is_told_before_the_drop) {
     auto connected = connected_to(there.bind(LinkId{2}, "127.0.0.1"));
     auto& socket = connected.raw();
     // A link that is closed drops what libzmq has not sent yet. This socket sends all of it first.
-    socket.set(zmq::sockopt::linger, testing::patience_ms);
+    socket.set(zmq::sockopt::linger, testing::timeout_ms);
     socket.send(to_message(encode_link(hello)), zmq::send_flags::none);
     BOOST_REQUIRE(until([&] { return !at_there.empty(); }));
     for (std::uint64_t hop = 1; hop <= 20; ++hop) {

@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(a_look_up_wakes_the_wait_and_is_heard) {
     BOOST_TEST(host.numeric() == "127.0.0.9");  // nothing waited for the answer
     PollSet set;
     host.watch(set);
-    set.wait(testing::patience);
+    set.wait(testing::timeout);
     host.receive();
     BOOST_TEST(host.numeric() == "127.0.0.1");
 }

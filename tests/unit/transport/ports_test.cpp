@@ -65,7 +65,7 @@ struct Shell {
                                        .client_frame_bytes_max = client_frame_bytes,
                                        .link_frame_bytes_max = 1'000'000,
                                        .key = *new_key_pair(),
-                                       .heartbeat = {.timeout = 2 * testing::patience}};
+                                       .heartbeat = {.timeout = 2 * testing::timeout}};
         transport = open_transport(*context, options);
         client_port = parse_endpoint(transport->registration().clients)->port;
     }
@@ -107,7 +107,7 @@ void take_turns_for(const std::vector<Shell*>& shells, std::chrono::milliseconds
 zmq::socket_t client(zmq::context_t& context, zmq::socket_type type, std::uint16_t port) {
     zmq::socket_t socket{context, type};
     socket.set(zmq::sockopt::linger, 0);
-    socket.set(zmq::sockopt::rcvtimeo, testing::patience_ms);
+    socket.set(zmq::sockopt::rcvtimeo, testing::timeout_ms);
     socket.connect(tcp_address("127.0.0.1", port));
     return socket;
 }
@@ -277,7 +277,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_comes_back_under_its_name_is_served_though_it
         zmq::socket_t socket{context, zmq::socket_type::dealer};
         socket.set(zmq::sockopt::routing_id, "the same name");
         socket.set(zmq::sockopt::linger, 0);
-        socket.set(zmq::sockopt::rcvtimeo, testing::patience_ms);
+        socket.set(zmq::sockopt::rcvtimeo, testing::timeout_ms);
         socket.set(zmq::sockopt::reconnect_ivl, -1);  // it would come back and take its name again
         socket.connect(tcp_address("127.0.0.1", zero.client_port));
         return socket;

@@ -64,11 +64,11 @@ struct Filler {
     /// Entries and chunks that fit each other, or entries and what was placed.
     void operator()(Bid& bid) {
         if (random.below(4) == 0) {
-            bid.placed = PlacedBytes{0, random.number()};
+            bid.spilled = SpilledBytes{0, random.number()};
             for (auto entries = 1 + random.below(4); entries > 0; --entries) {
                 const auto length = static_cast<std::uint32_t>(1 + random.below(300));
                 bid.entries.push_back({Round{random.number()}, length});
-                bid.placed->bytes += length;
+                bid.spilled->bytes += length;
             }
             return;
         }
@@ -87,7 +87,7 @@ struct Filler {
     template <class Message>
     void tidy(Message&) {}
     /// Entries that fill the frames.
-    void tidy(Figures& figures) { figures.json = Blob::copy(random.text(0, 2000)); }
+    void tidy(Metrics& metrics) { metrics.json = Blob::copy(random.text(0, 2000)); }
     void tidy(Wake& wake) {
         std::size_t bytes = 0;
         for (auto& entry : wake.entries) bytes += entry.bytes;
@@ -129,7 +129,7 @@ Variant filled(Filler& filler, std::size_t index) {
 ControlFrame RandomMessages::control() {
     Filler filler{*this};
     if (below(8) == 0) {
-        AskFigures ask;
+        AskMetrics ask;
         filler(ask);
         return ask;
     }
@@ -160,7 +160,7 @@ Token token_with(std::vector<Bid> bids) {
 }
 
 Bid merged(const Bid& bid) {
-    if (bid.placed) return bid;
+    if (bid.spilled) return bid;
     Bid result{bid.node, bid.entries, {}};
     Bytes all;
     for (const auto& chunk : bid.chunks) all.insert(all.end(), chunk.bytes().begin(), chunk.bytes().end());

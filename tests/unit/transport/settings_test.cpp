@@ -129,10 +129,10 @@ BOOST_AUTO_TEST_CASE(all_times_follow_from_the_token_time_out) {
     // A connection is not closed before its silence was noticed by the token.
     BOOST_TEST((timing.heartbeat == milliseconds{2000}));
     BOOST_TEST((timing.heartbeat_timeout == milliseconds{6000}));
-    BOOST_TEST((timing.leave_patience == milliseconds{6000}));
-    BOOST_TEST((timing_of({}).leave_patience == milliseconds{3000}));
+    BOOST_TEST((timing.leave_timeout == milliseconds{6000}));
+    BOOST_TEST((timing_of({}).leave_timeout == milliseconds{3000}));
     BOOST_TEST((timing_of({{"silence_ms", "20000"}}).heartbeat_timeout == milliseconds{20'000}));
-    BOOST_TEST((timing_of({{"token_timeout_ms", "60000"}}).leave_patience == milliseconds{60'000}));
+    BOOST_TEST((timing_of({{"token_timeout_ms", "60000"}}).leave_timeout == milliseconds{60'000}));
 }
 
 BOOST_AUTO_TEST_CASE(times_that_make_no_sense_are_refused) {

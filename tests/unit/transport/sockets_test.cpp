@@ -19,7 +19,7 @@ bool waits_for_message(Socket& socket) {
     PollSet set;
     bool ready = false;
     set.add(socket, ready);
-    set.wait(testing::patience);
+    set.wait(testing::timeout);
     return ready;
 }
 
@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(a_peer_that_reads_its_answers_at_once_loses_none) {
     reader.raw().set(zmq::sockopt::linger, 0);
     reader.raw().connect(desk.raw().get(zmq::sockopt::last_endpoint));
     zmq::pollitem_t standing{reader.raw().handle(), 0, ZMQ_POLLOUT, 0};
-    BOOST_REQUIRE_EQUAL(zmq::poll(&standing, 1, testing::patience), 1);
+    BOOST_REQUIRE_EQUAL(zmq::poll(&standing, 1, testing::timeout), 1);
 
     for (int question = 0; question < 50; ++question) {
         zmq::message_t frame{std::string{"?"}};

@@ -43,7 +43,7 @@ struct ZapWorld {
     void take_turn() {
         PollSet set;
         handler.watch(set);
-        set.wait(testing::patience);
+        set.wait(testing::timeout);
         handler.receive();
     }
     /// The status of the answer, which has to be there.

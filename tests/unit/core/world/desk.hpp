@@ -12,8 +12,10 @@
 namespace anel::testing {
 
 /// @param birth  of the session that it goes on with; 0: it knows of none.
-inline Blob hello(std::string client_id, std::uint64_t instance, std::uint64_t sent = 0, std::uint64_t birth = 0) {
-    return Blob::of(encode(HelloRequest{std::move(client_id), Instance{instance}, ClientSequence{sent}, Round{birth}}));
+inline Blob hello(std::string client_id, std::uint64_t instance, std::uint64_t sent = 0,
+                  std::uint64_t session_epoch = 0) {
+    return Blob::of(
+        encode(HelloRequest{std::move(client_id), Instance{instance}, ClientSequence{sent}, Round{session_epoch}}));
 }
 inline Blob bye(std::string client_id, std::uint64_t instance) {
     return Blob::of(encode(ByeRequest{std::move(client_id), Instance{instance}}));
@@ -25,10 +27,10 @@ inline Blob push(std::string_view client_id, std::uint64_t instance, std::uint64
     for (const auto& payload : payloads) messages.push_back({100, payload});
     return Blob::of(encode_push(client_id, Instance{instance}, ClientSequence{first}, messages));
 }
-inline Bid bid_of(std::uint64_t node, const std::vector<std::pair<std::uint64_t, Blob>>& births_and_frames) {
+inline Bid bid_of(std::uint64_t node, const std::vector<std::pair<std::uint64_t, Blob>>& session_epochs_and_frames) {
     Bid bid{NodeId{node}, {}, {}};
-    for (const auto& [birth, frame] : births_and_frames) {
-        bid.entries.push_back({Round{birth}, static_cast<std::uint32_t>(frame.size())});
+    for (const auto& [session_epoch, frame] : session_epochs_and_frames) {
+        bid.entries.push_back({Round{session_epoch}, static_cast<std::uint32_t>(frame.size())});
         bid.chunks.push_back(frame);
     }
     return bid;
@@ -100,9 +102,9 @@ struct Desk {
         return *wanted;
     }
     /// Of the session that the ledger has of this client id; 0: none.
-    [[nodiscard]] std::uint64_t birth(std::string_view client_id) const {
+    [[nodiscard]] std::uint64_t session_epoch(std::string_view client_id) const {
         const auto* session = context.sessions.find(client_id);
-        return session ? session->birth.value : 0;
+        return session ? session->session_epoch.value : 0;
     }
     bool silent() { return said().empty(); }
 

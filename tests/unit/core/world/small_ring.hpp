@@ -26,7 +26,7 @@ struct MemoryLedger {
     Round durable;
     std::uint64_t beats = 0;
     bool disk_full = false;
-    bool room_for_segments = false;       ///< also on a full disk
+    bool space_for_segments = false;      ///< also on a full disk
     std::uint64_t rounds_in_file = 0;     ///< more begin a new file of the output; 0: there is one
     std::vector<std::uint64_t> files{0};  ///< rounds before each file of the output
 
@@ -83,7 +83,7 @@ struct SmallRing {
     std::deque<Mail> unread;                      ///< by frozen nodes
     Duration link_delay{0};                       ///< of each message over a link
     Duration ledger_delay{0};                     ///< of each answer of a remote ledger
-    Duration look_delay{0};                       ///< instead, of the state of a segment; that is read on arrival
+    Duration poll_delay{0};                       ///< instead, of the state of a segment; that is read on arrival
     std::set<NodeId> unanswered;                  ///< their remote ledger does what they ask, and never says so
     std::multimap<Instant, Mail> late;            ///< under way for so long
     std::set<NodeId> cut;                         ///< no control or link message to or from these
@@ -93,7 +93,7 @@ struct SmallRing {
     std::set<std::pair<NodeId, NodeId>> one_way;  ///< no link from the first to the second stands
     std::set<NodeId> frozen;                      ///< they live and do nothing; see freeze()
     std::set<NodeId> stuck;                       ///< their syncs never end
-    std::set<NodeId> without_room;                ///< they find no space for a segment
+    std::set<NodeId> without_space;               ///< they find no space for a segment
     std::function<bool(const Control&)> lose;     ///< these control messages do not arrive
     std::function<void(NodeId)> decided;          ///< called behind each decide; may kill
     Instant now{std::chrono::seconds{100}};
@@ -245,7 +245,7 @@ struct SmallRing {
         host.replies[reply.connection.routing_id].push_back(reply.reply);
         return {};
     }
-    std::optional<Input> act(NodeId id, Host&, const LookWhoLives&) {
+    std::optional<Input> act(NodeId id, Host&, const ReadRegister&) {
         post(id, living());
         return {};
     }
@@ -260,8 +260,8 @@ struct SmallRing {
     std::optional<Input> act(NodeId id, Host&, const AskGrant& ask) {
         const auto tip = ledger.tip();
         if (tip.epoch > ask.highest_named) return GrantRefused{tip.epoch};
-        const bool no_room = ledger.disk_full && !ledger.room_for_segments;
-        if (no_room || without_room.contains(id)) return GrantRefused{tip.epoch, true};
+        const bool no_space = ledger.disk_full && !ledger.space_for_segments;
+        if (no_space || without_space.contains(id)) return GrantRefused{tip.epoch, true};
         ledger.add_segment(ask.highest_named.next());
         ledger.durable = tip.round;
         return Granted{{ask.highest_named.next(), {ledger.segments.size()}}, ledger.read(ask.applied)};
@@ -294,7 +294,7 @@ struct SmallRing {
     }
     std::optional<Input> act(NodeId, Host&, const RotateSegment& rotate) {
         if (!ledger.writable(rotate.current)) return RoundRefused{DecideRefusal::fenced};
-        if (ledger.disk_full && !ledger.room_for_segments) return RoundRefused{DecideRefusal::disk_full};
+        if (ledger.disk_full && !ledger.space_for_segments) return RoundRefused{DecideRefusal::disk_full};
         if (rotate.new_output) ledger.files.push_back(ledger.rounds.size());
         ledger.add_segment(ledger.segments.back().epoch);
         return Rotated{{ledger.segments.size()}};
@@ -303,14 +303,14 @@ struct SmallRing {
         ++checkpoints;
         return {};
     }
-    std::optional<Input> act(NodeId id, Host&, const LookForRoom&) {
-        if (!ledger.disk_full) post(id, RoomFound{});
+    std::optional<Input> act(NodeId id, Host&, const CheckFreeSpace&) {
+        if (!ledger.disk_full) post(id, FreeSpaceFound{});
         return {};
     }
     std::optional<Input> act(NodeId id, Host& host, const ReadSegmentState& ask) {
         ++looks;
-        if (look_delay == Duration{0}) return state_of(ask.segment);
-        late.emplace(now + look_delay, Mail{id, host.incarnation, SegmentStateRead{ask.segment, {}}});
+        if (poll_delay == Duration{0}) return state_of(ask.segment);
+        late.emplace(now + poll_delay, Mail{id, host.incarnation, SegmentStateRead{ask.segment, {}}});
         return {};
     }
     SegmentStateRead state_of(SegmentNumber segment) const {

@@ -46,8 +46,8 @@ struct Stand : Desk {
         return {{1}, {opened + 3}, OpenRound{{opened}, {1}, 0b101, false, {}}, {}};
     }
     static Wake wake() { return {{1}, {}, {}}; }
-    static Wake wake_with(const Blob& frame, std::uint64_t birth) {
-        return {{1}, {{{birth}, static_cast<std::uint32_t>(frame.size())}}, frame};
+    static Wake wake_with(const Blob& frame, std::uint64_t session_epoch) {
+        return {{1}, {{{session_epoch}, static_cast<std::uint32_t>(frame.size())}}, frame};
     }
     void woken(std::uint64_t member, const Wake& wake) {
         token_handler.wake_arrived({member}, wake);

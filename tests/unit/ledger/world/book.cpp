@@ -28,13 +28,13 @@ RoundRecord Book::next() const {
 RoundRecord Book::hello(const std::string& client) const {
     auto record = next();
     record.changes = {{.client_id = client,
-                       .session = Session{.instance = {record.round.value},
-                                          .birth = record.round,
-                                          .last = {},
-                                          .sequence = {},
-                                          .round = record.round,
-                                          .wall_us = record.wall_us,
-                                          .inherited = {}},
+                       .session = SessionEntry{.instance = {record.round.value},
+                                               .session_epoch = record.round,
+                                               .last = {},
+                                               .sequence = {},
+                                               .round = record.round,
+                                               .wall_us = record.wall_us,
+                                               .inherited = {}},
                        .runs = {}}};
     return record;
 }

@@ -10,7 +10,7 @@
 
 namespace anel::test {
 
-using Sessions = std::map<std::string, Session>;
+using Sessions = std::map<std::string, SessionEntry>;
 
 class Book {
 public:

@@ -74,7 +74,7 @@ std::int64_t RecordingDisk::call(const FileCall& what, const std::function<std::
         is_held_ = true;
         changed_.notify_all();
         // A test that has failed releases nothing, and then waits for this thread to end.
-        changed_.wait_for(lock, testing::patience, [this] { return !is_held_; });
+        changed_.wait_for(lock, testing::timeout, [this] { return !is_held_; });
         is_held_ = false;
     }
     errno = error;
@@ -165,7 +165,7 @@ void RecordingDisk::hold(const std::string& path) {
 
 void RecordingDisk::wait_held() {
     std::unique_lock lock{mutex_};
-    BOOST_REQUIRE_MESSAGE(changed_.wait_for(lock, testing::patience, [this] { return is_held_; }), "no sync has begun");
+    BOOST_REQUIRE_MESSAGE(changed_.wait_for(lock, testing::timeout, [this] { return is_held_; }), "no sync has begun");
 }
 
 void RecordingDisk::release() {

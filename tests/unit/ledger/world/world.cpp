@@ -83,13 +83,13 @@ RoundRecord make_round(std::uint64_t round, std::string_view who, std::size_t fi
             .wall_us = static_cast<WallTime>(1000 + round),
             .text = text_of(round, who, filler),
             .changes = {{.client_id = "c",
-                         .session = Session{.instance = {7},
-                                            .birth = {1},
-                                            .last = {round},
-                                            .sequence = {round},
-                                            .round = {round},
-                                            .wall_us = static_cast<WallTime>(1000 + round),
-                                            .inherited = {round / 2}},
+                         .session = SessionEntry{.instance = {7},
+                                                 .session_epoch = {1},
+                                                 .last = {round},
+                                                 .sequence = {round},
+                                                 .round = {round},
+                                                 .wall_us = static_cast<WallTime>(1000 + round),
+                                                 .inherited = {round / 2}},
                          .runs = {}}}};
 }
 Snapshot make_snapshot(std::uint64_t round) {
@@ -160,7 +160,7 @@ int wait_process(int pid) {
     }
     return WIFEXITED(status) ? WEXITSTATUS(status) : -WTERMSIG(status);
 }
-void renew_deadline() { ::alarm(static_cast<unsigned>(testing::patience.count())); }
+void renew_deadline() { ::alarm(static_cast<unsigned>(testing::timeout.count())); }
 int in_process(const std::function<int()>& work) { return wait_process(start_process(work)); }
 
 BootId boot(char name) {

@@ -1,0 +1,85 @@
+#include "ring/ledger/journal/untrimmed_journal.hpp"
+
+#include <algorithm>
+
+#include "ring/ledger/disk/errors.hpp"
+
+namespace anel {
+
+Result<std::optional<CheckpointMark>> LedgerView::newest_mark() const {
+    return anel::newest_mark(files, folders, id());
+}
+
+Result<bool> LedgerView::is_trimmed(SegmentNumber number) const {
+    const auto mark = ANEL_TRY(newest_mark());
+    return mark && mark->segment > number;
+}
+
+Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, Access access) const {
+    auto segment = Segment::open(files, folders.journal.get(), number, id(), boot, access);
+    if (segment && !*segment) return nullptr;
+    // Open the file first and check the checkpoint second. A checkpoint is made before a segment is removed, and so
+    // before its number or its file can be used again. So whatever is wrong with a trimmed one is no error: we may have
+    // read the header of its next life. And if it is not trimmed yet, our descriptor keeps it from getting one.
+    if (ANEL_TRY(is_trimmed(number))) return nullptr;
+    return segment;
+}
+
+tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber number) {
+    return ledger_damaged(
+        fmt::format("{}/.anel/journal/{} is missing, and no checkpoint covers it", folders.path.string(), number.value),
+        hints::put_back(folders.path));
+}
+
+Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view) {
+    const Folders& folders = view.folders;
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+        const auto named = view.file.named_segment();  // read before the folder is listed, so the list must have it
+        const auto mark = ANEL_TRY(view.newest_mark());
+        const auto numbers = ANEL_TRY(list_numbers(folders.journal.get(), ".anel/journal"));
+        UntrimmedJournal untrimmed{.mark = mark, .lowest = {}, .newest = {}};
+        const std::uint64_t needed = mark ? mark->segment.value : 1;
+        const std::uint64_t newest = numbers.empty() ? 0 : numbers.back();
+        if (newest < std::max(named.value, mark ? needed : 0)) {
+            return missing_segment(folders, {std::max(named.value, needed)});
+        }
+        if (newest == 0) return untrimmed;
+        // There may be older segments than the checkpoint needs: they are being removed, or a node that was paused for
+        // a long time has just made one that does not count.
+        std::uint64_t lowest = newest;
+        while (lowest > needed && std::binary_search(numbers.begin(), numbers.end(), lowest - 1)) {
+            --lowest;
+        }
+        untrimmed.lowest = {lowest};
+        untrimmed.newest = {newest};
+        if (lowest <= needed) return untrimmed;
+        auto now = ANEL_TRY(view.newest_mark());
+        if (now == mark && !mark && numbers.front() == lowest) {
+            return ledger_damaged(fmt::format("the journal in {} begins with segment {}, and .anel/checkpoint has no "
+                                              "valid checkpoint that covers the earlier ones",
+                                              folders.path.string(), lowest),
+                                  hints::put_back(folders.path));
+        }
+        if (now == mark) return missing_segment(folders, {lowest - 1});
+    }
+    return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be read", "try again");
+}
+
+Result<Segment*> JournalWalk::next() {
+    if (at_newest_) return nullptr;
+    segment_ = successor_ ? std::move(successor_) : ANEL_TRY(view_.open_segment(next_, Access::read));
+    next_ = next_.next();
+    successor_ = ANEL_TRY(view_.open_segment(next_, Access::read));
+    if (segment_ && successor_) {
+        segment_->set_final_slots(successor_->header().previous_slots);
+        return segment_.get();
+    }
+    // Nothing follows it: either it is the newest, or a checkpoint has trimmed it and more since the walk began.
+    if (!segment_ || ANEL_TRY(view_.is_trimmed(segment_->number()))) {
+        return fenced("segment {} was trimmed meanwhile", next_.value - 1);
+    }
+    at_newest_ = true;
+    return segment_.get();
+}
+
+}  // namespace anel

@@ -1,0 +1,92 @@
+#include "ring/ledger/markers.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <cerrno>
+
+#include "ring/ledger/disk/durable_file.hpp"
+
+namespace anel {
+namespace {
+
+const Descriptor& folder_with(const Folders& folders, Marker marker) {
+    return marker == Marker::unfinished ? folders.data : folders.anel;
+}
+
+}  // namespace
+
+const char* name_of(Marker marker) {
+    switch (marker) {
+        case Marker::replica: return "replica";
+        case Marker::newcomer: return "newcomer";
+        case Marker::founder: return "founder";
+        case Marker::moved: return "moved";
+        case Marker::unfinished: break;
+    }
+    return ".unfinished";
+}
+
+Result<bool> has_marker(const Folders& folders, Marker marker) {
+    const auto& folder = folder_with(folders, marker);
+    if (!folder.valid()) return false;
+    return is_named(folder.get(), name_of(marker));
+}
+
+Result<void> put_marker(FileSystem& files, const Folders& folders, Marker marker, std::string_view text) {
+    if (ANEL_TRY(has_marker(folders, marker))) return {};
+    const int folder = folder_with(folders, marker).get();
+    ANEL_TRY(create_file(files, folder, name_of(marker), {.kind = "note", .what = name_of(marker)}, {as_bytes(text)}));
+    return {};
+}
+
+Result<void> remove_marker(FileSystem& files, const Folders& folders, Marker marker) {
+    if (!ANEL_TRY(has_marker(folders, marker))) return {};
+    const int folder = folder_with(folders, marker).get();
+    if (files.unlink(folder, name_of(marker)) != 0) {
+        const int error = errno;
+        return io_failure(fmt::format("remove the file {} in {}", name_of(marker), folders.path.string()), error);
+    }
+    return fsync_folder(files, folder, name_of(marker));
+}
+
+Result<bool> marker_says(FileSystem& files, const Folders& folders, Marker marker, std::string_view text) {
+    if (!ANEL_TRY(has_marker(folders, marker))) return false;
+    const auto file = ANEL_TRY(open_existing(files, folder_with(folders, marker).get(), name_of(marker), O_RDONLY));
+    Bytes there(text.size() + 1);
+    there.resize(ANEL_TRY(read_at(file.get(), there, 0, name_of(marker))));
+    return as_text(there) == text;
+}
+
+Result<void> copy_markers(FileSystem& files, const Folders& from, const Folders& to) {
+    for (const auto marker : {Marker::replica, Marker::newcomer, Marker::founder}) {
+        if (ANEL_TRY(has_marker(from, marker))) ANEL_TRY(put_marker(files, to, marker));
+    }
+    return {};
+}
+
+Result<bool> is_bound_to_log(const Folders& folders) {
+    if (ANEL_TRY(has_marker(folders, Marker::moved))) return false;
+    return has_marker(folders, Marker::replica);
+}
+
+Hint hint_for(const Folders& folders, Hint hint) {
+    return is_bound_to_log(folders).value_or(false) ? Hint{std::move(hint.for_replica)} : hint;
+}
+
+Result<void> check_not_closed(const Folders& folders) {
+    if (ANEL_TRY(has_marker(folders, Marker::unfinished))) {
+        return unusable(fmt::format("{} is a copy that anel migrate has not finished", folders.path.string()),
+                        "run it again");
+    }
+    if (ANEL_TRY(has_marker(folders, Marker::moved))) {
+        return unusable(fmt::format("the ledger in {} was moved by anel migrate, and continues in its copies",
+                                    folders.path.string()),
+                        fmt::format("start the nodes there. To take the move back, without what was acked since, stop "
+                                    "those and run anel repair --adopt {}",
+                                    folders.path.string()));
+    }
+    return {};
+}
+
+}  // namespace anel

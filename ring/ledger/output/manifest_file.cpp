@@ -1,0 +1,156 @@
+#include "ring/ledger/output/manifest_file.hpp"
+
+#include <fcntl.h>
+
+#include <cerrno>
+
+#include "common/assert.hpp"
+#include "common/lines.hpp"
+#include "ring/ledger/disk/bytes.hpp"
+#include "ring/ledger/disk/crc32c.hpp"
+#include "ring/ledger/disk/errors.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::string_view manifest_prefix = "manifest.";
+constexpr std::uint64_t entry_bytes = 128;
+constexpr std::uint64_t chunk_entries = 32;
+constexpr std::uint64_t first_chunk = 2;  ///< file 1 has no entry: .anel/ledger describes it
+
+struct Entry {
+    OutputFile file;
+    std::uint32_t crc = 0;
+    std::uint32_t zero = 0;
+};
+static_assert(sizeof(Entry) <= entry_bytes);
+
+Entry entry_of(const OutputFile& file) { return {.file = file, .crc = crc32c(bytes_of(file))}; }
+
+std::uint64_t chunk_of(std::uint64_t file) {
+    ANEL_ASSERT(file >= first_chunk);
+    return file - (file - first_chunk) % chunk_entries;
+}
+std::string chunk_name(std::uint64_t chunk) { return fmt::format("{}{}", manifest_prefix, chunk); }
+std::string marker_name(std::uint64_t chunk) { return chunk_name(chunk) + ".first"; }
+
+/// None: it is the name of neither a chunk nor a marker.
+std::optional<std::uint64_t> chunk_in(std::string_view name) {
+    if (!name.starts_with(manifest_prefix)) return std::nullopt;
+    auto rest = name.substr(manifest_prefix.size());
+    const auto chunk = parse_number(take_until('.', rest)).value_or(0);
+    const bool is_ours = chunk >= first_chunk && (name == chunk_name(chunk) || name == marker_name(chunk));
+    return is_ours && chunk == chunk_of(chunk) ? std::optional{chunk} : std::nullopt;
+}
+
+/// The chunks that count.
+struct Chunks {
+    std::uint64_t first = first_chunk;
+    std::uint64_t last = 0;  ///< 0: there is none
+    friend bool operator==(const Chunks&, const Chunks&) = default;
+};
+
+Result<Chunks> list_chunks(int anel) {
+    Chunks chunks;
+    const auto names = ANEL_TRY(list_names(anel, ".anel"));
+    for (const auto& name : names) {
+        const auto chunk = chunk_in(name).value_or(0);
+        chunks.last = std::max(chunks.last, chunk);
+        if (name == marker_name(chunk)) chunks.first = std::max(chunks.first, chunk);
+    }
+    return chunks;
+}
+
+Result<Manifest> read_chunks(FileSystem& files, int anel, const Chunks& chunks) {
+    Manifest manifest;
+    std::uint64_t next = chunks.first;
+    const auto damaged = [&] {
+        return ledger_damaged(
+            fmt::format(".anel/{} is damaged or missing (entry {})", chunk_name(chunk_of(next)), next),
+            hints::good_copy);
+    };
+    Bytes bytes(chunk_entries * entry_bytes);
+    for (auto chunk = chunks.first; chunk <= chunks.last; chunk += chunk_entries) {
+        const auto fd = ANEL_TRY(open_existing(files, anel, chunk_name(chunk), O_RDONLY));
+        if (!fd.valid() || next != chunk) return damaged();
+        const auto got = ANEL_TRY(read_at(fd.get(), bytes, 0, ".anel/manifest"));
+        for (std::uint64_t at = 0; at + sizeof(Entry) <= got; at += entry_bytes) {
+            Entry entry;
+            std::memcpy(&entry, bytes.data() + at, sizeof entry);
+            // A power cut may leave the last entry torn, and nothing relied on it yet. A bad entry before a good one is
+            // damage.
+            if (entry.crc != entry_of(entry.file).crc || entry.file.number != chunk + at / entry_bytes) continue;
+            if (entry.file.number != next) return damaged();
+            manifest.push_back(entry.file);
+            ++next;
+        }
+    }
+    // A marker is made for a file that was removed, so the file after that one has an entry.
+    if (chunks.first > first_chunk && next < chunks.first + 2) return damaged();
+    return manifest;
+}
+
+/// Writes entries of one chunk that follow each other.
+Result<void> put_entries(FileSystem& files, int anel, std::span<const OutputFile> entries) {
+    Bytes bytes((entries.size() - 1) * entry_bytes + sizeof(Entry));
+    for (std::size_t at = 0; const auto& file : entries) {
+        std::ranges::copy(bytes_of(entry_of(file)), bytes.data() + at++ * entry_bytes);
+    }
+    const auto first = entries.front().number;
+    const auto fd = ANEL_TRY(open_or_make(files, anel, chunk_name(chunk_of(first))));
+    const auto offset = (first - chunk_of(first)) * entry_bytes;
+    ANEL_TRY(write_all(files, fd.get(), {bytes}, offset, "manifest.write", ".anel/manifest"));
+    if (files.fdatasync(fd.get()) != 0) return sync_failure(".anel/manifest", errno);
+    return fsync_folder(files, anel, ".anel");
+}
+
+Result<void> put_marker(FileSystem& files, int anel, std::uint64_t chunk) {
+    const auto fd = ANEL_TRY(open_or_make(files, anel, marker_name(chunk)));
+    if (files.fsync(fd.get()) != 0) return sync_failure(".anel/manifest", errno);
+    return fsync_folder(files, anel, ".anel");
+}
+
+}  // namespace
+
+Result<Manifest> read_manifest(FileSystem& files, int anel) {
+    if (anel < 0) return Manifest{};
+    auto chunks = ANEL_TRY(list_chunks(anel));
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+        auto manifest = read_chunks(files, anel, chunks);
+        // Retention may have removed a chunk meanwhile, and a late node may have made a part of it again.
+        if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before == chunks) return manifest;
+    }
+    return failure(ErrorCode::io_failed, ".anel/manifest changes faster than it can be read");
+}
+
+tl::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder) {
+    return ledger_damaged(fmt::format("{}/.anel/manifest.* was removed or shortened", folder.string()),
+                          hints::put_back(folder));
+}
+
+Result<void> write_manifest_entry(FileSystem& files, int anel, const OutputFile& file) {
+    return put_entries(files, anel, {&file, 1});
+}
+
+Result<void> write_manifest(FileSystem& files, int anel, const Manifest& manifest) {
+    for (std::span<const OutputFile> left{manifest.begin() + 1, manifest.end()}; !left.empty();) {
+        const auto count = std::min<std::size_t>(left.size(), chunk_entries);
+        ANEL_TRY(put_entries(files, anel, left.first(count)));
+        left = left.subspan(count);
+    }
+    return manifest.is_trimmed(1) ? put_marker(files, anel, manifest.first_entry()) : Result<void>{};
+}
+
+Result<void> trim_manifest(FileSystem& files, int anel, std::uint64_t removed) {
+    const auto first = chunk_of(std::max(removed, first_chunk));
+    auto names = ANEL_TRY(list_names(anel, ".anel"));
+    std::erase_if(names, [&](const std::string& name) { return chunk_in(name).value_or(first) >= first; });
+    if (names.empty()) return {};
+    ANEL_TRY(put_marker(files, anel, first));
+    for (const auto& name : names) {
+        if (files.unlink(anel, name.c_str()) != 0 && errno != ENOENT) return io_failure("remove .anel/" + name, errno);
+    }
+    return {};
+}
+
+}  // namespace anel

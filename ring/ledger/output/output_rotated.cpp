@@ -1,0 +1,99 @@
+// Finds the text of a finished file, which is in a plain file or in an archive.
+//
+// An archive gets its name before the plain file loses its own. So everybody looks for the plain file first and for the
+// archive then, and cannot miss both.
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/output/output_reader.hpp"
+
+namespace anel {
+
+Result<Descriptor> OutputReader::open_rotated(const std::string& file, int access) const {
+    const bool is_special = !status_at(data_, file.c_str()).value_or(FileStatus{.is_regular = true}).is_regular;
+    if (!writable_)
+        return is_special ? modified_externally(fmt::format("{} is not a plain file", file))
+                          : open_existing(*files_, data_, file, O_RDONLY);
+    // A file that was put back may belong to another user. What a node cannot read must not stop it, so that is removed.
+    if (is_special || (::faccessat(data_, file.c_str(), R_OK, AT_EACCESS) != 0 && errno == EACCES)) return Descriptor{};
+    auto found = open_existing(*files_, data_, file, access);
+    return found ? std::move(found) : open_existing(*files_, data_, file, O_RDONLY);
+}
+
+Result<OutputReader::OpenFile> OutputReader::open_text(std::uint64_t number) const {
+    OpenFile plain;
+    if (manifest_.is_trimmed(number)) return plain;
+    plain.fd = ANEL_TRY(open_rotated(rotated_name(number), O_RDWR));
+    if (plain.fd.valid()) {
+        // A short one may just be written by `unzstd`. One that has lost its name is about to be freed.
+        const auto status = ANEL_TRY(status_of(plain.fd.get(), rotated_name(number)));
+        if (status.names > 0 && status.bytes >= bytes_of_file(number)) return plain;
+    }
+    OpenFile archive;
+    archive.fd = ANEL_TRY(open_rotated(archive_name(number), O_RDONLY));
+    if (!archive.fd.valid()) return plain;
+    archive.archive = WhichArchive{.number = number,
+                                   .identity = ANEL_TRY(identity_of(archive.fd.get(), archive_name(number))),
+                                   .bytes = ANEL_TRY(status_of(archive.fd.get(), archive_name(number))).bytes};
+    if (!plain.fd.valid()) return archive;
+    auto* reader = ANEL_TRY(unpacker_of(archive));
+    const bool is_complete = ANEL_TRY(reader->is_complete(archive.fd.get()));
+    return std::move(is_complete ? archive : plain);
+}
+
+Result<ArchiveReader*> OutputReader::unpacker_of(const OpenFile& file) const {
+    const auto& wanted = *file.archive;
+    if (!unpacker_ || unpacked_ != wanted) {
+        unpacker_ =
+            ANEL_TRY(ArchiveReader::open(file.fd.get(), archive_name(wanted.number), bytes_of_file(wanted.number)));
+        unpacked_ = wanted;
+    }
+    return &*unpacker_;
+}
+
+Result<std::size_t> OutputReader::read_file(std::uint64_t number, std::span<std::byte> into, std::uint64_t at) const {
+    const auto* file = ANEL_TRY(opened(number));
+    if (file == nullptr || !file->fd.valid()) return 0;
+    if (file->archive) return ANEL_TRY(unpacker_of(*file))->read(file->fd.get(), into, at);
+    return read_at(file->fd.get(), into, at, number < newest().number ? rotated_name(number) : output_name);
+}
+
+Result<std::optional<std::uint64_t>> OutputReader::size_of(const OutputFile& file) const {
+    if (const auto end = ANEL_TRY(archive_end(file))) return std::optional{end->text_bytes};
+    const auto found = open_.find(file.number);
+    if (found == open_.end()) return std::optional<std::uint64_t>{};
+    const auto status = ANEL_TRY(status_of(found->second.fd.get(), rotated_name(file.number)));
+    return std::optional{status.bytes};
+}
+
+Result<std::optional<ArchiveEnd>> OutputReader::archive_end(const OutputFile& file) const {
+    const auto* found = ANEL_TRY(opened(file.number));
+    if (found == nullptr || !found->archive) return std::nullopt;
+    auto* reader = ANEL_TRY(unpacker_of(*found));
+    return ANEL_TRY(reader->end(found->fd.get()));
+}
+
+std::optional<int> OutputReader::archive_of(const OutputFile& file) const {
+    const auto* found = opened(file.number).value_or(nullptr);
+    return found != nullptr && found->archive ? std::optional{found->fd.get()} : std::nullopt;
+}
+
+std::string OutputReader::name_of(const OutputFile& file) const {
+    if (file.number >= newest().number) return output_name;
+    return archive_of(file) ? archive_name(file.number) : rotated_name(file.number);
+}
+
+Result<bool> OutputReader::is_removed(const OutputFile& file) const {
+    if (file.number >= newest().number) return false;
+    if (manifest_.is_trimmed(file.number)) return true;
+    for (const auto& one : {rotated_name(file.number), archive_name(file.number)}) {
+        if (status_at(data_, one.c_str())) return false;
+        if (errno != ENOENT) return io_failure("look for " + one, errno);  // ENOENT also if it is a link to nothing
+    }
+    return true;
+}
+
+}  // namespace anel

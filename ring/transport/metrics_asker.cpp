@@ -1,0 +1,51 @@
+#include "ring/transport/metrics_asker.hpp"
+
+#include <list>
+
+#include "ring/transport/frames.hpp"
+#include "ring/transport/peers.hpp"
+
+namespace anel {
+namespace {
+
+/// The document in the answer that waits at this socket; empty: it is no such answer.
+std::string read_metrics(Socket& socket) {
+    const auto received = receive_frames(socket, 1, limits::control_bytes_max);
+    if (!received || received->overlong) return {};
+    const auto frame = decode_control(received->frames.front().bytes());
+    const auto* metrics = frame ? std::get_if<Metrics>(&*frame) : nullptr;
+    return metrics == nullptr ? "" : std::string{metrics->json.text()};
+}
+
+}  // namespace
+
+std::map<NodeId, std::string> ask_metrics(zmq::context_t& context, const KeyPair& key, const Registrations& nodes,
+                                          std::chrono::milliseconds timeout) {
+    struct Asked {
+        NodeId id;
+        Socket socket;
+        bool readable = false;
+    };
+    std::map<NodeId, std::string> documents;
+    std::list<Asked> awaited;
+    const auto question = Blob::of(encode_control(AskMetrics{}));  // one question for each connection needs no nonce
+    for (const auto& [id, at] : nodes) {
+        documents[id];
+        auto socket = connect_to_node(context, at, key);
+        if (socket && send_frames(*socket, {question})) awaited.push_back({id, std::move(*socket)});
+    }
+    for (const auto until = std::chrono::steady_clock::now() + timeout; !awaited.empty();) {
+        const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());
+        if (left.count() <= 0) break;
+        PollSet set;
+        for (auto& one : awaited) set.add(one.socket, one.readable);
+        set.wait(left);
+        for (auto& one : awaited) {
+            if (one.readable) documents[one.id] = read_metrics(one.socket);
+        }
+        awaited.remove_if([](const Asked& one) { return one.readable; });
+    }
+    return documents;
+}
+
+}  // namespace anel

@@ -1,0 +1,74 @@
+"""Retention and named readers on three machines: each folder has its own names, and removes its own files."""
+
+import os
+import pathlib
+import shutil
+import sys
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+
+from engine import ring_with_feeds  # noqa: E402
+from common import BINARIES, TIMEOUT, main, wait_until  # noqa: E402
+from library_readers import READERS  # noqa: E402
+from parts.reading import ReadingTest, run  # noqa: E402
+
+
+class Keeping(ReadingTest):
+    def test_a_name_holds_one_folder_and_folders_that_are_behind_or_replaced_catch_up(self):
+        ring, feeds = ring_with_feeds(BINARIES, {"ANEL_RETENTION_BYTES": "100KiB"})
+        sent = 0
+
+        def send(count):
+            nonlocal sent
+            for _ in range(count):
+                self.must("send", "--nodes", ring.addresses(), "x" * 30_000)
+            sent += count
+
+        def has(node, file):
+            return pathlib.Path(ring.data_of(node), f"output.{file:06}.txt").exists()
+
+        def wait_pruned(node):
+            wait_until(lambda: run("read", ring.data_of(node), "--sequence", sent)[0] == 0 and not has(node, sent - 4),
+                       f"machine {node} has the last message, and not the old ones")
+            self.must("verify", ring.data_of(node))
+
+        def names(node):
+            return sorted(path.name for path in pathlib.Path(ring.data_of(node), ".anel", "readers").glob("*"))
+        with ring:
+            ring.wait_healthy()
+            self.must("read", *feeds, "--reader", "billing")
+            ring.nodes[2].kill()
+            send(7)
+            wait_pruned(1)
+            self.assertTrue(has(0, 1))
+            ring.nodes[2].start()
+            wait_pruned(2)
+
+            backup = os.path.join(ring.folder, "backup")
+            self.must("backup", ring.data_of(0), backup)
+            for node, source in ((1, None), (2, backup)):
+                ring.nodes[node].stop()
+                shutil.rmtree(ring.data_of(node))
+                os.rename(source, ring.data_of(node)) if source else os.mkdir(ring.data_of(node))
+                ring.nodes[node].start()
+                ring.wait_healthy()
+            send(2)
+            wait_pruned(1)
+            wait_pruned(2)
+
+            ring.nodes[0].stop()
+            self.assert_fails(run("read", *feeds, "--reader", "billing"), 4, "the first feed keeps the name")
+            readers = [kind(",".join(feeds), name=kind.__name__) for kind in READERS]
+            for reader in readers:
+                self.addCleanup(reader.close)
+                wait_until(lambda: reader.read(0.05) or reader.trouble, "it finds that the first feed is away")
+            ring.nodes[0].start()
+            self.assertEqual([reader.read(TIMEOUT).sequence > 0 for reader in readers], 3 * [True])
+            self.assertEqual([len(names(node)) for node in range(3)], [4, 0, 0])
+            for name in names(0):
+                self.must("watch", feeds[0], "--reader", name, "--cursor", f":{sent - 1}:", "--count", 1)
+            wait_pruned(0)
+
+
+if __name__ == "__main__":
+    main()

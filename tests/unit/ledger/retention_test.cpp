@@ -1,0 +1,462 @@
+// Retention and named readers on a real folder: what goes, what stays, and what readers, audits and backups see of it.
+#include <boost/test/unit_test.hpp>
+#include <fstream>
+#include <functional>
+#include <set>
+#include <thread>
+
+#include "ring/inspect/audit.hpp"
+#include "ring/inspect/backup.hpp"
+#include "ring/inspect/repair.hpp"
+#include "ring/retention/prune.hpp"
+#include "tests/unit/common/seed.hpp"
+#include "tests/unit/ledger/world/hooked_files.hpp"
+#include "tests/unit/ledger/world/messages.hpp"
+#include "tests/unit/ledger/world/recording_disk.hpp"
+#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/why.hpp"
+
+using namespace anel;
+using namespace anel::test;
+
+BOOST_AUTO_TEST_SUITE(retention)
+
+namespace {
+
+using Numbers = std::vector<std::uint64_t>;
+using Obstacle = PruneReport::Obstacle;
+constexpr WallTime one_day = 86'400'000'000;
+constexpr RetentionLimits nearly_nothing{.bytes = 1, .days = 0};
+
+/// Four finished files and output.txt. Each has two rounds of one message, so file 2 has the sequences 3 and 4.
+struct KeptFolder {
+    KeptFolder() { add_up_to(10); }
+    void add_up_to(std::uint64_t last, bool with_checkpoint = true) {
+        while (rounds < last) {
+            if (rounds > 0 && rounds % 2 == 0) segment = ledger->rotate(segment, {rounds}, one_day).value();
+            must_append(*ledger, segment, make_round(++rounds));
+        }
+        must_sync(*ledger, segment, last);
+        if (with_checkpoint) must_checkpoint(*ledger, last);
+    }
+    PruneReport pruned(const PruneOptions& options = {nearly_nothing}) {
+        auto report = prune(files, folder.path(), options);
+        BOOST_REQUIRE_MESSAGE(report, why(report));
+        return *report;
+    }
+    [[nodiscard]] Numbers finished() const {
+        Numbers there;
+        for (std::uint64_t file = 1; file <= rounds; ++file) {
+            if (std::filesystem::exists(folder.path() / rotated_name(file))) there.push_back(file);
+        }
+        return there;
+    }
+    [[nodiscard]] Numbers indexed() { return list_indexed(files, ledger->folders()).value(); }
+    [[nodiscard]] ReadResult<CommittedCursor> commit_cursor(const std::string& name, std::uint64_t done,
+                                                            const NameUser& user = {}) const {
+        return FolderReader{folder.path()}.commit_cursor({name, Cursor{.sequence = {done}}, true}, user);
+    }
+    [[nodiscard]] Cursor cursor_after(std::uint64_t sequence) const {
+        return read_from(folder.path(), {.last = Sequence{sequence}}).cursor;
+    }
+    void check_clean() const {
+        const auto report = audit(folder.path(), AuditScope::all, no_progress).value();
+        BOOST_TEST(!report.difference, report.difference.value_or(""));
+    }
+
+    FileSystem files;
+    Folder folder;
+    std::unique_ptr<FileLedger> ledger = must_open(options_for(folder));
+    SegmentNumber segment = must_grant(*ledger, 0).segment;
+    std::uint64_t rounds = 0;
+};
+
+/// Does something before its n-th change.
+class Interrupted : public HookedFiles {
+public:
+    Interrupted(int change, std::function<void()> action) : left_{change}, action_{std::move(action)} {}
+    [[nodiscard]] bool was_reached() const { return left_ <= 0; }
+
+private:
+    void before_change() override {
+        if (--left_ == 0) action_();
+    }
+    int left_;
+    std::function<void()> action_;
+};
+
+/// Calls `action` whenever this thread is about to open a file.
+struct BeforeOpen : Env {
+    BeforeOpen() { set_env(this); }
+    ~BeforeOpen() override { set_env(nullptr); }
+    std::int64_t call(const FileCall& what, const std::function<std::int64_t()>& make) override {
+        if (what.kind == FileCall::open && std::this_thread::get_id() == thread && action) action();
+        return make();
+    }
+    std::thread::id thread = std::this_thread::get_id();
+    std::function<void()> action;
+};
+
+/// Makes a backup again and again, and demands that it is sound. The ring goes on during each: before its first open,
+/// before its second, and so on, until it begins to copy the output.
+/// @param prepare  gets a new folder, and returns what the ring does in it
+void check_backups(const std::function<std::function<void()>(KeptFolder&)>& prepare) {
+    BeforeOpen before_open;
+    bool copies = false;
+    for (int open = 1; !copies; ++open) {
+        BOOST_TEST_INFO_SCOPE("before open " << open);
+        KeptFolder committed;
+        const Folder target;
+        const auto go_on = prepare(committed);
+        int left = open;
+        before_open.action = [&] {
+            if (--left == 0) go_on();
+        };
+        const auto report = backup(committed.folder.path(), target.path(), [&](auto...) {
+            if (std::exchange(left, 0) <= 0) return;
+            copies = true;
+            go_on();
+        });
+        before_open.action = {};
+        BOOST_REQUIRE_MESSAGE(report, why(report));
+        BOOST_TEST(report->sound());
+        const auto given = read_from(target.path());
+        BOOST_REQUIRE(!given.error && !given.sequences.empty());
+        BOOST_TEST(given.sequences.back() == report->last_sequence.value);
+        if (copies) BOOST_TEST(given.sequences == (Numbers{9, 10}));
+    }
+}
+
+std::uint64_t old_files(const std::vector<WallTime>& begun_on_days, WallTime today) {
+    Manifest manifest;
+    for (const auto day : begun_on_days)
+        manifest.push_back({.number = manifest.back().number + 1, .begun_us = day * one_day});
+    return count_old_files(manifest, 2, today * one_day);
+}
+
+std::string fault_of(const ReadResult<CommittedCursor>& committed) {
+    return committed ? "none" : std::string{name_of(committed.error().fault)};
+}
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_CASE(the_oldest_files_go_with_their_index_until_the_rest_is_within_the_limit, KeptFolder) {
+    const auto all = pruned({{}}).retained_bytes;
+    BOOST_TEST(pruned({{all, 0}}).removed.empty());
+    const auto trial = pruned({.limits = {all - 1, 0}, .dry_run = true});
+    BOOST_REQUIRE(trial.removed.size() == 1U);
+    BOOST_TEST(finished() == (Numbers{1, 2, 3, 4}));
+    const auto report = pruned({{trial.retained_bytes - 1, 0}});
+    BOOST_TEST((report.obstacle == Obstacle::none));
+    BOOST_TEST(finished() == (Numbers{3, 4}));
+    BOOST_TEST(indexed() == (Numbers{3, 4, 5}));
+    BOOST_TEST(!std::filesystem::exists(folder.path() / ".anel/index/1.last"));
+    BOOST_TEST((pruned().obstacle == Obstacle::unfinished));
+    BOOST_TEST(read_from(folder.path()).sequences == (Numbers{9, 10}));
+    check_clean();
+}
+
+BOOST_FIXTURE_TEST_CASE(a_file_stays_until_a_checkpoint_has_passed_it, KeptFolder) {
+    add_up_to(12, false);
+    BOOST_TEST((pruned().obstacle == Obstacle::checkpoint));
+    BOOST_TEST(finished() == Numbers{5});
+}
+
+BOOST_AUTO_TEST_CASE(a_wrong_clock_takes_one_day_and_blocks_nothing) {
+    BOOST_TEST(old_files({101, 102}, 102) == 0U);
+    BOOST_TEST(old_files({101, 102, 103}, 103) == 1U);
+    BOOST_TEST(old_files({101, 102, 103}, 9000) == 1U);                              // only the pruner's clock
+    BOOST_TEST(old_files({101, 102, 103, 9000}, 9000) == 2U);                        // the ring's, too
+    BOOST_TEST(old_files({101, 102, 103, 9000, 103, 9000, 103, 9000}, 9000) == 2U);  // two machines that disagree
+    BOOST_TEST(old_files({101, 102, 103, 1}, 103) == 2U);                            // a clock that went back
+    BOOST_TEST(old_files({9000, 101, 102, 103}, 103) == 2U);                         // one that was put right
+    BOOST_TEST(old_files({101, 102, 103}, 1) == 0U);
+}
+
+BOOST_FIXTURE_TEST_CASE(no_file_goes_of_which_a_named_reader_lacks_a_message, KeptFolder) {
+    BOOST_REQUIRE(commit_cursor("fast", 10) && commit_cursor("slow", 3));
+    const auto report = pruned();
+    BOOST_TEST((report.obstacle == Obstacle::reader));
+    BOOST_TEST(report.held_text().starts_with("the reader slow has not read output.000002.txt"));
+    BOOST_TEST(commit_cursor("slow", 4)->cursor->sequence.value == 4U);
+    BOOST_TEST(commit_cursor("slow", 1)->cursor->sequence.value == 4U);
+    pruned();
+    BOOST_TEST(finished() == (Numbers{3, 4}));
+    std::filesystem::resize_file(folder.path() / ".anel/readers/slow", 0);
+    BOOST_TEST((pruned().obstacle == Obstacle::reader));
+    BOOST_TEST(fault_of(commit_cursor("slow", 10)) == "name_refused");
+    BOOST_TEST(remove_reader(files, ledger->folders(), "slow").value());
+    BOOST_TEST(fault_of(FolderReader{folder.path()}.commit_cursor({"slow", Cursor{}, false})) == "name_refused");
+    pruned();
+    BOOST_TEST(finished().empty());
+}
+
+// The trap: a power cut takes a place back into a file that is gone.
+BOOST_FIXTURE_TEST_CASE(a_place_is_durable_before_the_file_that_it_has_passed_goes, KeptFolder) {
+    struct Watching : FileSystem {
+        int fdatasync(int fd) override {
+            synced.push_back(status_at(fd, "")->inode);
+            return FileSystem::fdatasync(fd);
+        }
+        int unlink(int in, const char* name) override {
+            if (!before_unlink) before_unlink = synced;
+            return FileSystem::unlink(in, name);
+        }
+        Numbers synced;
+        std::optional<Numbers> before_unlink;
+    } watching;
+    BOOST_REQUIRE(commit_cursor("billing", 0) && commit_cursor("billing", 2));
+    BOOST_REQUIRE(prune(watching, folder.path(), {nearly_nothing}));
+    const auto place = status_at(ledger->folders().anel.get(), "readers/billing")->inode;
+    BOOST_TEST(watching.before_unlink.value() == Numbers{place});
+}
+
+// The trap: after a failed sync the kernel takes the page for written, and the next sync succeeds without it.
+BOOST_FIXTURE_TEST_CASE(a_place_whose_sync_has_failed_is_written_again_before_a_file_goes, KeptFolder) {
+    struct FailingOnce : FileSystem {
+        ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
+            is_dirty = is_dirty || (status_at(fd, "")->inode == place && offset < 512);
+            return FileSystem::write(fd, pieces, count, offset);
+        }
+        int fdatasync(int) override {
+            is_stored = std::exchange(is_dirty, false) && has_failed;
+            errno = EIO;
+            return std::exchange(has_failed, true) ? 0 : -1;
+        }
+        std::uint64_t place = 0;
+        bool is_dirty = true;
+        bool is_stored = false;
+        bool has_failed = false;
+    } disk;
+    const NameUser user{true, std::string(40, 'k')};
+    BOOST_REQUIRE(commit_cursor("billing", 0, user) && commit_cursor("billing", 2, user));
+    const auto before = content_of(folder.path() / ".anel/readers/billing");
+    disk.place = status_at(ledger->folders().anel.get(), "readers/billing")->inode;
+    BOOST_TEST(!prune(disk, folder.path(), {nearly_nothing}));
+    BOOST_TEST(finished() == (Numbers{1, 2, 3, 4}));
+    BOOST_REQUIRE(prune(disk, folder.path(), {nearly_nothing}));
+    BOOST_TEST(finished() == (Numbers{2, 3, 4}));
+    BOOST_TEST(disk.is_stored);
+    BOOST_TEST((content_of(folder.path() / ".anel/readers/billing") == before));
+}
+
+// The trap: the second attempt finds the name that the first one has left, and a power cut takes it.
+BOOST_FIXTURE_TEST_CASE(no_reader_is_told_its_place_before_its_name_is_durable, KeptFolder) {
+    {
+        const Armed failing{"sync .anel/readers/billing=error:EIO,sync .anel/readers=error:EIO"};
+        BOOST_TEST(!commit_cursor("billing", 1));
+        BOOST_REQUIRE(std::filesystem::exists(folder.path() / ".anel/readers/billing"));
+        BOOST_TEST(!commit_cursor("billing", 1));
+        BOOST_TEST(!FolderReader{folder.path()}.commit_cursor({"billing"}));
+    }
+    BOOST_TEST(fault_of(FolderReader{folder.path()}.commit_cursor({"billing"})) == "none");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_name_can_be_written_by_all_who_can_write_the_folder, KeptFolder) {
+    using std::filesystem::perms;
+    const auto umask_before = ::umask(022);
+    for (const auto mode : {0755, 0775, 0777}) {
+        const auto name = std::to_string(mode);
+        std::filesystem::permissions(folder.path() / ".anel", perms(mode));
+        BOOST_TEST(fault_of(commit_cursor(name, 1)) == "none");
+        const auto given = std::filesystem::status(folder.path() / ".anel/readers" / name).permissions();
+        BOOST_TEST((given == perms(mode & 0666)));
+    }
+    ::umask(umask_before);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_cursor_before_the_oldest_message_is_checked_and_an_older_one_is_told, KeptFolder) {
+    const auto early = cursor_after(3);
+    auto border = cursor_after(8);
+    FolderReader slow{folder.path()};
+    BOOST_REQUIRE(slow.refresh());
+    pruned();
+    BOOST_TEST(read_from(folder.path(), {.start = border}).sequences == (Numbers{9, 10}));
+    ++border.hash;
+    BOOST_TEST(name_of(read_from(folder.path(), {.start = border}).error.value().fault) == "other_history");
+    for (const auto& selection : {Selection{.start = early}, Selection{.search = {.since = 1}}}) {
+        const auto error = read_from(folder.path(), selection).error.value();
+        BOOST_TEST(name_of(error.fault) == "removed");
+        BOOST_TEST(error.resume.value == 9U);
+    }
+    BOOST_TEST(commit_cursor("late", 1)->cursor->sequence.value == 8U);
+    BOOST_REQUIRE(commit_cursor("late", 99)->cursor->sequence.value == 10U);
+    add_up_to(14);
+    BOOST_REQUIRE(commit_cursor("late", 14));
+    pruned();
+    BOOST_TEST(name_of(slow.read({.sequence = {8}}, 1).error().fault) == "removed");
+}
+
+BOOST_AUTO_TEST_CASE(after_a_death_at_any_step_the_folder_is_sound_and_the_next_run_finishes) {
+    struct Died {};
+    for (int change = 1;; ++change) {
+        KeptFolder committed;
+        BOOST_REQUIRE(committed.commit_cursor("billing", 4));
+        const auto border = committed.cursor_after(4);
+        Interrupted dying{change, [] { throw Died{}; }};
+        try {
+            BOOST_REQUIRE(prune(dying, committed.folder.path(), {nearly_nothing}));
+        } catch (const Died&) {
+            committed.check_clean();
+        }
+        committed.pruned();
+        BOOST_TEST(committed.indexed() == (Numbers{3, 4, 5}));
+        BOOST_TEST(read_from(committed.folder.path(), {.start = border}).sequences.size() == 6U);
+        if (!dying.was_reached()) break;
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(the_series_is_trimmed_with_its_files_and_late_writers_do_no_harm, KeptFolder) {
+    const auto manifest_files = [](const Folder& of) {
+        auto names = list_names(open_folder_to_read(of.path() / ".anel")->data.get(), ".anel").value();
+        std::erase_if(names, [](const auto& name) { return !name.starts_with("manifest"); });
+        return std::set(names.begin(), names.end());
+    };
+    const auto sleeper = must_open(options_for(folder));
+    const auto early = cursor_after(3);
+    const auto fifth = read_manifest(files, ledger->folders().anel.get())->back();
+    add_up_to(140);
+    const auto border = cursor_after(138);
+    pruned();
+    const std::set<std::string> left{"manifest.66", "manifest.66.first"};
+    BOOST_TEST(manifest_files(folder) == left);
+
+    BOOST_REQUIRE(write_manifest_entry(files, ledger->folders().anel.get(), fifth));
+    std::ofstream{folder.path() / index_name(5)} << "late";
+    BOOST_TEST(sleeper->read({10})->tip.round.value == 140U);
+    BOOST_TEST(audit(folder.path())->removed_files == 69U);
+    check_clean();
+    BOOST_TEST(read_from(folder.path(), {.start = border}).sequences == (Numbers{139, 140}));
+    BOOST_TEST(read_from(folder.path(), {.start = early}).error.value().resume.value == 139U);
+    add_up_to(142);
+    pruned();
+    BOOST_TEST(manifest_files(folder) == left);
+    BOOST_TEST(indexed() == Numbers{71});
+
+    const Folder copy;
+    BOOST_TEST(backup(folder.path(), copy.path()).value().sound());
+    BOOST_TEST(repair({.folder = copy.path(), .mode = RepairMode::adopt, .boot = {}}).value().adopted);
+    BOOST_TEST(manifest_files(copy) == left);
+    BOOST_TEST(read_from(copy.path()).sequences == (Numbers{141, 142}));
+    std::ofstream{copy.path() / rotated_name(1)} << "put back";
+    BOOST_TEST(audit(copy.path())->has(FindingKind::file_extra));
+    std::filesystem::remove(copy.path() / ".anel/manifest.66.first");
+    BOOST_TEST((FileLedger::open(options_for(copy)).error().code == ErrorCode::ledger_damaged));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_power_cut_never_takes_the_marker_of_the_series_and_leaves_a_chunk_removed, KeptFolder) {
+    add_up_to(68);
+    pruned();
+    add_up_to(70);
+    RecordingDisk disk;
+    disk.put(folder.path());
+    disk.record();
+    BOOST_REQUIRE(prune(files, disk.folder(), {nearly_nothing}));
+    BOOST_REQUIRE(!std::filesystem::exists(disk.folder() / ".anel/manifest.2"));
+    testing::Dice dice{1};
+    for (const auto& [cut, vouched] : disk.take_moments()) {
+        for (const auto& outcome : cut.telling_outcomes([&](std::size_t limit) { return dice.roll(limit); }, 20)) {
+            const auto image = cut.image(outcome);
+            const auto anel = image->find(".anel");
+            BOOST_TEST(
+                (anel->find("manifest.2") || (anel->find("manifest.34.first") && !image->find(rotated_name(33)))));
+        }
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_backup_is_sound_if_its_files_are_pruned_while_it_copies_them, KeptFolder) {
+    const Folder target;
+    int steps = 0;
+    const auto report = backup(folder.path(), target.path(), [&](std::string_view, std::uint64_t, std::uint64_t) {
+        if (++steps == 4) pruned();
+    });
+    BOOST_REQUIRE_MESSAGE(report, why(report));
+    BOOST_TEST(finished().empty());
+    BOOST_TEST(report->sound());
+    BOOST_TEST(read_from(target.path()).sequences == (Numbers{5, 6, 7, 8, 9, 10}));
+}
+
+BOOST_AUTO_TEST_CASE(a_backup_is_sound_whenever_even_its_newest_file_is_finished_and_pruned,
+                     *boost::unit_test::label("backups")) {
+    check_backups([](KeptFolder& committed) {
+        return [&] {
+            committed.add_up_to(14);
+            committed.pruned();
+            BOOST_TEST(committed.indexed() == Numbers{7});
+        };
+    });
+}
+
+BOOST_AUTO_TEST_CASE(a_backup_is_sound_whenever_a_new_file_gets_its_name_and_the_old_one_is_pruned,
+                     *boost::unit_test::label("backups")) {
+    check_backups([](KeptFolder& committed) {
+        // The folder as it is just before the new file gets its name.
+        committed.segment = committed.ledger->rotate(committed.segment, {committed.rounds}, one_day).value();
+        const auto manifest = read_manifest(committed.files, committed.ledger->folders().anel.get()).value();
+        const auto newest = committed.folder.path() / output_name;
+        const auto waiting = committed.folder.path() / waiting_name(manifest.back());
+        std::filesystem::rename(newest, waiting);
+        std::filesystem::create_hard_link(committed.folder.path() / rotated_name(5), newest);
+        return [&committed, waiting, newest] {
+            std::filesystem::rename(waiting, newest);
+            must_append(*committed.ledger, committed.segment, make_round(++committed.rounds));
+            committed.add_up_to(11);
+            committed.pruned();
+            BOOST_TEST(committed.indexed() == Numbers{6});
+        };
+    });
+}
+
+BOOST_AUTO_TEST_CASE(an_audit_is_clean_whenever_its_newest_file_is_finished_and_pruned,
+                     *boost::unit_test::label("backups")) {
+    BeforeOpen before_open;
+    for (int open = 1, left = 0; left <= 0; ++open) {
+        BOOST_TEST_INFO_SCOPE("before open " << open);
+        KeptFolder committed;
+        left = open;
+        before_open.action = [&] {
+            if (--left != 0) return;
+            committed.add_up_to(14);
+            committed.pruned();
+        };
+        committed.check_clean();
+        before_open.action = {};
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(an_adoption_leaves_an_empty_output_empty_if_the_file_before_it_is_gone, KeptFolder) {
+    segment = ledger->rotate(segment, {rounds}, one_day).value();
+    const Folder target;
+    BOOST_REQUIRE(backup(folder.path(), target.path()));
+    for (const auto file : finished()) std::filesystem::remove(target.path() / rotated_name(file));
+    RepairOptions options;
+    options.folder = target.path();
+    options.mode = RepairMode::adopt;
+    const auto report = repair(options);
+    BOOST_REQUIRE_MESSAGE(report, why(report));
+    BOOST_TEST(report->adopted);
+    BOOST_TEST(std::filesystem::file_size(target.path() / "output.txt") == 0U);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_name_is_for_its_key_alone_and_strangers_leave_room_for_others, KeptFolder) {
+    const NameUser alice{true, "alice"};
+    const NameUser stranger{true, ""};
+    BOOST_REQUIRE(commit_cursor("own", 1, alice) && commit_cursor("local", 1));
+    BOOST_TEST(fault_of(commit_cursor("own", 5, {true, "bob"})) == "name_refused");
+    BOOST_TEST(fault_of(commit_cursor("local", 5, alice)) == "name_refused");
+    BOOST_TEST(commit_cursor("own", 2)->cursor->sequence.value == 2U);
+    BOOST_TEST(fault_of(commit_cursor("../ledger", 1, stranger)) == "malformed");
+    const auto made_by = [&](const NameUser& user) {
+        std::size_t made = 0;
+        while (made < 1000 && commit_cursor(user.key + std::to_string(made), 1, user)) ++made;
+        return made;
+    };
+    BOOST_TEST(made_by(alice) == limits::reader_names_of_key_max - 1);
+    BOOST_TEST(made_by(stranger) == limits::reader_names_feed_max - limits::reader_names_of_key_max - 1);
+    BOOST_TEST(fault_of(commit_cursor("own", 3, alice)) == "none");
+    BOOST_TEST(fault_of(commit_cursor("operator", 3)) == "none");
+    const Cursor of_another_history{cursor_after(9).ledger, {9}, 1};
+    BOOST_TEST(fault_of(FolderReader{folder.path()}.commit_cursor({"own", of_another_history})) == "other_history");
+}
+
+BOOST_AUTO_TEST_SUITE_END()

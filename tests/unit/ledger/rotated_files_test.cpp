@@ -1,0 +1,204 @@
+// A file of the output that is finished is left alone: nobody writes to it, nobody keeps it open, and it takes no more space
+// than its text.
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <atomic>
+#include <boost/test/unit_test.hpp>
+
+#include "ring/inspect/audit.hpp"
+#include "ring/retention/free_in_steps.hpp"
+#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/wait_until.hpp"
+#include "tests/unit/why.hpp"
+
+using namespace anel;
+using namespace anel::test;
+namespace fs = std::filesystem;
+
+BOOST_AUTO_TEST_SUITE(rotated_files)
+
+namespace {
+
+std::vector<fs::path> rotated_in(const Folder& folder) {
+    std::vector<fs::path> finished;
+    for (const auto& entry : fs::directory_iterator{folder.path()}) {
+        if (entry.path().filename().string().starts_with("output.0")) finished.push_back(entry.path());
+    }
+    return finished;
+}
+
+/// Counts the writes to files that have a number and are not output.txt any more.
+class Guard : public FileSystem {
+public:
+    explicit Guard(const Folder& folder) : folder_{folder} {}
+    ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
+        const fs::path written{"/proc/self/fd/" + std::to_string(fd)};
+        if (!same(written, folder_.path() / "output.txt")) {
+            for (const auto& file : rotated_in(folder_)) writes += same(written, file) ? 1 : 0;
+        }
+        return FileSystem::write(fd, pieces, count, offset);
+    }
+    std::atomic<int> writes{0};
+
+private:
+    static bool same(const fs::path& left, const fs::path& right) {
+        std::error_code ignored;
+        return fs::equivalent(left, right, ignored);
+    }
+    const Folder& folder_;
+};
+
+/// A ring whose nodes write in turn, each in two files, with a checkpoint where the second one begins.
+class Ring {
+public:
+    Ring(const Folder& folder, FileSystem* files) {
+        for (std::uint64_t node = 0; node < 3; ++node) {
+            auto options = options_for(folder);
+            options.files = files;
+            nodes_.push_back(must_open(options));
+        }
+    }
+    void turn(bool checkpoint) {
+        auto& node = *nodes_[turns_++ % nodes_.size()];
+        const auto tip = node.read({0})->tip;
+        auto segment = must_grant(node, tip.epoch.value).segment;
+        auto round = tip.round.value;
+        must_append(node, segment, make_round(++round));
+        must_append(node, segment, make_round(++round));
+        segment = node.rotate(segment, {round}, 1).value();
+        must_append(node, segment, make_round(++round));
+        for (auto& other : nodes_) {
+            static_cast<void>(other->read({round - 1}));
+            other->wait_for_checkpoint();  // it has the new file open, and heard of all that is there
+        }
+        must_sync(node, segment, round);
+        if (checkpoint) must_checkpoint(node, round);
+    }
+
+private:
+    std::vector<std::unique_ptr<FileLedger>> nodes_;
+    std::size_t turns_ = 0;
+};
+
+/// Finished files of this folder that this process has open, also removed ones.
+std::size_t open_files(const Folder& folder) {
+    std::size_t found = 0;
+    for (const auto& entry : fs::directory_iterator{"/proc/self/fd"}) {
+        std::error_code gone;
+        const auto target = fs::read_symlink(entry.path(), gone).string();
+        found += target.starts_with((folder.path() / "output.0").string()) ? 1 : 0;
+        found += target.starts_with((folder.path() / "output.txt (deleted)").string()) ? 1 : 0;
+    }
+    return found;
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(finished_files_are_not_written_again_by_checkpoints_and_new_epochs) {
+    const Folder folder;
+    Guard files{folder};
+    Ring ring{folder, &files};
+    for (int turn = 0; turn < 7; ++turn) ring.turn(true);
+    BOOST_TEST(files.writes == 0);
+    BOOST_TEST(rotated_in(folder).size() == 7U);
+    BOOST_TEST(!audit(folder.path())->difference);
+}
+
+BOOST_AUTO_TEST_CASE(finished_files_are_closed_when_a_checkpoint_covers_them_whichever_node_made_it) {
+    const Folder folder;
+    Ring ring{folder, nullptr};
+    for (int turn = 0; turn < 4; ++turn) ring.turn(true);
+    testing::wait_until([&] { return open_files(folder) == 0; });
+}
+
+BOOST_AUTO_TEST_CASE(finished_files_free_their_space_when_removed_even_if_no_checkpoint_can_be_made) {
+    const Folder folder;
+    Ring ring{folder, nullptr};
+    for (int turn = 0; turn < 4; ++turn) ring.turn(false);
+    BOOST_TEST(open_files(folder) > 0U);
+    for (const auto& file : rotated_in(folder)) fs::remove(file);
+    testing::wait_until([&] { return open_files(folder) == 0; });
+    ring.turn(true);
+    BOOST_TEST(!audit(folder.path())->difference);
+}
+
+BOOST_AUTO_TEST_CASE(an_idle_node_leaves_a_removed_file_and_writes_no_text_again_until_it_takes_part) {
+    struct Counter : FileSystem {
+        ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
+            writes += fs::read_symlink("/proc/self/fd/" + std::to_string(fd)).filename() == "output.txt" ? 1 : 0;
+            return FileSystem::write(fd, pieces, count, offset);
+        }
+        std::atomic<int> writes{0};  ///< to output.txt
+    } files;
+    const Folder folder;
+    const auto busy = must_open(options_for(folder));
+    auto segment = must_grant(*busy, 0).segment;
+    auto options = options_for(folder);
+    options.files = &files;
+    const auto idle = must_open(options);
+    must_append(*busy, segment, make_round(1));
+    segment = busy->rotate(segment, {1}, 1).value();
+    must_append(*busy, segment, make_round(2));
+    must_sync(*busy, segment, 2);
+    must_checkpoint(*busy, 2);
+    must_append(*busy, segment, make_round(3));
+    BOOST_REQUIRE(fs::remove(folder.path() / "output.000001.txt"));
+
+    files.writes = 0;
+    idle->leave_removed_output();
+    idle->wait_for_checkpoint();
+    testing::wait_until([&] { return open_files(folder) == 0; });
+    BOOST_TEST(files.writes == 0);
+    BOOST_REQUIRE(idle->read({2}).has_value());
+    idle->wait_for_checkpoint();
+    BOOST_TEST(files.writes == 1);  // round 3, which no checkpoint covers
+}
+
+BOOST_AUTO_TEST_CASE(a_removed_file_is_freed_in_steps_once_the_others_have_closed_it_and_never_before) {
+    const Folder folder;
+    const auto path = folder.path() / "removed";
+    for (const int closed_after : {3, 1'000'000}) {
+        Descriptor own{::open(path.c_str(), O_RDWR | O_CREAT, 0600)};
+        std::optional<Descriptor> other{::open(path.c_str(), O_RDONLY)};
+        fs::resize_file(path, 3 * free_step_bytes);
+        fs::remove(path);
+        FileSystem files;
+        int pauses = 0;
+        std::vector<std::uint64_t> steps_left;
+        const int fd = own.get();
+        BOOST_TEST(free_in_steps(files, std::move(own), [&] {
+            if (!other) steps_left.push_back(status_at(fd, "")->bytes / free_step_bytes);
+            if (++pauses == closed_after) other.reset();
+            return true;
+        }));
+        if (closed_after == 3) {
+            BOOST_TEST(steps_left == (std::vector<std::uint64_t>{2, 1}));
+        } else {
+            BOOST_TEST(status_at(other->get(), "")->bytes == 3 * free_step_bytes);
+        }
+    }
+}
+
+BOOST_AUTO_TEST_CASE(nobody_is_waited_for_where_the_kernel_does_not_tell_who_has_a_file_open) {
+    FileSystem files;
+    int pauses = 0;
+    BOOST_TEST(free_in_steps(files, Descriptor{::open("/dev/null", O_RDWR)}, [&] { return ++pauses > 0; }));
+    BOOST_TEST(pauses == 0);
+}
+
+BOOST_AUTO_TEST_CASE(finished_files_take_no_more_space_than_their_text_and_little_in_the_journal) {
+    const Folder folder;
+    Ring ring{folder, nullptr};
+    ring.turn(false);
+    const auto space_of = [&](const char* name) {
+        struct stat status {};
+        BOOST_REQUIRE(::stat((folder.path() / name).c_str(), &status) == 0);
+        return std::pair{status.st_blocks * 512, status.st_size};
+    };
+    const auto [space, size] = space_of("output.000001.txt");
+    BOOST_TEST(space < size + 4096);
+    BOOST_TEST(space_of(".anel/journal/1").first <= 32 * 1024);
+}
+
+BOOST_AUTO_TEST_SUITE_END()

@@ -1,0 +1,81 @@
+// What a node concludes from the answers of the servers and of the other nodes.
+#include "ring/status/cluster_health.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+using namespace anel;
+
+BOOST_AUTO_TEST_SUITE(outlooks)
+
+namespace {
+
+LogCopies with_second(LogCopies::Replica second, std::uint64_t last = 7) {
+    return {.wanted = 3, .last = last, .replicas = {{"a", false, 0}, std::move(second)}};
+}
+
+template <class... Seen>
+void see_often(ClusterHealth& health, const Seen&... seen) {
+    for (unsigned refresh = 0; refresh < 3 * ClusterHealth::polls_to_believe; ++refresh) health.saw(seen...);
+}
+
+bool says(const ClusterHealth& health, const char* words) {
+    const auto lines = health.warnings();
+    return lines.size() == 1 && lines.front().find(words) != std::string::npos;
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(a_copy_is_missing_only_if_that_lasts) {
+    ClusterHealth health;
+    for (unsigned refresh = 1; refresh < ClusterHealth::polls_to_believe; ++refresh)
+        health.saw(with_second({"b", true, 0}));
+    BOOST_TEST(health.warnings().empty());
+    health.saw(with_second({"b", true, 0}));
+    BOOST_TEST(says(health, "The server b is away"));
+    BOOST_TEST(health.copies() == 2U);
+    health.saw(with_second({"b", false, 0}));
+    BOOST_TEST(health.warnings().empty());
+    BOOST_TEST(health.copies() == 3U);
+}
+
+BOOST_AUTO_TEST_CASE(a_copy_may_lack_a_few_entries_only_while_the_log_grows) {
+    ClusterHealth health;
+    for (std::uint64_t last = 1; last < 10; ++last) health.saw(with_second({"b", false, 2}, last));
+    BOOST_TEST(health.warnings().empty());
+    see_often(health, with_second({"b", false, 2}));
+    BOOST_TEST(says(health, "The server b is behind"));
+}
+
+BOOST_AUTO_TEST_CASE(a_removed_server_is_a_missing_copy) {
+    ClusterHealth health;
+    health.saw(LogCopies{.wanted = 3, .last = 1, .replicas = {{"a", false, 0}}});
+    BOOST_TEST(says(health, "was removed"));
+}
+
+BOOST_AUTO_TEST_CASE(a_leader_that_hears_no_follower_is_no_better_than_no_answer) {
+    const LogCopies alone{.wanted = 3, .last = 1, .replicas = {{"a", true, 0}, {"b", true, 0}}};
+    for (const auto& answer : {std::optional{alone}, std::optional<LogCopies>{}}) {
+        ClusterHealth health;
+        health.saw(answer);
+        BOOST_TEST(health.is_in_touch());
+        see_often(health, answer);
+        BOOST_TEST(!health.is_in_touch());
+        BOOST_TEST(says(health, "no majority"));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(links_are_blamed_only_if_all_nodes_reach_each_other) {
+    using Outsiders = std::map<NodeId, ClusterHealth::Outsider>;
+    const std::string own = "10.0.0.1:6";
+    ClusterHealth health;
+    see_often(health, Outsiders{{NodeId{2}, {"10.0.2.15:6", false, true}}}, own, true);
+    BOOST_TEST(says(health, "node 2 runs, but cannot be reached at 10.0.2.15:6"));
+    see_often(health, Outsiders{{NodeId{2}, {"10.0.0.3:6", true, false}}}, own, true);
+    BOOST_TEST(says(health, "cannot reach this one at 10.0.0.1:6"));
+    see_often(health, Outsiders{{NodeId{2}, {"10.0.0.3:6", true, true}}}, own, true);
+    BOOST_TEST(says(health, "ANEL_LINK_PORTS"));
+    health.saw(Outsiders{}, own, false);
+    BOOST_TEST(health.warnings().empty());
+}
+
+BOOST_AUTO_TEST_SUITE_END()
