@@ -39,7 +39,7 @@ find_package(spdlog REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(Threads REQUIRED)
-# The C++ version of msgpack-c has headers only. They are looked for by themselves because the name of its CMake package
+# The C++ version of msgpack-c has headers only. We search for them directly, because the name of its CMake package
 # changes between releases, and on Debian 12 the C library has a package of the same name.
 find_path(MSGPACK_INCLUDE_DIR msgpack.hpp REQUIRED)
 add_library(msgpack::cxx INTERFACE IMPORTED)
@@ -50,15 +50,15 @@ target_compile_definitions(msgpack::cxx INTERFACE MSGPACK_NO_BOOST)
 add_library(anel_flags INTERFACE)
 target_compile_options(anel_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wold-style-cast
                                             -Wnon-virtual-dtor)
-# g++ takes it for possible that a std::variant or std::optional is moved while another member than the one in it is read,
-# and which lines it says so of changes with its version and with what it inlines.
+# g++ warns falsely that moving a std::variant or std::optional may read an inactive member. Which lines it warns about
+# depends on its version and on what it inlines.
 target_compile_options(anel_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 # Code that a sanitizer has instrumented makes g++ warn falsely, and its manual advises against errors there.
 if(ANEL_WERROR AND NOT ANEL_SANITIZE)
   target_compile_options(anel_flags INTERFACE -Werror)
 endif()
-# If a buffer is overrun all the same, the program ends and does nothing else. tests/install/hardening_test.sh looks whether
-# the programs have all this.
+# With these flags a buffer overrun only aborts the program. tests/install/hardening_test.sh checks that the programs
+# have them all.
 if(NOT ANEL_SANITIZE)
   target_compile_options(anel_flags INTERFACE -fstack-protector-strong -fstack-clash-protection
                                               $<$<NOT:$<CONFIG:Debug>>:-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2>)

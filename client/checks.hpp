@@ -1,4 +1,4 @@
-// The checks of what a program gives the library, as far as they need no node.
+// The checks of a program's arguments that need no node.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ namespace anel::client {
 [[nodiscard]] Result<Endpoint> parse_address(const std::string& text);
 [[nodiscard]] Result<void> check(const Options& options);
 
-/// An error of the library's inside, as the program gets it from a call that starts something.
+/// Converts an internal error to the one that start() and open() return.
 [[nodiscard]] inline ClientError cannot_start(const Error& error) { return {Code::cannot_start, error.message()}; }
 
 }  // namespace anel::client

@@ -38,8 +38,8 @@ enum class OnClose {
 /// It connects to one node at a time, says hello, and pushes in batches. Messages that are not acked are sent again.
 /// When the node is silent, gone, or cannot serve it, the client goes to the next one. It retries for ever; use the
 /// timeout of flush() or close() to give up. The ledger has the messages in the order of their pushes. The client stays
-/// with the ring of the first node that answers, and passes over nodes of any other. While it is busy it follows the
-/// holder of the token (Options::stay).
+/// with the ring of the first node that answers, and passes over nodes of any other. While it is busy it redirects
+/// to the holder of the token (Options::stay).
 ///
 /// It stores nothing. A program whose messages must be written exactly once across its own restarts uses a Producer.
 class Client {
@@ -66,7 +66,7 @@ public:
     /// @return a future that is ready when the outcome is known. For many messages a callback or post() costs less.
     [[nodiscard]] std::future<Outcome> push(std::string_view payload, Timestamp timestamp);
     /// `callback` is called once, on the client's thread, while no lock is held. It may push. Such a push never waits
-    /// for room.
+    /// for capacity.
     /// @return the message's ordinal, or a refusal, in which case the callback is not called.
     [[nodiscard]] tl::expected<Ordinal, Refused> push(std::string_view payload, Timestamp timestamp, Callback callback);
     /// Like push(), but without a callback. Only Options::on_settled reports the outcome.
@@ -75,7 +75,7 @@ public:
     /// stops before a message that is too large. Post that one alone to learn why. For an empty span, count() is 0.
     [[nodiscard]] tl::expected<Taken, Refused> post(std::span<const std::string_view> payloads, Timestamp timestamp);
 
-    /// Waits until the window has room. @return false if the timeout passed first.
+    /// Waits until the window has capacity. @return false if the timeout passed first.
     [[nodiscard]] bool wait_for_capacity(std::chrono::milliseconds timeout);
     /// Waits until the outcome of all messages is known. @return false if the timeout passed first.
     [[nodiscard]] bool flush(std::chrono::milliseconds timeout);

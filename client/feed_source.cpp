@@ -87,13 +87,13 @@ ReadResult<std::optional<CommittedCursor>> FeedSource::commit_cursor(const Commi
     }
     auto answer = committer_->ask(request, wait);
     if (!answer && !is_final(answer.error().fault) && committer_->addresses_.size() < addresses_.size()) {
-        answer.error().text += "; on several machines the first feed keeps the name";
+        answer.error().text += "; on several machines the first feed stores the name";
     }
     if (!answer) return tl::unexpected{std::move(answer.error())};
     if (!*answer) return std::nullopt;
     const auto& committed = std::get<CommittedCursor>(**answer);
     if (!committed.is_copy || committer_->addresses_.size() == 1) return committed;
-    // A name that was made at each machine that the reader ever came to would hold back their retention for good.
+    // Only the first feed gets the name. On every machine that the reader visits it would block retention for good.
     committer_->addresses_.resize(1);
     if (committer_->at_ == 0) return committed;
     committer_->leave_node();
@@ -111,20 +111,20 @@ ReadResult<std::optional<FeedAnswer>> FeedSource::ask(const FeedRequest& request
             refusal_.reset();
         }
         if (answer) return answer;
-        const auto warning = fmt::format("{}: {}", to_text(addresses_[at_]), answer.error().text);
+        const auto error_text = fmt::format("{}: {}", to_text(addresses_[at_]), answer.error().text);
         if (!refusal_ && is_final(answer.error().fault)) refusal_ = answer.error();
         leave_node();
         if (++failures_ < addresses_.size()) continue;
         failures_ = 0;
         if (refusal_) return tl::unexpected{*std::exchange(refusal_, std::nullopt)};
         pause_until_ = now() + pause_after_lap;
-        return read_failure(ReadFault::unreachable, "no node answers; the last one: " + warning);
+        return read_failure(ReadFault::unreachable, "no node answers; the last one: " + error_text);
     }
 }
 
 ReadResult<std::optional<FeedAnswer>> FeedSource::ask_node(const FeedRequest& request, Instant until) {
     try {
-        if (asked_ && asked_ != request) dealer_.close();  // so that the answer to that one cannot arrive
+        if (asked_ && asked_ != request) dealer_.close();  // so that the answer to the old request cannot arrive
         while (!dealer_.is_open() && !ANEL_TRY(connect())) {
             if (now() >= until) return std::nullopt;
             std::this_thread::sleep_for(look_up_pause);

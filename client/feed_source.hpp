@@ -39,7 +39,7 @@ private:
 
     std::vector<Endpoint> addresses_;
     std::optional<Key> key_;
-    std::unique_ptr<FeedSource> committer_;  ///< asks for keep(); made by its first call
+    std::unique_ptr<FeedSource> committer_;  ///< serves commit_cursor(); made by its first call
     zmq::context_t context_{1};
     Dealer dealer_;
     Resolver resolver_{nullptr};
@@ -47,8 +47,8 @@ private:
     unsigned empty_answers_ = 0;        ///< of the present node, in a row
     std::size_t failures_ = 0;          ///< in this lap
     std::optional<ReadError> refusal_;  ///< the first final error of this lap
-    Instant pause_until_{};             ///< after a lap in vain
-    std::optional<FeedRequest> asked_;  ///< of the present node, and not answered
+    Instant pause_until_{};             ///< after a lap in which every node failed
+    std::optional<FeedRequest> asked_;  ///< sent to the present node, and not answered yet
     Instant asked_at_{};
     std::chrono::milliseconds timeout_;  ///< for an answer. It grows while no node answers, because links may be slow
     zmq::message_t received_;

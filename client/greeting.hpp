@@ -1,7 +1,7 @@
 // Finds out whether a node wants keys, after a handshake with it has failed.
 //
-// libzmq cannot say that. The end of a connection that first sees the other's mechanism closes at once, and mostly that
-// is the node, before it has sent its own. But a node tells its mechanism to anybody who waits for it.
+// libzmq does not report that. The side that first sees the other's mechanism closes at once. Usually that is the node,
+// before it has sent its own. But a node does send its mechanism to a peer that waits for it.
 #pragma once
 
 #include <optional>

@@ -61,7 +61,7 @@ void Link::send(const Blob& frame) {
     if (!is_open()) return;
     try {
         // If the frame cannot be queued, the connection is about to close. The session learns that from an event or a
-        // time-out.
+        // timeout.
         (void)dealer_.socket().send(message_of(frame), zmq::send_flags::dontwait);
     } catch (const zmq::error_t&) {
         return;  // as above

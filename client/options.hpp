@@ -15,7 +15,7 @@ namespace anel::client {
 
 /// What push() does when the window is full.
 enum class WhenFull {
-    block,   ///< it waits until there is room
+    block,   ///< it waits until the window has capacity
     refuse,  ///< it returns at once with `would_block`
 };
 
@@ -36,7 +36,7 @@ struct Options {
     WhenFull when_full = WhenFull::block;        ///< what push() does when a window is full
     Timing timing{};                             ///< how long a node may be silent, and the times derived from it
     /// Called on the client's own thread with each run of messages whose outcome is known. This is the cheap way to
-    /// follow many messages.
+    /// track many messages.
     std::function<void(const Settled&)> on_settled{};
     /// Called once on the client's own thread if the ring has lost messages that it had acked to this client. Messages
     /// in flight are Unknown then, and later ones are sent as usual. Without this function the client prints a line on

@@ -13,7 +13,7 @@ namespace anel::client {
 
 /// The message is in the ledger and survives a power cut.
 struct Durable {
-    /// The ledger sequence of this very message. It may be unknown if the message had to be sent again, or if an ack was
+    /// The ledger sequence of this message. It may be unknown if the message had to be sent again, or if an ack was
     /// lost: the ring remembers only the sequence of a client's last message. It is never a wrong number.
     std::optional<Sequence> sequence;
     Round acked_round;  ///< the round that the ack named; this message's own round may be an earlier one

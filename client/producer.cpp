@@ -16,7 +16,7 @@ namespace {
 
 using Done = tl::expected<void, ClientError>;
 
-/// So many runs that were killed around their hello are remembered. Such a hello may still wait in a frozen node.
+/// The state remembers this many runs that were killed around their hello, which may still wait in a frozen node.
 constexpr std::size_t tried_instances_max = 8;
 
 tl::unexpected<ClientError> producer_error(Code code, std::string text) {

@@ -31,7 +31,7 @@ struct ProducerOptions {
 struct Progress {
     std::uint64_t count = 0;  ///< the messages from 1 to this one are durable
     Sequence last_sequence;   ///< the ledger sequence of the last message that was acked; 0: none is known
-    /// Store it now and then, so that the next run notices a restore that has taken these messages. A program that
+    /// Store it now and then, so that the next run notices a restore that has lost these messages. A program that
     /// deletes its own copy of a message must store a state that counts it, first or in the same transaction.
     std::string state;
 };
@@ -47,7 +47,7 @@ struct Progress {
 ///     }
 ///     if (producer.flush(30s)) save(producer.progress().state);
 ///
-/// It never skips a message, and never begins a new session by itself. Where a Client would, it ends.
+/// It never skips a message, and never begins a new session by itself. It ends where a Client would do either.
 class Producer {
 public:
     /// Does nothing until resume(). @param options  `client_id` is the producer's name, the same in every run
@@ -70,16 +70,17 @@ public:
     /// - `state_damaged`, `state_newer`, `state_stale`, `state_not_saved`, `cannot_start`, `wrong_name`: see Code.
     [[nodiscard]] Expected<std::uint64_t> resume(std::chrono::milliseconds timeout);
 
-    /// Adds a message, and does not wait for its ack. Options::when_full says whether it waits for room.
+    /// Adds a message, and does not wait for its ack. Options::when_full says whether it waits for capacity.
     /// @param number  one more than that of the last message, or than the count of resume()
     /// @param timestamp  orders the messages of a round; microseconds since 1970, unless you mean something else
     /// @return `out_of_order`, `too_large`, `would_block`, or why the producer has ended. The number is not used then.
     [[nodiscard]] tl::expected<void, Refused> post(std::uint64_t number, std::string_view payload, Timestamp timestamp);
-    /// The same for many, numbered from `first`. @return how many were added: all, or those before one that is too large.
+    /// The same for many messages, numbered from `first`.
+    /// @return how many were added: all, or those before one that is too large.
     [[nodiscard]] tl::expected<std::size_t, Refused> post(std::uint64_t first,
                                                           std::span<const std::string_view> payloads,
                                                           Timestamp timestamp);
-    /// Waits until the window has room, or the producer has ended. @return false if the timeout passed first.
+    /// Waits until the window has capacity, or the producer has ended. @return false if the timeout passed first.
     [[nodiscard]] bool wait_for_capacity(std::chrono::milliseconds timeout);
     /// Waits until all messages are durable. @return `timeout`, or why the producer has ended.
     [[nodiscard]] Expected<void> flush(std::chrono::milliseconds timeout);

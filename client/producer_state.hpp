@@ -12,7 +12,7 @@
 namespace anel::client {
 
 struct ProducerState {
-    std::uint64_t count = 0;  ///< so many messages of the program are durable at least
+    std::uint64_t count = 0;  ///< at least this many of the program's messages are durable
     ClientSequence last{};    ///< the client sequence of the last of them
     Instance instance{};      ///< the last one that was welcomed; 0: none, so nothing was pushed
     Round session_epoch{};

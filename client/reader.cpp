@@ -42,7 +42,7 @@ Code code_of(ReadFault fault) {
     return fault == ReadFault::damaged ? Code::damaged : Code::malformed;
 }
 
-/// What is left of a time-out.
+/// What is left of a timeout.
 class Countdown {
 public:
     explicit Countdown(std::chrono::milliseconds timeout) : timeout_{timeout} {}
@@ -105,7 +105,7 @@ public:
     }
 
 private:
-    /// Tells the place, and gets more messages if there are none left.
+    /// Commits the cursor, and gets more messages if there are none left.
     ReadResult<void> step(const Countdown& countdown) {
         if (named_ && !given_ && !ANEL_TRY(take_name(countdown))) return {};
         if (named_) ANEL_TRY(named_->pass(*given_, now()));
@@ -118,7 +118,7 @@ private:
         return {};
     }
 
-    /// Begins at the place of the name, or makes it. @return false: not yet
+    /// Begins at the committed cursor of the name, or creates the name. @return false: not yet
     ReadResult<bool> take_name(const Countdown& countdown) {
         if (!ANEL_TRY(named_->fetch(countdown.slice()))) return false;
         if (!tailer_) {
@@ -152,10 +152,10 @@ private:
     std::unique_ptr<FeedSource> source_;
     Selection selection_;
     std::optional<NamedReader> named_;
-    std::optional<Tailer> tailer_;  ///< none: the place of the name is not known yet
+    std::optional<Tailer> tailer_;  ///< none: the committed cursor is not known yet
     std::optional<Cursor> given_;   ///< with a name: after the last message that the caller has got; none: not begun
     std::deque<ReadMessage> received_;
-    std::optional<ReadError> broken_;  ///< what follows `received_` is no messages
+    std::optional<ReadError> broken_;  ///< the text after `received_` cannot be parsed
     std::string last_error_;
 };
 

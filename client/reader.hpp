@@ -35,7 +35,7 @@ struct ReaderOptions {
     /// A Sequence: begin with that message.
     std::variant<from::Oldest, from::End, Sequence, from::Time, from::Cursor> start = from::Oldest{};
     std::optional<std::filesystem::path> key_file{};  ///< as for a Client
-    /// The folder keeps the place of a reader with a name, and removes nothing after it (docs/RETENTION.md). `start` then
+    /// A named reader commits its cursor, and retention removes nothing after it (docs/RETENTION.md). `start` then
     /// counts only for a new name, unless it is a cursor. A message is taken as handled when the next one is asked for.
     std::string name{};
 };

@@ -101,7 +101,7 @@ tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> paylo
                                          std::optional<std::chrono::steady_clock::time_point> awaited_until) {
     std::unique_lock lock{mutex_};
     auto taken = add(timestamp, payloads);
-    // A callback runs on the client's own thread. If it waited for room, it would wait for itself.
+    // A callback runs on the client's own thread. If it waited for capacity, it would wait for itself.
     const bool in_callback = is_own_thread();
     while (!taken && taken.error().code == Code::would_block && options_.when_full == WhenFull::block && !in_callback) {
         const auto until = awaited_until.value_or(after(std::chrono::milliseconds::max()));

@@ -30,7 +30,7 @@ public:
     Shell& operator=(const Shell&) = delete;
 
     /// @param callback  for the last of the messages
-    /// @param awaited_until  the caller will wait for the outcome until then, so it waits no longer for room
+    /// @param awaited_until  the caller will wait for the outcome until then, so it waits no longer for capacity
     /// @return the ordinals of the messages that were accepted: all, or those before one that is too large. An error
     /// says why the first message was refused.
     tl::expected<Taken, Refused> push(std::span<const std::string_view> payloads, Timestamp timestamp,

@@ -1,4 +1,4 @@
-# What nodes and clients share: typed numbers, bytes, errors, the client protocol, the feed, and the words of readers.
+# What nodes and clients share: typed numbers, bytes, errors, the client protocol, the feed, and the readers' code.
 add_library(common STATIC
   base64.cpp certificate.cpp client_protocol.cpp endpoint.cpp escape.cpp feed_protocol.cpp file_watch.cpp
   msgpack/field_reader.cpp

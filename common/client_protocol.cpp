@@ -86,14 +86,14 @@ private:
 
     Result<ClientRequest> read_hello(std::uint32_t fields) {
         if (fields < 3 || fields > hello_fields_max) {
-            return bad(fmt::format("hello has 3 to 5 fields: client id, instance, sent, birth, cursor; this one has {}",
-                                   fields));
+            return bad(fmt::format(
+                "hello has 3 to 5 fields: client id, instance, sent, session epoch, cursor; this one has {}", fields));
         }
         ANEL_TRY(read_sender());
         const auto sent = reader_.number();
         if (!sent) return reader_.wrong("sent", "a whole number, 0 or more");
         const auto session_epoch = fields > 3 ? reader_.number() : std::uint64_t{0};
-        if (!session_epoch) return reader_.wrong("the birth", "a whole number, 0 or more");
+        if (!session_epoch) return reader_.wrong("the session epoch", "a whole number, 0 or more");
         std::optional<Cursor> cursor{std::in_place};
         if (fields == hello_fields_max) {
             const auto text = reader_.text();
@@ -256,7 +256,7 @@ Message MessageReader::next() {
 [[gnu::flatten]] std::optional<Message> MessageReader::try_next() {
     if (left_ == 0) return std::nullopt;
     --left_;
-    // Each message says where the next one begins, so without a hint the processor would wait for memory at each.
+    // A message's offset depends on the one before it, so without a prefetch each one would stall on memory.
     constexpr std::size_t ahead = 1024;
     if (reader_.rest().size() > ahead) __builtin_prefetch(&reader_.rest()[ahead]);
     const auto timestamp = reader_.array(2, 2) ? reader_.moment() : std::nullopt;

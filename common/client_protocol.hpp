@@ -28,7 +28,7 @@ struct HelloRequest {
     Instance instance;
     ClientSequence sent;    ///< the highest client sequence that this instance ever pushed, or 0
     Round session_epoch{};  ///< of the session to continue, as its welcome said; 0 if any session will do
-    Cursor cursor{};        ///< after the last message that was acked to this client; without a ledger it shows none
+    Cursor cursor{};        ///< after the last message that was acked to this client; not sent if it has no ledger
     friend bool operator==(const HelloRequest&, const HelloRequest&) = default;
 };
 
@@ -102,7 +102,7 @@ struct BadRequest {
 /// here; MessageReader::try_next() does that.
 [[nodiscard]] std::optional<ClientRequest> decode_taken(BytesView frame);
 
-/// The request, if it is a hello that shows a place. For any other frame this reads only the first bytes.
+/// The request, if it is a hello that carries a cursor. For any other frame this reads only the first bytes.
 [[nodiscard]] std::optional<HelloRequest> decode_hello_with_cursor(BytesView frame);
 
 [[nodiscard]] Bytes encode(const HelloRequest& request);
@@ -123,8 +123,8 @@ struct BadRequest {
 }
 /// Client ids with this prefix belong to the nodes themselves: each has a client for the plain text that it is given.
 inline constexpr std::string_view anonymous_prefix = "anon:";
-/// The round that begins a session of a client id with this prefix finishes the present file of the output. This is how
-/// `anel rotate` asks for that.
+/// The round that begins a session of a client id with this prefix rotates the output file. This is how `anel rotate`
+/// asks for that.
 inline constexpr std::string_view rotate_prefix = "rotate/";
 
 // --- from a node ---------------------------------------------------------------------------------
@@ -136,8 +136,8 @@ enum class RejectCode {
     conflict,
     session_retired,
     wrong_name,     ///< the client's key does not allow this client id
-    other_ledger,   ///< the place that the hello shows is in the ledger of another ring
-    other_history,  ///< this ledger does not contain that place: an older state was restored
+    other_ledger,   ///< the hello's cursor is in the ledger of another ring
+    other_history,  ///< this ledger does not contain that cursor: an older state was restored
     // try again, or another node
     gap,
     hello_first,
@@ -145,7 +145,7 @@ enum class RejectCode {
     too_many_sessions,
     shutting_down,
     disk_full,
-    ledger_away,  ///< the servers that keep the ledger of a ring on several machines do not answer
+    ledger_away,  ///< the servers that store the ledger of a ring on several machines do not answer
     busy,         ///< for plain text only. A push is answered by a Busy, which says when to try again
 };
 [[nodiscard]] std::string_view name_of(RejectCode code);
@@ -157,7 +157,7 @@ struct Welcome {
     ClientSequence last;  ///< the last client sequence that is written
     NodeId node;
     limits::ClientLimits limits;
-    Round session_epoch{};  ///< of the session: a client that has pushed anything names it in each later hello
+    Round session_epoch{};  ///< a client that has pushed anything names it in each later hello
     friend bool operator==(const Welcome&, const Welcome&) = default;
 };
 /// An ack covers every client sequence up to `last`. It is sent only when all of them are durable.

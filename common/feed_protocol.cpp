@@ -8,7 +8,7 @@
 
 namespace anel {
 
-/// Found by the writer of lists.
+/// The put() for vectors calls this for each round.
 static void put(Packer& packer, const RoundText& round) {
     packer.pack_array(6);
     put(packer, round.round);
@@ -183,9 +183,9 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
     FieldReader reader{frame};
     const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
     if (kind != "find" && kind != "read" && kind != "commit")
-        return bad_frame("unknown kind; the requests of the feed are find, read and keep");
+        return bad_frame("unknown kind; the requests of the feed are find, read and commit");
     if (kind == "commit" && fields != 3) {
-        return bad_frame(fmt::format("keep has 3 fields: name, cursor, make; this one has {}", fields));
+        return bad_frame(fmt::format("commit has 3 fields: name, cursor, make; this one has {}", fields));
     }
     if (kind == "find" && fields != 3) {
         return bad_frame(fmt::format("find has 3 fields: since, until, offset; this one has {}", fields));

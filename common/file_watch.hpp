@@ -1,5 +1,5 @@
 // Reports when another program changes a file or a folder (inotify). Some file systems do not report such changes, so
-// every wait needs a time-out.
+// every wait needs a timeout.
 #pragma once
 
 #include <chrono>

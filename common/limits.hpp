@@ -6,7 +6,7 @@
 
 namespace anel::limits {
 
-inline constexpr std::size_t nodes_max = 64;  ///< ids 0 to 63, because votes are kept as 64 bits
+inline constexpr std::size_t nodes_max = 64;  ///< ids 0 to 63, because votes are stored as 64 bits
 inline constexpr std::size_t client_id_bytes_max = 64;
 inline constexpr std::size_t batch_messages_max = 65'535;
 /// The most messages in one bid, unless its first batch has more. Each message grows in the output, so a limit on bytes

@@ -34,7 +34,7 @@ enum class ErrorCode {
 /// What a person can do about an error.
 struct Hint {
     std::string text;         ///< empty: nothing is known to help
-    std::string for_replica;  ///< what to do instead if the folder follows a replicated log; empty: the same
+    std::string for_replica;  ///< what to do instead if the folder is a replica of a replicated log; empty: the same
 
     // NOLINTBEGIN(google-explicit-constructor): most hints are plain text
     Hint(const char* plain = "") : text{plain} {}

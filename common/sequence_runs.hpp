@@ -1,4 +1,4 @@
-// The ledger sequences of one client's messages, as rounds record them and acks tell them.
+// The ledger sequences of one client's messages, as rounds record them and acks report them.
 //
 // For example, a round gives the messages 4 to 8 of "tea" the sequences 100, 101, 102, 107 and 108, because another
 // client's messages came between. That is two runs: three from 100, and two from 107. Runs do not name client

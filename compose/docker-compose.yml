@@ -7,9 +7,10 @@
 # ANEL_DEBIAN (the image's release of Debian; with prebuilt it must be the one on which the programs were built),
 # ANEL_HOST_PORT_1..5 (where the host reaches the nodes on 127.0.0.1: 5001 to 5005; 0: any free port),
 # ANEL_HOST_HTTP_PORT (the status page of the first node, 8080), ANEL_HOST_FEED_PORT (its feed, 7001),
-# ANEL_OUTPUT_BYTES and ANEL_OUTPUT_SECONDS (when output.txt goes on in a new file; by default never),
-# ANEL_OUTPUT_SECONDS_MIN (the least age at which ANEL_OUTPUT_BYTES ends a file, 10),
-# ANEL_RETENTION_BYTES and ANEL_RETENTION_DAYS (how much of the output is kept; by default all), ANEL_COMPRESS (zstd: archives).
+# ANEL_OUTPUT_BYTES and ANEL_OUTPUT_SECONDS (when output.txt is rotated; by default never),
+# ANEL_OUTPUT_SECONDS_MIN (the least age at which ANEL_OUTPUT_BYTES rotates a file, 10),
+# ANEL_RETENTION_BYTES and ANEL_RETENTION_DAYS (how much of the output is retained; by default all),
+# ANEL_COMPRESS (zstd: archives).
 #
 # README.md has the ways to share the file with others.
 #
@@ -20,7 +21,7 @@
 # once, they fail with today's image store.
 x-image: &image
   image: ${ANEL_IMAGE:-localhost/anel:local}
-  # Anybody can publish an image in a public registry. docker-compose 1.29 ignores this line, so the name leads to none.
+  # Anybody can publish an image in a public registry. docker-compose 1.29 ignores this line, so the name is in none.
   pull_policy: never
 
 # The data folder is /ring/shared_data in every container. That is a link, which `setup` makes: to the host's folder, or
@@ -61,7 +62,7 @@ x-node-environment: &node_environment
   ANEL_RETENTION_BYTES: ${ANEL_RETENTION_BYTES:-0}
   ANEL_RETENTION_DAYS: ${ANEL_RETENTION_DAYS:-0}
   ANEL_COMPRESS: ${ANEL_COMPRESS:-off}
-  # Status page and metrics, for those who have the token: `anel status --page` in a node prints a link.
+  # Status page and metrics, for requests with the token: `anel status --page` in a node prints a link.
   ANEL_HTTP_PORT: 8080
   ANEL_HTTP_BIND: "*"
   # Durable messages for readers that do not have the volume: anel watch cluster_sync_1:7000 ...

@@ -33,7 +33,7 @@ namespace {
 
 constexpr std::chrono::seconds own_name_timeout{10};
 
-/// Lines of the log name the node. Other threads may be writing some.
+/// Puts the node's id into every log line. Other threads may be logging meanwhile.
 void name_in_log(std::optional<NodeId> id) {
     spdlog::set_pattern(fmt::format("%Y-%m-%dT%H:%M:%S.%eZ %L node {}: %v", id ? std::to_string(id->value) : "?"),
                         spdlog::pattern_time_type::utc);
@@ -46,7 +46,7 @@ void start_log(const Settings& settings) {
     name_in_log(settings.id);
 }
 
-/// The name or number by which others know this node; empty: use the address of its machine.
+/// The name or address by which others know this node; empty: use the address of its machine.
 std::string own_name_of(const Settings& settings) {
     if (!settings.advertise.empty()) return settings.advertise;
     return is_numeric_host(settings.bind) && !is_any_host(settings.bind) ? settings.bind : std::string{};
@@ -129,7 +129,7 @@ LedgerOptions ledger_options_of(const Settings& settings, SharedHistogram& sync_
 }
 
 /// Opens and reads the ledger, builds the node, and runs its loop. A start after a crash or a power cut takes the same
-/// path (docs/RECOVERY.md). An error: the node could not start.
+/// path (docs/RECOVERY.md). Returns an error if the node could not start.
 Result<Ending> run(Settings settings) {
     keep_freed_memory();
     Signals signals;  // before any thread
@@ -137,7 +137,7 @@ Result<Ending> run(Settings settings) {
     Mailbox<Result<Input>> answers;
     const auto ledger_options = ledger_options_of(settings, sync_us, answers);
     start_log(settings);
-    // The servers of a remote ledger may need minutes, and this node can be told to end meanwhile.
+    // The servers of a remote ledger may need minutes, and this node must react to signals meanwhile.
     std::optional<ExitOnSignal> until_loop;
     if (settings.node.remote_ledger) until_loop.emplace(signals);
     std::optional<SlowStart> slow;
@@ -259,7 +259,7 @@ Result<Ending> run(Settings settings) {
     return ending;
 }
 
-/// Runs one life of the node after the other. On a machine of its own, a start that finds no room waits for some.
+/// Runs the node, and restarts it when it asks for that. With a remote ledger, a start on a full disk waits for space.
 Ending run_lives(const Settings& settings) {
     while (true) {
         const auto ran = run(settings);
@@ -274,7 +274,7 @@ Ending run_lives(const Settings& settings) {
         Signals signals;
         const ExitOnSignal meanwhile{signals};
         do {
-            // The limit may be new, or a reader that held it back may be gone. The next start explains any error.
+            // The retention limit may be new, or a reader that blocked it may be gone. The next start reports errors.
             FileSystem files;
             if (settings.retention.any()) (void)prune(files, settings.data, {settings.retention, moment_now().wall_us});
             std::this_thread::sleep_for(SpaceCheck::poll_interval);

@@ -1,4 +1,4 @@
-// What the nodes of a ring share: on one machine the data folder, on several a log and what its engine keeps beside it.
+// What the nodes of a ring share: on one machine the data folder, on several a log and its engine's other data.
 #pragma once
 
 #include <functional>
@@ -29,20 +29,20 @@ struct Shared {
     std::unique_ptr<SharedValue> key_value{};
     std::unique_ptr<KeySync> key_sync{};
 
-    /// The keys of a ring on several machines. A living node that serves nobody cannot be asked why, so this also notes
-    /// the troubles that other nodes have with their keys.
+    /// The keys of a ring on several machines. A living node that serves nobody cannot be asked why, so this also
+    /// records the key warnings of other nodes.
     [[nodiscard]] ClientKeys read_ring_keys() const;
 };
 
-/// Opens the ledger and the register of the data folder, and takes an id. The errors are theirs.
+/// Opens the ledger and the register of the data folder, and takes an id. Passes their errors on.
 [[nodiscard]] Result<Shared> share_folder(const Settings& settings, const LedgerOptions& options);
 
-/// The same with the log of `settings.ledger`; the data folder is this node's copy of it. Waits for the servers.
+/// The same with the log of `settings.ledger`; the data folder is this node's replica of it. Waits for the servers.
 /// @param slow  is told what the start waits for
 [[nodiscard]] Result<Shared> share_log(const Settings& settings, const LedgerOptions& options, SlowStart& slow);
 
-/// On several machines the register is not in the folder. So the node notes there where `anel doctor` finds it, for as
-/// long as the result lives.
+/// On several machines the register is not in the folder. So the node also registers in the folder, where `anel doctor`
+/// finds it, for as long as the result lives.
 [[nodiscard]] Result<RegisterFiles> register_in_folder(const Settings& settings, const std::string& bind_host,
                                                        Registration at);
 

@@ -15,7 +15,7 @@ public class Push {
     static final BufferedReader LINES = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
 
     /** The node is silent, or cannot serve us now. */
-    static class Trouble extends Exception {}
+    static class Unavailable extends Exception {}
 
     static List<Object> nextBatch() throws IOException {
         List<Object> batch = new ArrayList<>();
@@ -32,7 +32,7 @@ public class Push {
     }
 
     /** The next answer of this kind. */
-    static JsonNode answer(ZMQ.Socket socket, String wanted) throws IOException, Trouble {
+    static JsonNode answer(ZMQ.Socket socket, String wanted) throws IOException, Unavailable {
         for (byte[] frame; (frame = socket.recv()) != null; ) {
             JsonNode answer = MSGPACK.readTree(frame);
             String kind = answer.get(1).asText();
@@ -43,14 +43,14 @@ public class Push {
             }
             if (kind.equals("reject") || kind.equals("busy")) break;
         }
-        throw new Trouble();
+        throw new Unavailable();
     }
 
     public static void main(String[] arguments) throws Exception {
         String[] nodes = arguments[0].split(",");
         String id = arguments[1];
         long instance = new SecureRandom().nextLong();
-        long session_epoch = 0; // of the session, as the first node told it
+        long sessionEpoch = 0; // from the first node's welcome
         long sent = 0;  // the last client sequence that any node was sent
         long acked = 0; // the last one that is durable
         List<Object> batch = nextBatch();
@@ -62,11 +62,11 @@ public class Push {
             socket.setReceiveTimeOut(2000);
             socket.connect("tcp://" + nodes[turn % nodes.length]);
             try {
-                ask(socket, "hello", id, instance, sent, session_epoch);
+                ask(socket, "hello", id, instance, sent, sessionEpoch);
                 JsonNode welcome = answer(socket, "welcome");
                 if (sent == 0) {
                     acked = welcome.get(3).asLong();
-                    session_epoch = welcome.get(5).get("session_epoch").asLong();
+                    sessionEpoch = welcome.get(5).get("session_epoch").asLong();
                 }
                 while (!batch.isEmpty()) {
                     sent = acked + batch.size();
@@ -76,9 +76,9 @@ public class Push {
                     batch = nextBatch();
                 }
                 ask(socket, "bye", id, instance);
-                try { answer(socket, "bye"); } catch (Trouble late) {} // all is durable already
+                try { answer(socket, "bye"); } catch (Unavailable late) {} // all is durable already
                 System.exit(0);
-            } catch (Trouble trouble) {
+            } catch (Unavailable unavailable) {
                 socket.close(); // the next node gets the same batch again; the ring writes it once
                 Thread.sleep(100);
             }

@@ -13,13 +13,13 @@ database = sqlite3.connect(file)
 database.executescript("""
     PRAGMA journal_mode = WAL;
     CREATE TABLE IF NOT EXISTS counts (payload BLOB PRIMARY KEY, times INTEGER);
-    CREATE TABLE IF NOT EXISTS place AS SELECT 'oldest' AS cursor;
+    CREATE TABLE IF NOT EXISTS progress AS SELECT 'oldest' AS cursor;
 """)
-[(cursor,)] = database.execute("SELECT cursor FROM place")
+[(cursor,)] = database.execute("SELECT cursor FROM progress")
 
 with anel.Reader(feeds, start=cursor) as reader:
     for message in reader:
         with database:  # one transaction: after a crash both changes are there, or neither is
             database.execute("INSERT INTO counts VALUES (?, 1) ON CONFLICT DO UPDATE SET times = times + 1",
                              [message.payload])
-            database.execute("UPDATE place SET cursor = ?", [message.cursor])
+            database.execute("UPDATE progress SET cursor = ?", [message.cursor])

@@ -11,7 +11,7 @@ const msgpack = new Packr({ useRecords: false, int64AsType: "number" });
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 const [nodes, id] = [process.argv[2].split(","), process.argv[3]];
 const instance = randomBytes(8).readBigUInt64BE();
-let session_epoch = 0; // of the session, as the first node told it
+let sessionEpoch = 0; // from the first node's welcome
 let sent = 0; // the last client sequence that any node was sent
 let acked = 0; // the last one that is durable
 
@@ -44,9 +44,9 @@ for (let turn = 0; ; turn++) {
   const socket = new Dealer({ linger: 0, receiveTimeout: 2000 });
   try {
     socket.connect("tcp://" + nodes[turn % nodes.length]);
-    await ask(socket, "hello", id, instance, sent, session_epoch);
+    await ask(socket, "hello", id, instance, sent, sessionEpoch);
     const [last, , facts] = await answer(socket, "welcome");
-    if (sent === 0) [acked, session_epoch] = [last, facts.session_epoch];
+    if (sent === 0) [acked, sessionEpoch] = [last, facts.session_epoch];
     while (batch.length) {
       sent = acked + batch.length;
       await ask(socket, "push", id, instance, acked + 1, batch);

@@ -37,7 +37,7 @@ function answer(ZMQSocket $socket, string $wanted): array
 [, $nodes, $id] = $argv;
 $nodes = explode(',', $nodes);
 $instance = random_int(PHP_INT_MIN, PHP_INT_MAX);
-$session_epoch = 0; // of the session, as the first node told it
+$session_epoch = 0; // from the first node's welcome
 $sent = 0;  // the last client sequence that any node was sent
 $acked = 0; // the last one that is durable
 $batch = next_batch();

@@ -12,7 +12,7 @@ my $id    = $ARGV[1];
 open my $random, '<:raw', '/dev/urandom' or die "/dev/urandom: $!";
 read $random, my $bytes, 8;
 my $instance = unpack 'Q', $bytes;
-my $session_epoch    = 0;    # of the session, as the first node told it
+my $session_epoch = 0;    # from the first node's welcome
 my $sent     = 0;    # the last client sequence that any node was sent
 my $acked    = 0;    # the last one that is durable
 my $context  = ZMQ::FFI->new;

@@ -5,7 +5,7 @@ require 'msgpack'
 require 'securerandom'
 
 FINAL = %w[too_large malformed conflict session_retired].freeze # any other node would say the same
-Trouble = Class.new(StandardError)
+Unavailable = Class.new(StandardError)
 
 def next_batch
   $stdin.first(100).map { |line| [Process.clock_gettime(Process::CLOCK_REALTIME, :microsecond), line.chomp] }
@@ -15,20 +15,20 @@ def ask(socket, *request)
   socket.send_string([1, *request].to_msgpack)
 end
 
-# The fields of the next answer of this kind. Raises Trouble when the node is silent, or cannot serve us now.
+# The fields of the next answer of this kind. Raises Unavailable when the node is silent, or cannot serve us now.
 def answer(socket, wanted)
   loop do
-    raise Trouble if socket.recv_string(frame = +'') < 0
+    raise Unavailable if socket.recv_string(frame = +'') < 0
     _, kind, _, *fields = MessagePack.unpack(frame)
     return fields if kind == wanted
     abort "refused: #{fields.join(' ')}" if kind == 'reject' && FINAL.include?(fields[1])
-    raise Trouble if %w[reject busy].include?(kind)
+    raise Unavailable if %w[reject busy].include?(kind)
   end
 end
 
 nodes, id = ARGV[0].split(','), ARGV[1]
 instance = SecureRandom.random_number(1...2**64)
-session_epoch = 0 # of the session, as the first node told it
+session_epoch = 0 # from the first node's welcome
 sent = 0  # the last client sequence that any node was sent
 acked = 0 # the last one that is durable
 context = ZMQ::Context.new
@@ -50,9 +50,9 @@ nodes.cycle do |node|
     batch = next_batch
   end
   ask(socket, 'bye', id, instance)
-  answer(socket, 'bye') rescue Trouble # all is durable already
+  answer(socket, 'bye') rescue Unavailable # all is durable already
   exit
-rescue Trouble
+rescue Unavailable
   socket.close # the next node gets the same batch again; the ring writes it once
   sleep 0.1
 end

@@ -7,7 +7,7 @@ use std::{env, error::Error, fs::File, process::exit, thread::sleep};
 
 const FINAL: [&str; 4] = ["too_large", "malformed", "conflict", "session_retired"]; // any other node would say the same
 
-/// A field of an answer. Of the facts in a `welcome` this program needs the session_epoch alone.
+/// A field of an answer. Of the facts in a `welcome` this program needs only the session epoch.
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
 enum Field {
@@ -50,7 +50,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut random = [0; 8];
     File::open("/dev/urandom")?.read_exact(&mut random)?;
     let instance = u64::from_ne_bytes(random);
-    let mut session_epoch = 0; // of the session, as the first node told it
+    let mut session_epoch = 0; // from the first node's welcome
     let mut sent = 0; // the last client sequence that any node was sent
     let mut acked = 0; // the last one that is durable
     let mut batch = next_batch();

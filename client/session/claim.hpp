@@ -10,9 +10,9 @@
 
 namespace anel::client {
 
-/// A session with a claim has one instance and one birth for all its life, and its Nth message has the Nth client
-/// sequence after the `last` of its first welcome. Where another session would skip a message, or would continue as a
-/// new instance, this one ends.
+/// A session with a claim has one instance and one session epoch for all its life, and its Nth message has the Nth
+/// client sequence after the `last` of its first welcome. Where another session would skip a message, or would continue
+/// as a new instance, this one ends.
 struct Claim {
     enum class Purpose {
         probe,  ///< finds out whether the session still has this instance, and ends. It changes nothing in the ledger

@@ -18,7 +18,7 @@ namespace anel::client {
 /// way_back() says where it came from.
 class HolderRedirect {
 public:
-    /// A client follows when it has been busy for this long, and so many acks have named the same holder.
+    /// A client redirects when it has been busy for this long, and this many acks have named the same holder.
     static constexpr Duration busy_min = std::chrono::milliseconds{100};
     static constexpr std::size_t hints_min = 16;
     /// A client that has no message for longer than this is not busy.

@@ -21,7 +21,7 @@ void report(Ordinal first, std::uint64_t count, Outcome outcome, Actions& action
     }
 }
 
-/// The same for durable messages whose sequences are known, of which one step has those of one ack only.
+/// The same for durable messages whose sequences are known. Within one step they all come from the same ack.
 void report(Ordinal first, SequenceRun known, Round round, Actions& actions) {
     auto* run = actions.empty() ? nullptr : std::get_if<Settled>(&actions.back());
     if (run == nullptr || run->sequences.empty() || run->last.next() != first) {

@@ -76,7 +76,7 @@ enum class LinkState {
 /// 2. Once a client sequence was sent, it names the same message for ever, unless the only node that saw it refused it
 ///    for good.
 /// 3. The outcome of each message is reported exactly once.
-/// 4. Nothing is pushed to a ledger that does not contain `place_`, unless the user was told what is lost.
+/// 4. Nothing is pushed to a ledger that does not contain `cursor_`, unless the user was told what is lost.
 ///
 /// The Python library has the same rules, and both run the traces in tests/sessions.
 class Session {
@@ -134,7 +134,7 @@ private:
         [[nodiscard]] ClientSequence last() const { return {first.value + batch.count() - 1}; }
     };
 
-    /// A node has said that it lacks `place_`, and the others are being asked.
+    /// A node has said that it lacks `cursor_`, and the others are being asked.
     struct SuspectedLoss {
         Instant since;
         std::size_t at;  ///< what failures_in_row_ was then
@@ -160,7 +160,7 @@ private:
     void end(const ClientError& error, Actions& actions);
     void send_next_from(std::size_t index);
 
-    // session_link.cpp: the link, what goes out over it, and time-outs
+    // session_link.cpp: the link, what goes out over it, and timeouts
     void on(const LookingUp& input, Instant now, Actions& actions);
     void on(const LookedUp&, Instant now, Actions& actions);
     void on(const Connected&, Instant now, Actions& actions);
@@ -177,7 +177,7 @@ private:
     [[nodiscard]] bool has_more_time() const { return link_timing_.answer_timeout > options_.timing.answer_timeout; }
     [[nodiscard]] bool proves_fast(Instant now);
     void greet(Instant now, Actions& actions);
-    /// The birth that a hello has to name, because something was pushed in that session; otherwise 0.
+    /// The session epoch that a hello has to name, because something was pushed in that session; otherwise 0.
     [[nodiscard]] Round session_epoch_to_name() const { return sent_.value == 0 ? Round{} : session_epoch_; }
     [[nodiscard]] bool may_send(const Entry& entry) const;
     void send_pending(Instant now, Actions& actions);
@@ -215,12 +215,12 @@ private:
     std::vector<std::string> nodes_;     ///< configured and learned nodes, in the order in which they are tried
     std::size_t node_ = 0;               ///< index in `nodes_`
     LedgerId ledger_{};                  ///< the ledger of the last node of this ring; 0 until one is known
-    Cursor cursor_;                      ///< after the last message that was acked; each hello shows it
+    Cursor cursor_;                      ///< after the last message that was acked; each hello carries it
     std::vector<std::string> living_;    ///< the nodes that the last node of this ring has reported
     std::set<LedgerId> former_ledgers_;  ///< it never goes back to these
     HolderRedirect redirect_{options_.nodes};
     std::optional<SuspectedLoss> suspected_loss_;
-    std::set<std::string> lacking_;  ///< the nodes that have said that they lack `place_`, or are of another ring
+    std::set<std::string> lacking_;  ///< the nodes that have said that they lack `cursor_`, or are of another ring
     /// How many links in a row have failed. An ack resets it, and so does a welcome while no message is waiting.
     std::size_t failures_in_row_ = 0;
     std::size_t hellos_in_row_ = 0;   ///< hellos on this link since the last ack

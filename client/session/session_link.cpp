@@ -1,4 +1,4 @@
-// How the session uses its link: hello, sending, time-outs, and fail-over.
+// How the session uses its link: hello, sending, timeouts, and fail-over.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -98,7 +98,7 @@ void Session::record_error(const ClientError& error) {
 }
 
 /// Moves to the next node. Until every node has been tried, that happens at once. After that each attempt follows a
-/// pause, which grows. A client that could not follow the holder returns to the node that it came from.
+/// pause, which grows. A client that could not reach the holder returns to the node that it came from.
 ///
 /// For example, with three nodes and the default times: nodes 0, 1 and 2 are tried one after the other. In the second
 /// lap there are 100 ms before each attempt, in the third 200 ms, and 400 ms from the fourth on.
@@ -121,7 +121,8 @@ bool Session::go_to(const std::string& address) {
     return found != nodes_.end();
 }
 
-/// Opens a link to the holder if that is due, there is a message to send, and none is in flight. @return whether it did.
+/// Opens a link to the holder if that is due, there is a message to send, and none is in flight.
+/// @return whether it did.
 bool Session::redirect_to_holder(Instant now, Actions& actions) {
     if (unsettled_messages_ == 0) return false;
     redirect_.works(now);
@@ -172,7 +173,7 @@ void Session::send_next(Actions& actions) {
 
 void Session::send_pending(Instant now, Actions& actions) {
     if (state_ != LinkState::pushing || redirect_to_holder(now, actions)) return;
-    // Resending is not progress, so the progress time-out restarts here only if no message was sent before.
+    // Resending is not progress, so the progress timeout restarts here only if no message was sent before.
     if (!has_numbered()) expect_progress(now);
     if (next_ == 0) expect_answer(now);
     while (true) {
@@ -212,7 +213,7 @@ void Session::leave_if_asked(Instant now, Actions& actions) {
 
 void Session::on(const LookingUp& input, Instant, Actions&) { resolving_ = input.name; }
 
-/// The look-up may have taken most of the time, so the connect time-out starts again.
+/// The look-up may have taken most of the time, so the connect timeout starts again.
 void Session::on(const LookedUp&, Instant now, Actions&) {
     if (state_ != LinkState::connecting) return;
     resolving_.clear();

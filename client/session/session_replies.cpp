@@ -113,7 +113,7 @@ void Session::pass_over(const ClientError& error, Instant now, Actions& actions)
     fail_over(error, now, actions);
 }
 
-/// A node has the place, or may have it. So what the others have said before counts no longer.
+/// A node has the cursor, or may have it. So the earlier answers of other nodes no longer count.
 void Session::forget_suspected_loss() {
     suspected_loss_.reset();
     lacking_.clear();
@@ -139,7 +139,7 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         end({Code::conflict, "another process pushes under this client id and instance"}, actions);
         return;
     } else if (welcome.last < acked_) {
-        // The node could not check the place, because its index is damaged there.
+        // The node could not check the cursor, because its index is damaged there.
         const auto text = fmt::format("the last {} messages that were acked to this client are no longer in the ledger",
                                       acked_.value - welcome.last.value);
         lose_history({std::nullopt, cursor_.sequence, text}, now, actions);
@@ -148,8 +148,8 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     switch_ledger();
     forget_suspected_loss();
     if (claim_ && !std::exchange(was_welcomed_, true)) {
-        // Every later hello names the birth, even if nothing was pushed. Otherwise the client could take the session
-        // back from a stranger, and its numbers would begin elsewhere.
+        // Every later hello names the session epoch, even if nothing was pushed. Otherwise the client could take the
+        // session back from a stranger, and its numbers would begin elsewhere.
         sent_ = std::max(welcome.last, ClientSequence{1});
         actions.emplace_back(Welcomed{});
     }
@@ -236,7 +236,7 @@ void Session::leave_session(const ClientError& error, Instant now, Actions& acti
 
 /// This node lacks messages that were acked. It may be an old copy beside the true ring, so every other node is asked
 /// first. Silence is no answer: the true ring may be restarting. But a machine may also be dead for good, so the client
-/// waits for a named node only up to the loss time-out.
+/// waits for a named node only up to the loss timeout.
 ///
 /// Then the user is told, and the client continues as a new instance: no number of the old one is used again, so no new
 /// message can be taken for a repeat of a lost one.
@@ -256,7 +256,7 @@ void Session::lose_history(const Lost& lost, Instant now, Actions& actions) {
     }
     actions.emplace_back(lost);
     switch_ledger();
-    // What is left of its messages is still shown, if only without a hash, because an older backup may come next.
+    // Later hellos still carry a cursor, without a hash, because an even older backup may be restored next.
     cursor_ = {.ledger = ledger_, .sequence = Sequence{lost.first ? lost.first->value - 1 : 0}};
     forget_suspected_loss();
     last_error_.reset();

@@ -1,4 +1,4 @@
-// What a reader or a client last knew of a ledger, and shows when it continues (docs/DESIGN.md, promise S7).
+// What a reader or a client last knew of a ledger, and sends when it continues (docs/DESIGN.md, promise S7).
 #pragma once
 
 #include <cstdint>
@@ -10,13 +10,13 @@
 
 namespace anel {
 
-/// The place after a message, in one history of one ledger.
+/// The position after a message, in one history of one ledger.
 ///
 /// For example, a reader has read up to sequence 50. Then a snapshot that ends with 30 is restored, and clients write
 /// 31 to 60 anew. The ledger's name is the same, and so is the number 50. But its round has another hash now.
 struct Cursor {
     LedgerId ledger{};       ///< 0: any
-    Sequence sequence{};     ///< of the last message before this place; 0: none
+    Sequence sequence{};     ///< of the last message before this position; 0: none
     std::uint64_t hash = 0;  ///< of the round of that message, and by that of all earlier rounds; 0: any
     friend bool operator==(const Cursor&, const Cursor&) = default;
 };

@@ -33,7 +33,7 @@ ReadResult<void> NamedReader::pass(const Cursor& done, Instant now) {
     if (told && *told && (!committed_ || committed_->sequence < done.sequence)) told = commit_cursor(done, {});
     if (told) return {};
     if (is_final(told.error().fault)) return tl::unexpected{std::move(told.error())};
-    last_error_ = fmt::format("the place of the reader {} is not kept: {}", name_, told.error().text);
+    last_error_ = fmt::format("the cursor of the reader {} is not committed: {}", name_, told.error().text);
     return {};
 }
 

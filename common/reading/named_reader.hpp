@@ -1,13 +1,13 @@
-// A reader with a name. The data folder keeps its place, and retention removes nothing after that place
+// A reader with a name. The data folder stores its committed cursor, and retention removes nothing after that cursor
 // (docs/RETENTION.md). This is the reader's side, for a folder and for feeds alike. A Tailer reads the messages:
 //
 //     NamedReader named{source, "billing"};
-//     named.look(wait);                            // until it returns true. Leave it out if you keep your own cursor
-//     if (named.place()) selection.start = *named.place();
+//     named.fetch(wait);                           // until it returns true. Leave it out if you store your own cursor
+//     if (named.committed()) selection.start = *named.committed();
 //     tailer.start(wait);                          // until it returns true
-//     named.keep(tailer.cursor(), wait);           // until it returns true: now the name exists, and holds
+//     named.commit_cursor(tailer.cursor(), wait);  // until it returns true: now the name exists, and retention waits
 //     while (...) { tailer.next(wait); ...; named.pass(tailer.cursor(), steady_now()); }
-//     named.keep(tailer.cursor(), wait);           // before the end
+//     named.commit_cursor(tailer.cursor(), wait);  // before the end
 #pragma once
 
 #include <chrono>
@@ -30,19 +30,19 @@ public:
     NamedReader(MessageSource& source, std::string name) : source_{source}, name_{std::move(name)} {}
 
     [[nodiscard]] const std::string& name() const { return name_; }
-    /// The place that the folder has told last; none: it has no such name, or was not asked yet.
+    /// The committed cursor that the folder last reported; none: it has no such name, or was not asked yet.
     [[nodiscard]] const std::optional<Cursor>& committed() const { return committed_; }
 
-    /// Asks for the place, once. @return false: no answer within `wait`
+    /// Asks for the committed cursor, once. @return false: no answer within `wait`
     [[nodiscard]] ReadResult<bool> fetch(std::chrono::milliseconds wait);
-    /// Tells the folder that all up to `done` is handled for good. The first call makes the name if there is none; after
-    /// that, a name that was removed is `name_refused`. A place never goes back.
+    /// Commits `done`: all messages up to it are handled for good. The first call makes the name if there is none;
+    /// after that, a name that was removed is `name_refused`. A committed cursor never goes back.
     /// @return false: no answer within `wait`. After that, or after an error that is not final, call it again
     [[nodiscard]] ReadResult<bool> commit_cursor(const Cursor& done, std::chrono::milliseconds wait);
     /// The same for a reader that goes on: it never waits, asks only five times a second, and returns only final
     /// errors. Call it after each step, also when no messages came.
     [[nodiscard]] ReadResult<void> pass(const Cursor& done, Instant now);
-    /// Why pass() could not tell the folder lately; empty: all is well.
+    /// Why pass() could not commit lately; empty: all is well.
     [[nodiscard]] const std::string& last_error() const { return last_error_; }
 
 private:
@@ -52,7 +52,7 @@ private:
     std::string name_;
     bool has_fetched_ = false;
     std::optional<Cursor> committed_;
-    std::optional<CommitCursor> asked_;  ///< and not answered yet
+    std::optional<CommitCursor> asked_;  ///< the request that has no answer yet
     Instant pass_at_{};
     std::string last_error_;
 };

@@ -1,5 +1,5 @@
-// What a reader of messages asks, and what it is told. A folder (ring/reading) and a feed (client/feed_source.hpp)
-// answer the same questions, and a feed gets its answers from a folder. So they mean the same.
+// The requests of a reader, and their answers. A folder (ring/reading) and a feed (client/feed_source.hpp) serve the
+// same requests. A feed gets its answers from a folder, so both behave alike.
 #pragma once
 
 #include <chrono>
@@ -51,17 +51,17 @@ struct ReadBatch {
     friend bool operator==(const ReadBatch&, const ReadBatch&) = default;
 };
 
-/// What a named reader asks about its name (named_reader.hpp).
+/// A named reader's request to commit or fetch its cursor (named_reader.hpp).
 struct CommitCursor {
     std::string name;
-    std::optional<Cursor> done{};  ///< the reader has handled all up to here; none: it only asks for its place
+    std::optional<Cursor> done{};  ///< the reader has handled all up to here; none: only fetch the cursor
     bool may_make = false;         ///< with `done`: if there is no such name, it is made
     friend bool operator==(const CommitCursor&, const CommitCursor&) = default;
 };
-/// Where the name is now.
+/// The committed cursor of a name.
 struct CommittedCursor {
     std::optional<Cursor> cursor;  ///< without a hash; none: there is no such name
-    bool is_copy = false;          ///< as in Extent: the other machines do not know this name
+    bool is_copy = false;          ///< as in Bounds: the other machines do not know this name
     friend bool operator==(const CommittedCursor&, const CommittedCursor&) = default;
 };
 
@@ -77,7 +77,7 @@ enum class ReadFault {
     no_ledger,         ///< the folder is missing, or has no ledger
     unreadable,        ///< the ledger cannot be read
     unreachable,       ///< no node answers
-    too_many_readers,  ///< too many readers wait at this node, or it has no room for the answer
+    too_many_readers,  ///< too many readers wait at this node, or it has no capacity for the answer
     shutting_down,     ///< this node is shutting down
 };
 [[nodiscard]] std::string_view name_of(ReadFault fault);
@@ -121,11 +121,11 @@ public:
     [[nodiscard]] virtual ReadResult<std::optional<Bounds>> find(const Search& search,
                                                                  std::chrono::milliseconds wait) = 0;
     /// Checks that the ledger contains the cursor, and gives durable messages after it: about `bytes` of their text,
-    /// and at least one message. If there is none, it waits for one, and may return an empty portion. With `bytes` 0 it
+    /// and at least one message. If there is none, it waits for one, and may return an empty batch. With `bytes` 0 it
     /// only checks the cursor, and completes it.
     [[nodiscard]] virtual ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
                                                                     std::chrono::milliseconds wait) = 0;
-    /// Moves a name forward, never back, and tells its place. It does not disturb a read() that has no answer yet.
+    /// Moves the committed cursor of a name forward, never back, and returns it. It does not disturb a pending read().
     [[nodiscard]] virtual ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
                                                                                    std::chrono::milliseconds wait) = 0;
 };

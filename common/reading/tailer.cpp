@@ -14,7 +14,7 @@ constexpr std::size_t batch_bytes = 256 * 1024;
 }  // namespace
 
 ReadResult<bool> Tailer::start(std::chrono::milliseconds wait) {
-    // The check of a cursor leads past the feeds of other rings. So it comes first, or one of those would name the end.
+    // We check the cursor first, because that skips feeds of other rings. Otherwise the bounds could come from one.
     if (const auto* given = std::get_if<Cursor>(&selection_.start); given != nullptr && !bounds_) {
         if (!ANEL_TRY(check(*given, wait))) return false;
     }
@@ -22,7 +22,7 @@ ReadResult<bool> Tailer::start(std::chrono::milliseconds wait) {
         bounds_ = ANEL_TRY(source_.find(selection_.search, wait));
         if (!bounds_) return false;
         seek_in(*bounds_);
-        is_started_ = false;  // the source has looked at its ledger anew, which may have gone back
+        is_started_ = false;  // the source has read its ledger again, which may have gone back
     }
     return check(cursor_, wait);
 }
@@ -66,7 +66,7 @@ ReadResult<std::span<const RoundText>> Tailer::next(std::chrono::milliseconds wa
         }
         removed_ = batch.error();
     }
-    // Either the oldest file was removed since the start, or the next messages lie in a hole that has to be told.
+    // Either the oldest file was removed since the start, or the next messages lie in a hole that we must report.
     const auto now = ANEL_TRY(source_.find({}, wait));
     if (!now) return rounds_;
     auto removed = *std::exchange(removed_, std::nullopt);

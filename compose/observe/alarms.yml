@@ -14,10 +14,10 @@ groups:
         expr: anel_log_copies < anel_log_copies_wanted
         for: 1m
         annotations: {summary: "{{ $labels.instance }} does not see all copies of the log up to date"}
-      - alert: AnelTrouble
+      - alert: AnelWarning
         expr: anel_warnings > 0
         for: 1m
-        annotations: {summary: "{{ $labels.instance }} has a trouble, which anel status names"}
+        annotations: {summary: "{{ $labels.instance }} has a warning, which anel status shows"}
       - alert: AnelNotAnswering
         expr: up{job="anel"} == 0
         for: 1m

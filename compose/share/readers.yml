@@ -33,7 +33,7 @@ services:
     # As process 1 of a container, tail ignores SIGTERM. Killing it does no harm.
     stop_signal: SIGKILL
     # Start tail only when the file exists, which is so once a node is healthy. A tail that starts earlier does not use
-    # inotify: it looks for a new output.txt only after seconds of silence, and can miss whole files.
+    # inotify: it checks for a new output.txt only after seconds of silence, and can miss whole files.
     depends_on:
       cluster_sync_1:
         condition: service_healthy
@@ -53,7 +53,7 @@ services:
     volumes: []
     command: [anel, watch, "cluster_sync_1:7000", "cluster_sync_2:7000", "cluster_sync_3:7000", --from, start]
 
-  # Turns finished files of the output into files of rows. Each gets its name only when it is complete, so it can be
+  # Turns rotated files of the output into files of rows. Each gets its name only when it is complete, so it can be
   # loaded at once. A file of rows that is removed is made again, as long as its file of the output is there.
   exporter:
     <<: *reader

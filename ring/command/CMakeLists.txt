@@ -1,4 +1,4 @@
-# The program `anel`. It stands above all other rooms, and above the client library.
+# The program `anel`. It depends on the other modules and on the client library.
 
 # The parts of the commands that need no socket, for the unit tests.
 add_library(anel_command STATIC

@@ -21,8 +21,8 @@ std::string make_decimal(std::string& text) {
     return {};
 }
 
-// Where an option takes many values, CLI11 reads the argument "[1,2]" as the two values 1 and 2. But it may be a message
-// in JSON. So it is hidden from CLI11 by a NUL in front, which no real argument has.
+// Where an option takes many values, CLI11 reads the argument "[1,2]" as the two values 1 and 2. But it may be a
+// message in JSON. So it is hidden from CLI11 by a NUL in front, which no real argument has.
 std::string hide_brackets(const std::string& argument) {
     return argument.starts_with('[') && argument.ends_with(']') ? '\0' + argument : argument;
 }

@@ -17,7 +17,7 @@ volatile std::sig_atomic_t signal_seen = 0;
 void remember(int) { signal_seen = 1; }
 
 std::string default_nodes() {
-    // PORT alone says nothing, because many programs use that name.
+    // PORT counts only together with ANEL_DATA, because many programs use that name.
     const auto port = variable("ANEL_DATA").empty() ? "" : variable("PORT");
     return "127.0.0.1:" + (port.empty() ? "5000..5004" : port);
 }

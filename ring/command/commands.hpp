@@ -43,13 +43,13 @@ Command reader_command();
 void add_nodes_option(Command& command, std::string& nodes);
 /// Adds `--key`. Its default is ANEL_KEY.
 void add_key_option(Command& command, std::string& key_file);
-/// Adds the data folder as an argument that may be left out. No command takes it as an option.
+/// Adds the data folder as an optional argument. No command takes it as an option.
 void add_folder_argument(Command& command, std::string& folder);
-/// Adds `--timeout`, in seconds. Its default is what `seconds` has now.
+/// Adds `--timeout`, in seconds. Its default is the current value of `seconds`.
 void add_timeout_option(Command& command, double& seconds, const std::string& help);
-/// Such a timeout in whole milliseconds. `bad_configuration`: it is not from 0.001 to 86400 seconds.
+/// Converts a `--timeout` to whole milliseconds. `bad_configuration`: it is not from 0.001 to 86400 seconds.
 [[nodiscard]] Result<int> timeout_ms_of(double seconds);
-/// The value of a variable of the environment; empty if it is not set.
+/// The value of an environment variable; empty if it is not set.
 [[nodiscard]] std::string variable(const char* name);
 /// The folder of output.txt if none is named: ANEL_DATA, else ./shared_data, else the current folder.
 [[nodiscard]] std::string default_data_folder();

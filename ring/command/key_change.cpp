@@ -20,7 +20,8 @@ constexpr std::chrono::seconds servers_timeout{25};
 constexpr std::chrono::seconds key_waits_quietly{3};
 constexpr std::chrono::milliseconds key_poll_interval{20};
 
-/// Calls `awaited` until it returns an empty text, and says once what takes long. @return what is still awaited
+/// Calls `awaited` until it returns an empty text, and prints that text once if the wait is long.
+/// @return what is still awaited
 template <class Awaited>
 Result<std::string> wait_for_keys(std::chrono::seconds timeout, Awaited awaited) {
     const auto begun = std::chrono::steady_clock::now();

@@ -23,8 +23,8 @@ struct PruneFlags {
     bool json = false;
 };
 
-/// They are written as for a node. The environment counts only without flags: its other limit would remove more than the
-/// flag asks for.
+/// The limits have the syntax of a node's settings. The environment counts only if no flag is given: otherwise its
+/// other limit would remove more than the flag asks for.
 Result<RetentionLimits> retention_limits_of(PruneFlags flags) {
     if (flags.bytes.empty() && flags.days.empty()) {
         flags.bytes = variable("ANEL_RETENTION_BYTES");
@@ -50,7 +50,7 @@ Result<PruneReport> prune_by_hand(const PruneFlags& flags) {
     const auto locked = ANEL_TRY(open_folder_to_read(flags.folder));
     ANEL_TRY(share_folder_lock(locked.data.get(), locked));
     FileSystem files;
-    // A file that was finished just now, by `anel rotate` for example, gets its checkpoint a moment later.
+    // A file that was rotated just now, by `anel rotate` for example, gets its checkpoint a moment later.
     const PruneOptions trial{.limits = options.limits, .now_us = options.now_us, .dry_run = true};
     for (const auto until = steady_now() + 2s; steady_now() < until; sleep_for(20ms)) {
         if (ANEL_TRY(prune(files, flags.folder, trial)).obstacle != PruneReport::Obstacle::checkpoint) break;
@@ -65,11 +65,11 @@ std::string obstacle_text(const PruneReport& report) {
         case PruneReport::Obstacle::reader: return report.held_text();
         case PruneReport::Obstacle::checkpoint:
             return fmt::format(
-                "{} stays until a checkpoint has passed it: run this again when the ring has finished "
+                "{} stays until a checkpoint has passed it: run this again when the ring has rotated "
                 "the next file",
                 rotated_name(report.oldest));
         case PruneReport::Obstacle::unfinished:
-            return "output.txt alone is beyond the limit, and only finished files are removed: run anel rotate, and "
+            return "output.txt alone is beyond the limit, and only rotated files are removed: run anel rotate, and "
                    "then this again";
     }
     return {};
@@ -92,7 +92,7 @@ int run_prune(const PruneFlags& flags) {
         print_json(
             {{"removed", removed}, {"retained_bytes", report->retained_bytes}, {"within_limits", obstacle.empty()}});
     } else {
-        fmt::print("{} bytes {} kept\n", report->retained_bytes, flags.dry_run ? "would be" : "are");
+        fmt::print("{} bytes {} retained\n", report->retained_bytes, flags.dry_run ? "would be" : "are");
     }
     return obstacle.empty() ? exit_success : fail("prune", obstacle, exit_incomplete);
 }
@@ -101,14 +101,15 @@ int run_prune(const PruneFlags& flags) {
 
 Command prune_command() {
     auto flags = std::make_shared<PruneFlags>();
-    Command command{"prune", "Remove the oldest finished files of the output", [flags] { return run_prune(*flags); }};
+    Command command{"prune", "Remove the oldest rotated files of the output", [flags] { return run_prune(*flags); }};
     add_folder_argument(command, flags->folder);
-    command.add("--retention-bytes", &flags->bytes, "Keep at most this much output and index, such as 20GiB", "BYTES");
-    command.add("--retention-days", &flags->days, "Keep the files of the last N days that have messages", "N");
+    command.add("--retention-bytes", &flags->bytes, "Retain at most this much output and index, such as 20GiB",
+                "BYTES");
+    command.add("--retention-days", &flags->days, "Retain the files of the last N days that have messages", "N");
     command.add("--dry-run", &flags->dry_run, "Only say what would be removed");
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
-        "The ring may be running. Only whole finished files go, and none that a named reader has not read.\n"
+        "The ring may be running. Only whole rotated files are removed, and none that a named reader has not read.\n"
         "If neither limit is given, those of ANEL_RETENTION_BYTES and ANEL_RETENTION_DAYS count.\n"
         "Exit code: 0 the folder is within the limits, 1 it is not, because of a reader for example, or a file cannot\n"
         "be removed, 2 usage, or there is no ledger.\n\n"

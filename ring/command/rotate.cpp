@@ -1,4 +1,4 @@
-// `anel rotate`: finishes output.txt now. It begins and ends a session under a client id that is reserved for this.
+// `anel rotate`: rotates output.txt now. It begins and ends a session under a client id that is reserved for this.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -40,19 +40,19 @@ int run(const RotateOptions& options) {
                                 why, rotate_prefix),
                     exit_incomplete);
     }
-    return fail("rotate", fmt::format("{}; output.txt may not be finished", why), exit_incomplete);
+    return fail("rotate", fmt::format("{}; output.txt may not be rotated", why), exit_incomplete);
 }
 
 }  // namespace
 
 Command rotate_command() {
     auto options = std::make_shared<RotateOptions>();
-    Command command{"rotate", "Finish output.txt now, and continue in a new file", [options] { return run(*options); }};
+    Command command{"rotate", "Rotate output.txt now, and continue in a new file", [options] { return run(*options); }};
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
     add_timeout_option(command, options->timeout_s, "Give up after waiting this long for the ring");
     command.footer =
-        "Afterwards every message that was acked before is in a finished file, such as output.000001.txt.\n"
+        "Afterwards every message that was acked before is in a rotated file, such as output.000001.txt.\n"
         "An empty output.txt stays as it is. If clients need keys, use the one from: anel key new rotate\n\n"
         "Exit code: 0 done and durable, 1 refused, or no answer in time (it is safe to run it again), 2 usage.\n\n"
         "Example:\n  anel rotate && anel export shared_data rows";

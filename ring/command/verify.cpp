@@ -52,7 +52,7 @@ nlohmann::json report_as_json(const AuditReport& report) {
             {"last_round_pending", report.last_round_pending}};
 }
 
-/// @param key  none: only the ledger's own checksums are asked
+/// @param key  none: only the ledger's own checksums are checked
 int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicKey>& key) {
     const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
     const auto scope = flags.journal ? AuditScope::journal : key ? AuditScope::all_of_any_copy : AuditScope::all;

@@ -1,4 +1,4 @@
-// The settings of one node that its protocol needs, and the times that follow from the token time-out.
+// The settings of one node that its protocol needs, and the times that follow from the token timeout.
 #pragma once
 
 #include <algorithm>
@@ -13,16 +13,16 @@
 
 namespace anel {
 
-/// The times of the protocol. They follow from the token time-out; those that adapt are in membership/.
-/// A time that runs out starts a view change, or sends something again. It never decides what is written.
+/// The timeouts and intervals of the protocol. They are derived from the token timeout; those that adapt are in
+/// membership/. A timer that expires starts a view change, or sends something again. It never decides what is written.
 ///
-/// For example, with the default time-out of 300 ms a hop that is not acked is sent again after 50 ms, a wake after 20
+/// For example, with the default timeout of 300 ms a hop that is not acked is sent again after 50 ms, a wake after 20
 /// ms, and a node that is in no ring refuses its clients after 900 ms.
 struct Timing {
     Duration token_timeout;  ///< the token is overdue when neither it nor its holder gave a sign of life for this long
     Duration silence;        ///< if this is longer, a ring that works waits this long instead (Context::overdue_after)
     Duration hop_resend;     ///< how long a hop may go without an ack before it is sent again
-    Duration hold_token;     ///< a holder that keeps the token sends it round after this long without work
+    Duration hold_token;     ///< a held token is sent round after this long without work
     Duration wake_resend;    ///< how long a wake may go unanswered before it is sent to all members
     Duration wake_delay;     ///< a member that knows that the token is on its way waits this long before it wakes
     Duration link_hello_resend;  ///< while a view is entered: how often link hello, view and ready are repeated
@@ -87,12 +87,12 @@ struct NodeConfig {
     /// The ledger is on other machines. It answers after milliseconds, or after seconds if one of them dies. So a
     /// holder that waits for it tells the others that the token is here.
     bool remote_ledger = false;
-    /// Bids of this size and above are left on the volume and not sent with the token; 0: none.
+    /// Bids of this size and above are spilled to the volume and not sent with the token; 0: none.
     std::size_t spill_bids_from = 16 * 1024;
     /// Limit of the messages that this node has accepted from all its clients and that are not written yet.
     std::size_t pending_bytes = 64 * 1024 * 1024;
     std::size_t clients = 65'536;    ///< how many clients this node remembers
-    std::size_t sessions = 100'000;  ///< how many the ledger keeps; beyond that the idlest one is retired
+    std::size_t sessions = 100'000;  ///< how many the ledger stores; beyond that the idlest one is retired
     /// A session retires only after it was idle for this long.
     std::int64_t session_idle_us = std::int64_t{24} * 3600 * 1'000'000;
     std::uint64_t segment_bytes = 64 * 1024 * 1024;     ///< size at which the journal continues in a new segment

@@ -28,22 +28,22 @@ struct Context {
     Tip tip{};        ///< the last round that this node has applied
     Round durable{};  ///< this node knows that every round up to here is durable
 
-    /// A bid that was left on the volume could not be read there. For a while bids travel on the token.
+    /// A spilled bid could not be read from the volume. For a while bids travel on the token.
     void bid_was_lost() { spill_bids_after = now.steady + config.timing.bids_travel; }
     Instant spill_bids_after{};
 
-    /// A round found no space. From now on this node says that it takes no messages, but it still tries to write them.
-    /// That ends only when a check finds space: a small round may fit into space that was reserved before.
+    /// A round found no space. From now on this node reports that it takes no messages, but it still tries to write
+    /// them. That ends only when a check finds space: a small round may fit into space that was reserved before.
     ///
     /// For example, the disk fills up, and the only client is told `disk_full` and gives up. No round would ever
-    /// show that an operator has made room. So this node looks for room itself, every 900 ms.
+    /// show that an operator has freed space. So this node checks for free space itself, every 900 ms.
     void found_no_space() { check_free_space_at = now.steady + config.timing.check_free_space; }
-    std::optional<Instant> check_free_space_at{};  ///< when to check next; none: there is room, as far as is known
+    std::optional<Instant> check_free_space_at{};  ///< when to check next; none: the disk is not known to be full
 
-    /// The period of the output in which the tip lies has text, so its file has to be finished when the period is over.
+    /// The period of the output in which the tip lies has text, so its file has to be rotated when the period is over.
     /// If in doubt this is true. That costs one round with nothing in it, and no file.
     bool period_has_text = false;
-    /// That period is over, and no round has finished its file yet. This is work for the holder of the token, except
+    /// That period is over, and no round has rotated its file yet. This is work for the holder of the token, except
     /// while the disk is full.
     [[nodiscard]] bool file_is_due() const {
         return period_has_text && !check_free_space_at &&
@@ -72,7 +72,7 @@ struct Context {
     }
 
     TimeoutFactor timeout_factor{};
-    /// The token time-out, or more for a while after it has proved too short.
+    /// The token timeout, or more for a while after it has proved too short.
     [[nodiscard]] Duration adapted_timeout() const {
         return config.timing.token_timeout * timeout_factor.times(now.steady, config.timing.token_timeout);
     }

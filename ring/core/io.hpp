@@ -83,7 +83,7 @@ struct LeaveAsked {};
 struct BecameDurable {
     Round round;
 };
-/// The ledger has room again. Comes some time after CheckFreeSpace, if it does.
+/// The ledger has free space again. Comes some time after CheckFreeSpace, if it does.
 struct FreeSpaceFound {};
 /// The living nodes, according to the ledger's register. Comes soon after ReadRegister, and by itself when another node
 /// signs on.
@@ -150,7 +150,7 @@ struct CloseLink {
 struct SendLink {
     LinkId link;
     LinkMessage message;
-    /// For a token: leave this node's bid on the volume, if that is possible (spilled_bids.hpp).
+    /// For a token: spill this node's bid to the volume, if that is possible (spilled_bids.hpp).
     bool spill_bid = false;
 };
 struct ReplyClient {
@@ -158,9 +158,9 @@ struct ReplyClient {
     ClientReply reply;
     friend bool operator==(const ReplyClient&, const ReplyClient&) = default;
 };
-/// Looks into the ledger's register. LivingNodes follows.
+/// Reads the ledger's register. LivingNodes follows.
 struct ReadRegister {};
-/// Says in the register that there is a ring that works, for living nodes that cannot reach it.
+/// Records in the register that a working ring exists, for living nodes that cannot reach it.
 struct Beat {};
 /// Takes this node off the register, so that nobody waits for it any more.
 struct SignOff {};
@@ -193,7 +193,7 @@ struct RotateSegment {
 };
 /// Ledger::checkpoint with Node::snapshot().
 struct WriteCheckpoint {};
-/// Ledger::has_room. If there is room, FreeSpaceFound follows, else nothing.
+/// Ledger::has_free_space. If there is space, FreeSpaceFound follows, else nothing.
 struct CheckFreeSpace {
     std::size_t bytes = 0;
 };

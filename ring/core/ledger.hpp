@@ -35,7 +35,7 @@ struct SessionEntry {
     Round round;               ///< the last round that changed it
     WallTime wall_us = 0;      ///< of that round; says how long the session was idle
     ClientSequence inherited;  ///< client sequences up to here belong to messages of earlier instances
-    /// Of the record of `round`. No record can contain its own hash, so set_hash() fills this in once the record is made,
+    /// Of the record of `round`. No record can contain its own hash, so set_hash() fills this in afterwards,
     /// and it does not count when sessions are compared.
     std::uint64_t hash = 0;
     friend bool operator==(const SessionEntry& one, const SessionEntry& other) {
@@ -54,14 +54,14 @@ struct SessionChange {
     friend bool operator==(const SessionChange&, const SessionChange&) = default;
 };
 
-/// Tells the sessions that a round has changed the hash of its record. Their acks pass it on.
+/// Stores the hash of a round's record in the sessions that the round changed. Their acks pass it on.
 inline void set_hash(std::vector<SessionChange>& changes, std::uint64_t hash) {
     for (auto& change : changes) {
         if (change.session) change.session->hash = hash;
     }
 }
 
-/// A round as it is decided. The ledger adds its place in the output, checksums, and the hash of the record before.
+/// A round as it is decided. The ledger adds its offset in the output, checksums, and the hash of the record before.
 struct RoundRecord {
     Round round;
     Sequence first;           ///< ledger sequence of the first message. If there is none, of the next one to come
@@ -116,7 +116,7 @@ struct History {
     std::optional<Snapshot> snapshot;
     std::vector<RoundResult> rounds;
     Tip tip;
-    /// The journal keeps so many segments that a checkpoint is due. Each epoch leaves one, even without any round.
+    /// The journal has so many segments that a checkpoint is due. Each epoch leaves one, even without any round.
     bool has_many_segments = false;
 };
 
@@ -149,7 +149,7 @@ public:
     [[nodiscard]] virtual Result<History> read(Round applied) = 0;
 
     /// Checks that the ledger still has the last round that this node has applied (S7). `modified_externally`. A ledger
-    /// that takes in every round itself needs no such call.
+    /// that applies every round itself needs no such call.
     [[nodiscard]] virtual Result<void> check_contains(const Tip& /*known*/) { return {}; }
 
     /// Gives this node, a candidate, a new epoch. Seals the newest segment, so that the last epoch can decide nothing
@@ -160,7 +160,7 @@ public:
     [[nodiscard]] virtual Result<Grant> grant(Epoch highest_named) = 0;
 
     /// Continues in a new segment of the same epoch, after round `last`. `fenced`: the segment was sealed by another
-    /// node, or by this one, which then failed to make the next one. `disk_full`: there is no room for a new segment,
+    /// node, or by this one, which then failed to make the next one. `disk_full`: there is no space for a new segment,
     /// and the present one stays in use.
     /// @param new_output  the output continues in a new file, too, whose first round has this time
     [[nodiscard]] virtual Result<SegmentNumber> rotate(SegmentNumber current, Round last,
@@ -168,26 +168,26 @@ public:
 
     /// Decides the round and writes it to output.txt. Only one node can succeed for a round. `disk_full`: nothing was
     /// decided. `output_full`: the round begins a new file of the output, so rotate first; the record is as it was.
-    /// `fenced`: another node was first, or the round is decided and its text found no room after all. Then the next
+    /// `fenced`: another node was first, or the round is decided and its text found no space after all. Then the next
     /// grant writes it.
     [[nodiscard]] virtual Result<void> commit(SegmentNumber segment, RoundRecord&& record) = 0;
-    /// The hash of the record of the last commit(), if that has succeeded; 0 if this ledger keeps no hashes.
+    /// The hash of the record of the last commit(), if that has succeeded; 0 if this ledger stores no hashes.
     [[nodiscard]] virtual std::uint64_t committed_hash() const { return 0; }
 
-    /// Begins to make every round up to `round` durable. The owner of the ledger hears when that is done.
+    /// Begins to make every round up to `round` durable. The owner of the ledger is notified when that is done.
     /// @param is_idle  the caller has nothing else to do, so the ledger may do a short sync before it returns
     virtual void sync(SegmentNumber segment, Round round, bool is_idle) = 0;
 
     /// Begins a checkpoint. It gets its name when all that it covers is durable.
     virtual void checkpoint(Snapshot snapshot) = 0;
 
-    /// Whether there is room for a file of this size beside the journal.
+    /// Whether there is free space for a file of this size beside the journal.
     [[nodiscard]] virtual bool has_free_space(std::size_t bytes) = 0;
 
     [[nodiscard]] virtual Result<SegmentState> segment_state(SegmentNumber segment) = 0;
 
-    /// The node has left the ring in good order. If its folder follows other machines, this completes it up to the
-    /// round `applied`, as far as those answer. May be called while another call runs.
+    /// The node has left the ring cleanly. If its folder is a replica, this completes it up to the round `applied`,
+    /// provided that the servers answer. May be called while another call runs.
     [[nodiscard]] virtual Result<void> finish(Round /*applied*/) { return {}; }
     /// The node is exiting. A call that waits for other machines returns `fenced`. May be called while another call
     /// runs.

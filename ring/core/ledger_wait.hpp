@@ -1,4 +1,4 @@
-// How long this node has waited for a remote ledger. While the ledger is away, clients are told so.
+// How long this node has waited for a remote ledger. While the ledger is unreachable, clients are told so.
 #pragma once
 
 #include <algorithm>
@@ -19,7 +19,7 @@ public:
         --open_;
         since_ = answered_at_ = now;
     }
-    /// When the ledger last answered, or was asked after a pause; none: it owes no answer.
+    /// When the ledger last answered, or was asked after a pause; none: no request is outstanding.
     [[nodiscard]] std::optional<Instant> since() const { return open_ > 0 ? std::optional{since_} : std::nullopt; }
 
     /// When the ledger last answered; the beginning of time if it never did.

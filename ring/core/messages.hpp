@@ -20,7 +20,7 @@ struct Member {
     friend bool operator==(const Member&, const Member&) = default;
 };
 
-/// A node's bit in a set of nodes that is kept as 64 bits, such as the votes of a round.
+/// A node's bit in a set of nodes that is stored as 64 bits, such as the votes of a round.
 [[nodiscard]] constexpr std::uint64_t bit_of(NodeId node) { return std::uint64_t{1} << node.value; }
 
 /// The members of an epoch in ascending id order, which is the order of the ring.
@@ -37,7 +37,7 @@ struct View {
             std::find_if(members.begin(), members.end(), [&](const Member& one) { return one.id == node; });
         return found == members.end() ? nullptr : &*found;
     }
-    /// Whether this very life of the node is a member.
+    /// Whether this incarnation of the node is a member.
     [[nodiscard]] bool has(NodeId node, Incarnation incarnation) const {
         const auto* member = find(node);
         return member && member->incarnation == incarnation;
@@ -54,8 +54,8 @@ private:
 
 /// One client's frame in a bid.
 struct BidEntry {
-    Round
-        session_epoch;  ///< of the session under which it was accepted; for a hello, of the session by which it was judged
+    /// Of the session under which it was accepted; for a hello, of the session by which it was judged.
+    Round session_epoch;
     std::uint32_t bytes = 0;  ///< length of the frame
     friend bool operator==(const BidEntry&, const BidEntry&) = default;
 };
@@ -158,7 +158,7 @@ struct HopAck {
     friend bool operator==(const HopAck&, const HopAck&) = default;
 };
 
-/// Identifies a bid that was left on the volume: what its bidder wrote last into its own file there.
+/// Identifies a spilled bid: the bytes that its bidder last wrote to its own file on the volume.
 struct SpilledBytes {
     std::uint64_t bytes = 0;
     std::uint64_t hash = 0;  ///< XXH3 of those bytes
@@ -166,8 +166,8 @@ struct SpilledBytes {
 };
 
 /// What a node puts into the open round: the requests of its clients. They follow each other in `chunks`; no frame is
-/// empty, and none crosses from one chunk into the next. If they were left on the volume, the token carries no chunks,
-/// and the member that closes the round reads them there (spilled_bids.hpp).
+/// empty, and none crosses from one chunk into the next. If they were spilled to the volume, the token carries no
+/// chunks, and the member that closes the round reads them there (spilled_bids.hpp).
 struct Bid {
     NodeId node;
     std::vector<BidEntry> entries;

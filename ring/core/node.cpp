@@ -70,7 +70,7 @@ public:
         auto soonest = membership_.next_wakeup();
         if (operational()) {
             sooner(soonest, token_handler_.next_wakeup());
-            if (!polls_) sooner(soonest, clients_.next_wakeup());
+            if (!is_polling_) sooner(soonest, clients_.next_wakeup());
             sooner(soonest, context_.check_free_space_at);
         } else if (!clients_.refusing()) {
             sooner(soonest, refuses_at());
@@ -156,8 +156,8 @@ private:
                     token_handler_.wake_acked();
                     membership_.answer_callers();
                 },
-                // Only members are believed, because they share the ledger with this node. A notice that is lost does
-                // no harm: the node wakes the holder again if it lacks a result, and reads the segment's word after a
+                // Only members are trusted, because they share the ledger with this node. A notice that is lost does no
+                // harm: the node wakes the holder again if it lacks a result, and polls the segment's state after a
                 // while.
                 [&](const DurableNotice& notice) {
                     if (!membership_.is_member(arrived.from, arrived.incarnation)) return;
@@ -236,9 +236,9 @@ private:
     void handle(const OutputFull& full) { token_handler_.output_full(full.record); }
     void handle(const Rotated& rotated) { token_handler_.rotated(rotated.segment); }
     /// This is also how a node learns at the start of an epoch what is durable. The grant has synced all earlier
-    /// rounds, and the new segment says so. Then the acks go out that a dead holder had left open.
+    /// rounds, and the new segment says so. Then this node sends the acks that were waiting for a dead holder.
     void handle(const SegmentStateRead& read) {
-        polls_ = false;
+        is_polling_ = false;
         if (!operational()) return;
         work_waits_ = clients_.has_work();
         if (read.segment != token_handler_.segment()) {
@@ -249,7 +249,7 @@ private:
         // If the segment is sealed, the epoch is over, or continues in another segment. The holder knows.
         if (read.state.sealed) token_handler_.found_sealed();
         clients_.segment_state_read(read.state.sealed ? std::nullopt : std::optional{read.state.decided});
-        // The holder keeps the token, and a client waits here for what was decided meanwhile.
+        // Another node holds the token, and a client waits here for what it has decided meanwhile.
         if (read.state.decided > context_.tip.round) token_handler_.probe();
         sync_for_the_writer(read);
         // If all clients wait for acks, nobody has work, so nobody would miss a token whose holder is frozen. So this
@@ -308,9 +308,9 @@ private:
 
     void read_segment_state_if_needed() {
         const bool may_be_over = membership_.take_seal_check();
-        if (!operational() || polls_) return;
+        if (!operational() || is_polling_) return;
         if (!clients_.wants_segment_state() && !may_be_over && !holder_is_slow()) return;
-        polls_ = true;
+        is_polling_ = true;
         clients_.segment_state_asked();
         context_.act(ReadSegmentState{token_handler_.segment()});
     }
@@ -327,8 +327,8 @@ private:
     void check_free_space() {
         if (!operational() || !context_.check_free_space_at || context_.now.steady < *context_.check_free_space_at)
             return;
-        context_.found_no_space();  // sets the time of the next look
-        // Room for the largest batch, once in the journal and once in output.txt.
+        context_.found_no_space();  // sets the time of the next check
+        // Space for the largest batch, once in the journal and once in output.txt.
         context_.act(CheckFreeSpace{2 * context_.config.client_limits.batch_bytes});
     }
 
@@ -341,7 +341,7 @@ private:
         const auto at = ledger_is_away_at();
         return at && context_.now.steady >= *at;
     }
-    /// When a node without a ring refuses its clients. A remote ledger that was away has kept it from finding one.
+    /// When a node without a ring refuses its clients. Time spent waiting for a remote ledger does not count.
     [[nodiscard]] Instant refuses_at() const {
         return std::max(membership_.without_ring_since(), context_.ledger_wait.answered_at()) +
                context_.config.timing.no_ring_after;
@@ -353,7 +353,7 @@ private:
             // Accepted requests stay queued, and are decided when the ledger is back.
             if (clients_.refusing_with() != RejectCode::ledger_away) {
                 clients_.refuse_new(RejectCode::ledger_away,
-                                    "the servers that keep the ledger do not answer now, perhaps because they elect a "
+                                    "the servers that store the ledger do not answer now, perhaps because they elect a "
                                     "leader; try another node, or again in a few seconds");
             }
             return;
@@ -390,7 +390,7 @@ private:
     /// such a step comes. For example, 50 pushes wait where the token rests: 50 steps queue them, and step 51 closes
     /// one round.
     bool work_waits_ = false;
-    bool polls_ = false;  ///< it has asked for the state of the segment, and has no answer yet
+    bool is_polling_ = false;  ///< it has asked for the state of the segment, and has no answer yet
     std::optional<Instant> leave_until_;
     std::optional<Instant> due_;  ///< what next_wakeup() returned after the last step
 };

@@ -26,9 +26,9 @@ enum class Phase {
 enum class Readiness {
     ready,      ///< it takes messages
     no_ring,    ///< it is in no ring
-    no_space,   ///< a round found no space and none was found since, or a try to form a ring did
+    no_space,   ///< a round or a grant found the disk full, and no free space was found since
     no_sync,    ///< nothing becomes durable, and clients wait for it
-    no_ledger,  ///< the servers that keep the ledger of a ring on several machines do not answer
+    no_ledger,  ///< the servers that store the ledger of a ring on several machines do not answer
     no_keys,    ///< the port for clients is closed, or no key can be used; only the daemon knows that
     leaving,    ///< it was told to stop
 };
@@ -44,7 +44,7 @@ struct NodeStatus {
     Round durable;
     bool holder = false;
     bool parked = false;
-    Duration overdue_after{};  ///< how long a silence may last before it ends the epoch (patience.hpp)
+    Duration overdue_after{};  ///< how long a silence may last before it ends the epoch (timeout_factor.hpp)
     std::size_t pending_messages = 0;
     std::size_t pending_bytes = 0;
     std::size_t sessions = 0;

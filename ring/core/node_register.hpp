@@ -38,12 +38,12 @@ public:
     [[nodiscard]] virtual const Registrations& known() const = 0;
 
     /// Becomes readable when another node may have signed on, or a part of the register was removed. Negative if the
-    /// system has no such notifications; then only look() shows changes. sign_on() may replace the descriptor.
+    /// system has no such notifications; then only refresh() shows changes. sign_on() may replace the descriptor.
     [[nodiscard]] virtual int descriptor() const = 0;
     /// Whether something has changed since the last call.
     [[nodiscard]] virtual bool take_changes() = 0;
 
-    /// Says that this node's ring works.
+    /// Records that this node's ring works.
     virtual void beat() = 0;
     /// Changes with each beat of any node.
     [[nodiscard]] virtual std::uint64_t beats() const = 0;

@@ -10,7 +10,7 @@
 namespace anel {
 namespace {
 
-/// The text in front of a message, for each container.
+/// The text in front of a message, for each node.
 const auto classic_heads = [] {
     std::array<std::string, limits::nodes_max> heads;
     for (std::size_t id = 0; id < heads.size(); ++id) heads[id] = fmt::format("Container {} \nMensagem: ", id);

@@ -25,7 +25,7 @@ struct OutputRotation {
     std::uint64_t seconds_min = 0;
 
     /// Whether the round begins a new file. One without text may, too; then output.txt is empty for a while. An empty
-    /// file is never finished, so a period without messages makes no file.
+    /// file is never rotated, so a period without messages makes no file.
     [[nodiscard]] bool begins_file(const OutputFill& fill, const RoundRecord& next) const {
         if (fill.bytes == 0) return false;
         if (!same_period(fill.last_us, next.wall_us) || is_asked_for(next)) return true;

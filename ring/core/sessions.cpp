@@ -40,7 +40,7 @@ void SessionTable::change(const SessionChange& change) {
     entries_.splice(entries_.end(), entries_, entry);
 }
 
-/// @param heir  the session that took its place; none: it retired, or its client said `bye`.
+/// @param heir  the session that replaced it; none: it retired, or its client said `bye`.
 void SessionTable::end(Entry entry, const std::optional<SessionEntry>& heir) {
     // The round first wrote messages of the old instance, and then took the new one's hello.
     if (heir && heir->inherited > entry.second.last) {

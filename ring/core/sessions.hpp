@@ -19,9 +19,9 @@ namespace anel {
 }
 
 /// Whether the table may grow by one session. A family stops growing when it has eight times as many sessions as there
-/// are free places, so it cannot shut other clients out (dynamic thresholds, Choudhury and Hahne, 1998).
+/// are free slots, so it cannot shut other clients out (dynamic thresholds, Choudhury and Hahne, 1998).
 ///
-/// For example, of 100,000 places "alice/..." can take 88,889. Then "bob/..." can still take 9,877 of the rest.
+/// For example, of 100,000 slots "alice/..." can take 88,889. Then "bob/..." can still take 9,877 of the rest.
 /// @param of_family  how many of the `sessions` belong to the family of the new one
 [[nodiscard]] constexpr bool may_add_session(std::size_t sessions, std::size_t of_family, std::size_t limit) {
     return sessions < limit && of_family < 8 * (limit - sessions);

@@ -16,7 +16,7 @@ constexpr std::size_t shown_hellos_max = 4096;
 constexpr std::uint64_t show_again_after_ms = 100;
 /// The folder stays open for this long after a check. An open file keeps its space after the ring has deleted it.
 constexpr std::chrono::seconds folder_open_for{1};
-/// After this time without an answer the client is sent to another node. That says nothing about its place.
+/// After this time without an answer the client is sent to another node. That says nothing about its cursor.
 constexpr std::chrono::seconds catch_up_timeout{1};
 constexpr std::chrono::milliseconds catch_up_pause{1};
 
@@ -24,11 +24,11 @@ Reject unchecked(const HelloRequest& hello, const ReadError& error) {
     return {hello.client_id, {}, RejectCode::no_ring, "this node cannot read its folder: " + error.text};
 }
 
-/// None: the ledger contains the place of this hello.
+/// None: the ledger contains the cursor of this hello.
 /// @param reader  has every round that was decided when the hello came
 std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader& reader) {
     const auto& cursor = hello.cursor;
-    // A ledger knows nothing of those that came after it. But all related ones came after the first of a ring.
+    // A ledger has no record of its successors. But if it is a ring's first, every related ledger is one.
     if (const auto& own = reader.identity(); cursor.ledger != own.id && own.ancestors.front().id == LedgerId{}) {
         return Reject{hello.client_id,
                       {},
@@ -37,7 +37,7 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
                                   "client {:016x}",
                                   own.id.value, cursor.ledger.value)};
     }
-    // A snapshot that was put back before the adoption may have taken earlier messages, too.
+    // A snapshot that was restored before the adoption may have lost earlier messages, too.
     if (const auto left = reader.identity().left(cursor.ledger); left && *left < cursor.sequence) {
         return Reject{hello.client_id, ClientSequence{left->value + 1}, RejectCode::other_history,
                       fmt::format("anel repair --adopt has continued the ledger after sequence {}: at least what was "
@@ -45,13 +45,13 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
                                   left->value, sequences_text(left->next(), cursor.sequence))};
     }
     if (cursor.sequence <= reader.end()) {
-        // The hashes go on through an adoption, so the name of a related ledger does not matter.
+        // The hash chain continues across an adoption, so the id of a related ledger does not matter.
         const auto found = reader.read({{}, cursor.sequence, cursor.hash}, 0);
         // If the index has lost this entry, no node will ever know more. The client still compares its session.
         if (found || found.error().fault == ReadFault::damaged) return std::nullopt;
         if (found.error().fault != ReadFault::other_history) return unchecked(hello, found.error());
     }
-    // A place without a hash is what an earlier loss has left. The message there may be another client's.
+    // A cursor without a hash is left over from an earlier loss. The message there may be another client's.
     const auto gone = cursor.hash == 0
                           ? fmt::format(
                                 "the ledger ends before sequence {}, so more of what was acked to this client "
@@ -112,10 +112,10 @@ void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
     const bool is_behind = remote_ != nullptr && !(may_be_behind && catch_up(reader));
     for (auto& one : hellos) {
         std::optional<Reject> refusal;
-        if (const auto looked = reader.refresh(); !looked) {
-            refusal = unchecked(one.hello, looked.error());
+        if (const auto refreshed = reader.refresh(); !refreshed) {
+            refusal = unchecked(one.hello, refreshed.error());
         } else if (reader.identity().id != ledger_) {
-            // The reader goes by the path. This node ends as soon as it looks there itself.
+            // The reader opens the folder by its path. This node exits as soon as it checks that path itself.
             refusal = Reject{one.hello.client_id, {}, RejectCode::no_ring, "the folder of this node was replaced"};
         } else if (is_behind && is_beyond(one)) {
             refusal = Reject{one.hello.client_id,
@@ -132,7 +132,7 @@ void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
 
 bool CursorChecks::catch_up(FolderReader& reader) {
     const auto until = std::chrono::steady_clock::now() + catch_up_timeout;
-    // The answer to an earlier question may be older than these hellos, so it is only waited for.
+    // The answer to an earlier question may be older than these hellos, so we wait for it and discard it.
     if (last_round_.valid() && last_round_.wait_until(until) != std::future_status::ready) return false;
     asked_ = std::make_shared<std::promise<Round>>();
     last_round_ = asked_->get_future();

@@ -1,5 +1,5 @@
-// A client that continues shows its place, the cursor after its last ack. The core gets its hello only if the ledger
-// contains that place (docs/DESIGN.md, promise S7). The comparison is the one that readers get, FolderReader's.
+// A client that resumes a session sends the cursor after its last ack. The core gets its hello only if the ledger
+// contains that cursor (docs/DESIGN.md, promise S7). FolderReader does the comparison, as it does for readers.
 //
 // For example, "tea" was acked sequence 50. Then a snapshot that ends with 30 is restored, and others write 31 to 60.
 // The round of 50 has another hash now, so the next hello of "tea" is refused with `other_history`.
@@ -29,10 +29,10 @@ public:
     /// The hello, for the core, or its refusal.
     using Verdict = std::variant<ClientArrived, ReplyClient>;
 
-    /// @param remote  null if the folder is the ledger itself. Otherwise it is a copy, which may be behind
+    /// @param remote  null if the folder is the ledger itself. Otherwise it is a replica, which may be behind
     CursorChecks(std::filesystem::path folder, LedgerId ledger, LedgerThread* remote);
 
-    /// @return false: the request is no hello with a place that has to be checked. Otherwise a verdict follows.
+    /// @return false: the request is no hello with a cursor that has to be checked. Otherwise a verdict follows.
     [[nodiscard]] bool takes(const ClientArrived& arrived);
     [[nodiscard]] Mailbox<Verdict>& verdicts() { return verdicts_; }
 
@@ -43,13 +43,13 @@ private:
     };
     void run(const std::stop_token& stop);
     void judge(FolderReader& reader, std::vector<Shown> hellos);
-    /// Waits until the copy has every round that is decided now. @return false: that took too long
+    /// Waits until the replica has every round that is decided now. @return false: that took too long
     [[nodiscard]] bool catch_up(FolderReader& reader);
 
     std::filesystem::path folder_;
     LedgerId ledger_;
     LedgerThread* remote_;
-    /// Kept here too, so that a question that the ledger drops is one without an answer, and no exception.
+    /// We hold the promise too, so that a request that the ledger drops times out instead of throwing.
     std::shared_ptr<std::promise<Round>> asked_;
     std::future<Round> last_round_;  ///< valid while the remote ledger owes an answer
     Mailbox<Verdict> verdicts_;

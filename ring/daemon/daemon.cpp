@@ -9,7 +9,7 @@
 namespace anel {
 namespace {
 
-/// A cycle reads this much from clients at most. Then the other nodes are heard again.
+/// A cycle reads this much from clients at most. Then it reads from the other nodes again.
 constexpr std::size_t client_bytes_per_cycle = 4 * 1024 * 1024;
 /// A `status` or `nodes` request is never longer, however it is packed. Longer frames are not decoded twice.
 constexpr std::size_t question_bytes_max = 32;
@@ -59,12 +59,12 @@ void Daemon::run_cycle() {
     }
     if (ready_.cursor_checks) take_verdicts();
     take_clients();
-    // Only now, because one of the inputs above may be what the time-out waited for.
+    // Only now, because one of the inputs above may be what the timeout waited for.
     if (const auto wakeup = parts_.node.next_wakeup(); wakeup && *wakeup <= steady_now()) step(Ticked{});
     if (unsynced_) {
         sync(true);
         take_answers();  // if this thread has synced, the acks leave at once
-        sync(false);     // what the core has decided on hearing that
+        sync(false);     // rounds that the core decided in response
     }
     observer_.saw(parts_.transport.counters(), steady_now());
     if (ready_.refusals) {
@@ -88,9 +88,9 @@ void Daemon::reload_keys() {
     const auto for_clients = parts_.transport.clients_are(keys);
     parts_.tell_feed(keys);
     serves_keys_ = for_clients && (!keys.needed || !keys.clients.empty());
-    const auto warning = for_clients ? "" : for_clients.error().message();
-    if (!warning.empty() && warning != keys_error_) spdlog::error("clients cannot be served here: {}", warning);
-    keys_error_ = warning;
+    const auto error = for_clients ? "" : for_clients.error().message();
+    if (!error.empty() && error != keys_error_) spdlog::error("clients cannot be served here: {}", error);
+    keys_error_ = error;
     const bool is_open = parts_.transport.is_open();
     if (is_open && !was_open_) {
         spdlog::warn("anyone who can reach {} may push, because no client has a key (anel key new)",
@@ -98,7 +98,7 @@ void Daemon::reload_keys() {
     }
     was_open_ = is_open;
     reload_keys_at_.reset();
-    if (!keys.certain || !warning.empty()) reload_keys_at_ = steady_now() + std::chrono::seconds{1};
+    if (!keys.certain || !error.empty()) reload_keys_at_ = steady_now() + std::chrono::seconds{1};
 }
 
 void Daemon::read_register() {
@@ -227,14 +227,14 @@ void Daemon::step(Input input) {
         }
         const auto now = moment_now();
         observer_.saw(next, now);
-        const bool refresh = observer_.may_change_view(next);
+        const bool may_change_view = observer_.may_change_view(next);
         auto actions = parts_.node.step(next, now);
         for (auto& action : actions) {
             observer_.saw(action, now);
             std::visit([this](auto& one) { perform(one); }, action);
             if (ending_) break;
         }
-        if (refresh && !pause_) observer_.after(parts_.node.status(), now);
+        if (may_change_view && !pause_) observer_.after(parts_.node.status(), now);
     }
 }
 
@@ -267,7 +267,7 @@ void Daemon::check_free_space() {
     if (ending_ || steady_now() < pause_->poll_at) return;
     pause_->poll_at = steady_now() + SpaceCheck::poll_interval;
     if (!parts_.space_check->is_there()) return;
-    spdlog::info("there is room again");
+    spdlog::info("there is free space again");
     ending_ = Ending{begin_again, {}};
 }
 

@@ -35,12 +35,12 @@ struct Report {
     Registrations living;                 ///< this node included
     bool keys_needed = false;             ///< clients without a key are refused
     bool open = false;                    ///< see Transport::is_open()
-    std::vector<std::string> warnings{};  ///< that the loop knows of, each with its cure
+    std::vector<std::string> warnings{};  ///< that the loop knows of, each with its hint
 };
 /// Another thread waits for a report.
 using ReportRequest = std::promise<Report>;
 
-/// In the place of an exit code: the process does not end, but starts the node again.
+/// Used instead of an exit code: the process does not end, but starts the node again.
 inline constexpr int begin_again = -1;
 
 class Daemon {
@@ -60,11 +60,10 @@ public:
         Signals& signals;
         Mailbox<Result<Input>>& answers;  ///< of the ledger that come later, for example that rounds are durable
         Mailbox<ReportRequest>& report_requests;
-        std::optional<SpaceCheck>
-            space_check;     ///< that this node pauses for; none: the ring shares the disk, and waits as a whole
-        bool may_change_id;  ///< nobody has asked for this one
+        std::optional<SpaceCheck> space_check;  ///< ends a pause; none: the ring shares the disk, and waits as a whole
+        bool may_change_id;                     ///< the id was not configured
         std::function<void()> tell_paused;
-        std::function<std::string()> space_held;  ///< names the reader for which old files are kept; empty: none
+        std::function<std::string()> space_held;  ///< names the reader for which old files are retained; empty: none
     };
     /// How a report is written, for each audience.
     struct Texts {
@@ -88,12 +87,12 @@ private:
     };
     /// One cycle of the loop: waits, takes inputs from the ledger, the ring and the clients, and then starts the sync.
     void run_cycle();
-    /// Ends the node if somebody has moved its folder. It would ack what no reader of that path ever sees.
+    /// Ends the node if somebody has moved its folder. Otherwise it would ack what no reader of that path sees.
     void check_path();
-    /// Gives the core what the ledger has to say, such as that rounds are durable.
+    /// Gives the core the ledger's answers, such as that rounds are durable.
     void take_answers();
     void take_clients();
-    /// Gives the core the hellos whose places the ledger contains, and refuses the others.
+    /// Gives the core the hellos whose cursors the ledger contains, and refuses the others.
     void take_verdicts();
     /// Whether a message comes from anything but a living node of this folder.
     [[nodiscard]] bool is_from_stranger(const Input& input);

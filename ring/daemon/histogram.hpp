@@ -1,7 +1,7 @@
 // Counts whole numbers in buckets, four for each power of two. For example, 8 and 9 share a bucket, and so do 80 to 95.
 //
 // Counting takes an index and an addition, so it can be done for each message. Prometheus gets the powers of two, and
-// the status page computes quantiles of what came between two pictures.
+// the status page computes quantiles of what came between two refreshes.
 #pragma once
 
 #include <array>

@@ -24,9 +24,9 @@ LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
                               const auto state = ANEL_TRY(ledger_.segment_state(read.segment));
                               return SegmentStateRead{read.segment, state};
                           },
-                          [&](CheckFreeSpace& refresh) -> Outcome {
-                              return ledger_.has_free_space(refresh.bytes) ? std::optional<Input>{FreeSpaceFound{}}
-                                                                           : std::nullopt;
+                          [&](CheckFreeSpace& check) -> Outcome {
+                              return ledger_.has_free_space(check.bytes) ? std::optional<Input>{FreeSpaceFound{}}
+                                                                         : std::nullopt;
                           },
                           [&](SyncRounds& sync) -> Outcome {
                               ledger_.sync(sync.segment, sync.round, sync.is_idle);

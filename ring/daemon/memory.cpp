@@ -19,7 +19,7 @@ constexpr std::uint64_t for_clients_least = std::uint64_t{64} << 20U;
 /// The token that came, the token that is sent, and the text of its round, which can be six times as long as the
 /// payloads.
 constexpr std::uint64_t times_round = 8;
-/// With a remote ledger: entries that were received and not read, rounds that wait for the copy, one being appended.
+/// With a remote ledger: entries that were received and not read, rounds that wait for the replica, one being appended.
 constexpr std::uint64_t replicated_bytes = std::uint64_t{256 + 16 + 48} << 20U;
 
 /// Files that the node needs for the ledger, for other nodes, and for client connections that are about to be closed.
@@ -28,7 +28,7 @@ constexpr std::size_t connections_least = 64;
 
 }  // namespace
 
-/// For example, 256 MiB with the usual settings: 32 are the reserve, and the node needs 137 for itself. Of the other 87,
+/// For example, 256 MiB with default settings: 32 are the reserve, and the node needs 137 for itself. Of the other 87,
 /// 54 are for 656 clients and 164 readers, 16 for accepted messages, and 17 for what is not read yet.
 Result<void> share_memory(Settings& settings) {
     auto& node = settings.node;

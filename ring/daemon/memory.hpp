@@ -9,11 +9,11 @@ namespace anel {
 /// The feed allows one connection for this many connections of clients.
 inline constexpr std::size_t readers_part = 4;
 
-/// Computes the limits that follow from `memory_bytes`. `bad_configuration` if that is too little for the other settings.
+/// Computes the limits that follow from `memory_bytes`. `bad_configuration` if it is too low for the other settings.
 [[nodiscard]] Result<void> share_memory(Settings& settings);
 
 /// Raises this process's limit of open files as far as the system allows. `bad_configuration` if that is too low for a
-/// node. @return how many client connections the limit leaves room for.
+/// node. @return how many client connections the limit allows.
 [[nodiscard]] Result<std::size_t> connections_that_fit();
 
 }  // namespace anel

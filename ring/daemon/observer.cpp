@@ -197,7 +197,7 @@ void Observer::after(const NodeStatus& status, Moment now) {
     if (status.phase != phase_) spdlog::debug("{}", name_of(status.phase));
     const bool without_ring = status.refuses_all && !status.leaving;
     if (without_ring && !without_ring_ && status.readiness == Readiness::no_ledger) {
-        spdlog::warn("the servers that keep the ledger (ANEL_LEDGER) do not answer, so clients are told to wait");
+        spdlog::warn("the servers that store the ledger (ANEL_LEDGER) do not answer, so clients are told to wait");
     } else if (without_ring && !without_ring_) {
         spdlog::warn("this node is in no ring, so clients are told to try another node; anel doctor shows why");
     }

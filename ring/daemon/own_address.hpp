@@ -12,9 +12,9 @@ namespace anel {
 /// are looked up. @return empty: there is no such server, or all are on loopback
 [[nodiscard]] std::string landmark_of(const Settings& settings);
 
-/// `bad_configuration`: whoever connects to the announced address cannot arrive where the node listens. An address that
-/// is not this machine's may be forwarded, so it fits unless the node listens on loopback.
-/// @param own_host  what `advertise` stands for, as a number
+/// `bad_configuration` if a connection to the announced address cannot reach the node. An address that is not this
+/// machine's may be forwarded, so it is accepted unless the node listens on loopback.
+/// @param own_host  the numeric address of `advertise`
 [[nodiscard]] Result<void> check_advertise(const Settings& settings, const std::string& own_host);
 
 /// Where a program on this machine reaches a port. @param bind_host  as listening_hosts takes it

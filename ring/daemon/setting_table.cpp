@@ -143,7 +143,7 @@ std::string show_data(const Settings& settings) { return settings.data; }
 constexpr auto ledger_form =
     "nats:// or tls://host:port,.../name[?ca=/FILE&cert=/FILE&key=/FILE&creds=/FILE&unchecked]";
 constexpr auto ledger_help =
-    "NATS JetStream servers that keep the ledger of a ring on several machines; by default it is in the data folder";
+    "NATS JetStream servers that store the ledger of a ring on several machines; by default it is in the data folder";
 
 bool set_ledger(Settings& settings, string_view text) {
     settings.ledger = text;
@@ -219,7 +219,7 @@ const std::vector<Setting>& setting_table() {
                      at(node, &NodeConfig::timing, &Timing::token_timeout),
                      "time after which a missing token is overdue; all other times follow from it"),
         milliseconds({"silence_ms", "ANEL_SILENCE_MS"}, {0, 600'000}, at(node, &NodeConfig::timing, &Timing::silence),
-                     "how long a ring waits for a silent member, if that is longer than the token time-out"),
+                     "how long a ring waits for a silent member, if that is longer than the token timeout"),
         bytes({"message_bytes", "ANEL_MESSAGE_BYTES"}, {kib, 32 * mib},
               at(node, &NodeConfig::client_limits, &limits::ClientLimits::message_bytes),
               "largest message that a client may send"),
@@ -233,18 +233,18 @@ const std::vector<Setting>& setting_table() {
         bytes({"output_bytes", "ANEL_OUTPUT_BYTES"}, {0, 1024 * gib}, at(node, rotation, &OutputRotation::bytes),
               "size at which output.txt continues in a new file; 0: no limit"),
         number({"output_seconds", "ANEL_OUTPUT_SECONDS"}, {0, 31'536'000}, at(node, rotation, &OutputRotation::seconds),
-               "length of a period in seconds; output.txt is finished when it ends (86400: each UTC day); 0: off"),
+               "length of a period in seconds; output.txt is rotated when it ends (86400: each UTC day); 0: off"),
         number({"output_seconds_min", "ANEL_OUTPUT_SECONDS_MIN"}, {0, 3600},
                at(node, rotation, &OutputRotation::seconds_min),
                "minimum age of a full output.txt before a new one begins, so that readers see each file; 0 with "
                "retention_bytes"),
         or_off(bytes({"retention_bytes", "ANEL_RETENTION_BYTES"}, {64 * kib, gib * gib},
                      at(&S::retention, &RetentionLimits::bytes),
-                     "most output that is kept, with its index; above it the oldest finished files are removed")),
+                     "most output to retain, with its index; above it the oldest rotated files are removed")),
         number({"retention_days", "ANEL_RETENTION_DAYS"}, {0, 36'500}, at(&S::retention, &RetentionLimits::days),
-               "days with messages whose files are kept; older ones are removed; 0: all"),
+               "days with messages whose files are retained; older ones are removed; 0: all"),
         word<Compress>({"compress", "ANEL_COMPRESS"}, {{"off", Compress::off}, {"zstd", Compress::zstd}},
-                       at(&S::compress), "whether finished files become archives, such as output.000001.txt.zst"),
+                       at(&S::compress), "whether rotated files become archives, such as output.000001.txt.zst"),
     };
     return table;
 }

@@ -25,12 +25,11 @@ tl::unexpected<Error> wrong(std::string text) { return failure(ErrorCode::bad_co
 void compute(Settings& settings) {
     auto& node = settings.node;
     auto& client = node.client_limits;
-    // A push must have room for the largest message and its frame, and a client should be able to send the next push
-    // while the node still writes the one before.
+    // A push must fit the largest message and its frame, and a client should be able to send the next push while the
+    // node still writes the one before.
     client.batch_bytes = 4 * client.message_bytes;
     client.window_bytes = 2 * client.batch_bytes;
-    // The token must have room for any push. For example, message_bytes = 2 MiB allows pushes of 8 MiB, and so do
-    // tokens.
+    // Any push must fit on the token. For example, message_bytes = 2 MiB allows pushes of 8 MiB, and so do tokens.
     node.token_bytes = std::max(node.token_bytes, client.batch_bytes);
 
     // Two checkpoints in each segment, so that a start reads about half a segment again. Many small rounds take long to
@@ -48,13 +47,13 @@ void compute(Settings& settings) {
     if (settings.bind.empty()) settings.bind = "*";
 }
 
-/// Only finished files are removed, so a limit needs new files.
+/// Only rotated files are removed, so a retention limit needs rotation.
 Result<void> rotate_for_retention(Settings& settings) {
     auto& rotation = settings.node.rotation;
     if (settings.retention.bytes != 0) {
         constexpr std::uint64_t file_bytes_max = std::uint64_t{1} << 30U;
         if (rotation.bytes == 0) rotation.bytes = std::min(settings.retention.bytes / 8, file_bytes_max);
-        rotation.seconds_min = 0;  // in some seconds one file could outgrow the limit and the disk
+        rotation.seconds_min = 0;  // within seconds one file could outgrow the limit and the disk
     }
     if (settings.retention.days == 0) return {};
     if (rotation.seconds == 0) rotation.seconds = seconds_of_day;
@@ -63,7 +62,7 @@ Result<void> rotate_for_retention(Settings& settings) {
                              rotation.seconds, seconds_of_day));
 }
 
-/// Only finished files are compressed, so without new files the setting would do nothing.
+/// Only rotated files are compressed, so without rotation the setting would do nothing.
 void rotate_for_archives(Settings& settings) {
     constexpr std::uint64_t file_bytes = std::uint64_t{256} << 20U;
     auto& rotation = settings.node.rotation;
@@ -90,7 +89,7 @@ std::string to_toml(const std::string& value) {
     return text.str();
 }
 
-/// A wrong value, as an error may repeat it.
+/// An invalid value in a form that is safe to print in an error.
 std::string to_show(const Setting& setting, std::string_view value) {
     return setting.name == "ledger" ? hide_passwords(value) : std::string{value};
 }
@@ -104,7 +103,7 @@ bool names_a_service(std::string_view variable, std::string_view value) {
 
 constexpr auto lines_allowed = "allowed: lines of the form key = 123 or key = \"text\"";
 
-/// No setting is a table or a list. toml++ 3.3 ends the process at some misspelt ones, so it does not get to see any.
+/// No setting is a table or a list. toml++ 3.3 aborts on some malformed ones, so we refuse them all before parsing.
 Result<toml::table> parse_flat_toml(std::string_view text, const std::string& name) try {
     auto rest = text;
     for (std::size_t number = 1; !rest.empty(); ++number) {

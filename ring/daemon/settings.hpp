@@ -39,8 +39,7 @@ struct Settings {
     // These cannot be set: share_memory() computes them from `memory_bytes`.
     std::uint64_t cut_above_bytes = 0;  ///< when the process has more, it cuts its clients and readers
     std::size_t connections = 0;        ///< of clients, at the same time
-    std::uint64_t unread_bytes =
-        0;  ///< room for what clients sent and the node has not read, and for answers to readers
+    std::uint64_t unread_bytes = 0;     ///< memory for unread requests, and for answers to readers
 };
 
 /// Where a node listens. @param own_host  the address by which others reach it, as a number
@@ -63,7 +62,7 @@ struct Setting {
 
 /// Values by the names of their settings.
 using Values = std::map<std::string, std::string>;
-/// One place values come from.
+/// A source of values.
 struct Source {
     std::string name;  ///< for messages: "flag", "environment", "file /etc/anel.toml"
     Values values;

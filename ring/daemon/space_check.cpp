@@ -19,7 +19,7 @@ bool SpaceCheck::is_there() const {
 }
 
 bool SpaceCheck::is_free() const {
-    // A trial that fails holds the last free blocks for a moment, and a server on the same disk may need them.
+    // A failed trial allocation holds the last free blocks for a moment, and a server on the same disk may need them.
     struct statvfs mount {};
     if (::statvfs(folder_.c_str(), &mount) == 0 && mount.f_bavail * mount.f_frsize < bytes_) return false;
     FileSystem files;
@@ -29,8 +29,9 @@ bool SpaceCheck::is_free() const {
 }
 
 std::string SpaceCheck::warning(const Error& cause) const {
-    return fmt::format("paused, because {} has no room ({}): free {} MiB there, and this node catches up by itself",
-                       folder_, cause.message(), (bytes_ + (1U << 20U) - 1) >> 20U);
+    return fmt::format(
+        "paused, because {} has no free space ({}): free {} MiB there, and this node catches up by itself", folder_,
+        cause.message(), (bytes_ + (1U << 20U) - 1) >> 20U);
 }
 
 }  // namespace anel

@@ -1,7 +1,8 @@
-// The room that a node on a machine of its own waits for after its disk was full.
+// The free space that a node on a machine of its own waits for after its disk was full.
 //
-// Such a node is of no use to the ring, and the others do not need its disk. So it leaves, and begins a new life in the
-// same process when there is room. That start mends the folder as it does after a crash, and reads the rest from the log.
+// Such a node is of no use to the ring, and the others do not need its disk. So it leaves, and restarts in the same
+// process when there is free space. That start repairs the folder as it does after a crash, and reads the rest from the
+// log.
 #pragma once
 
 #include <chrono>
@@ -22,7 +23,7 @@ public:
     /// False if space, inodes or the quota are used up, even without the ledger's spares, which this removes then.
     /// Other errors are left to the start, which explains them.
     [[nodiscard]] bool is_there() const;
-    /// A line for people. @param cause  what could not be written
+    /// The warning for operators. @param cause  what could not be written
     [[nodiscard]] std::string warning(const Error& cause) const;
 
 private:

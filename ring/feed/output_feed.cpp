@@ -20,15 +20,15 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// The feed looks at the ledger once in `poll_interval` at most, and all that became durable meanwhile goes out together.
-/// While a round waits for its sync, that time doubles with each look, up to this.
+/// The feed polls the ledger at most once per `poll_interval`, and sends all that became durable meanwhile together.
+/// While a round waits for its sync, the interval doubles with each poll, up to this.
 constexpr milliseconds slow_poll_interval{80};
 constexpr milliseconds close_linger{200};
 constexpr std::chrono::seconds open_again_after{1};
-/// Without readers. What was output.txt at the last look would keep its space for good after it was removed.
+/// An idle feed closes the folder. Otherwise a file that it has open would take space forever after its removal.
 constexpr std::chrono::seconds close_folder_after{1};
 
-/// Ends a portion with the message that reaches `bytes` of text.
+/// Ends a batch with the message that reaches `bytes` of text.
 void shorten(ReadBatch& batch, std::size_t bytes) {
     for (auto round = batch.rounds.begin(); round != batch.rounds.end(); ++round) {
         if (round->text.size() >= bytes) {
@@ -107,10 +107,10 @@ private:
         polled_.add(stop_.descriptor(), stop);
         auto wakeup = readers_.next_wakeup();
         if (wakeup) {
-            // All that is written is durable, and no reader waits for room: the next write to output.txt is the
-            // next news. In all other cases nothing would wake this thread, so it checks again by itself.
-            const bool told = is_settled_ && !readers_.lack_capacity() && options_.now() >= poll_at_;
-            if (!told) wakeup = std::min(*wakeup, poll_at_);
+            // All that is written is durable, and no reader waits for capacity, so nothing changes until output.txt is
+            // written. In all other cases nothing would wake this thread, so it polls.
+            const bool is_watched = is_settled_ && !readers_.lack_capacity() && options_.now() >= poll_at_;
+            if (!is_watched) wakeup = std::min(*wakeup, poll_at_);
             else if (writes_.descriptor() >= 0) polled_.add(writes_.descriptor(), written);
         }
         if (!wakeup) wakeup = close_at_;
@@ -147,9 +147,9 @@ private:
     }
 
     void refresh() {
-        if (const auto looked = reader_.refresh(); !looked) {
+        if (const auto refreshed = reader_.refresh(); !refreshed) {
             poll_at_ = options_.now() + slow_poll_interval;
-            return refuse(readers_.refuse_all(looked.error()));
+            return refuse(readers_.refuse_all(refreshed.error()));
         }
         const bool grew = std::exchange(end_, reader_.end()) != reader_.end();
         is_settled_ = reader_.is_settled();
@@ -180,9 +180,9 @@ private:
 
     ReadResult<FeedAnswer> answer_to(const FeedRequest& request, const Sender& sender) {
         if (port_.has_stale_keys()) return read_failure(ReadFault::unreachable, keys_are_stale);
-        if (const auto* commit_cursor = std::get_if<CommitCursor>(&request)) {
+        if (const auto* commit = std::get_if<CommitCursor>(&request)) {
             return ANEL_TRY(
-                reader_.commit_cursor(*commit_cursor, {.is_at_feed = true, .key = sender.is_key ? sender.name : ""}));
+                reader_.commit_cursor(*commit, {.is_at_feed = true, .key = sender.is_key ? sender.name : ""}));
         }
         if (const auto* search = std::get_if<Search>(&request)) {
             ANEL_TRY(check_end_is_known());
@@ -213,7 +213,7 @@ private:
         for (const auto& [to, why] : refusals) send(to, encode(FeedAnswer{why}));
     }
 
-    /// Drops an answer that finds no room, because its reader is gone or does not read. Such a reader asks again.
+    /// Drops the answer if it cannot be queued, because its reader is gone or does not read. Such a reader asks again.
     /// @return the size of the answer
     std::size_t send(const Connection& to, Bytes answer, const Sender& sender = {}) {
         const std::size_t bytes = answer.size();
@@ -231,7 +231,7 @@ private:
     Mailbox<std::monostate> stop_;
     FileWatch writes_;  ///< to the newest file of the output. If none are reported, each heartbeat checks
     PollSet polled_;
-    Sequence end_;  ///< as of the last look
+    Sequence end_;  ///< as of the last refresh
     bool is_settled_ = true;
     Instant poll_at_{};
     std::optional<Instant> close_at_;  ///< none: the folder is closed

@@ -1,4 +1,4 @@
-// Gives the durable messages to readers over ZeroMQ, on a thread of its own.
+// Serves the durable messages to readers over ZeroMQ, on a thread of its own.
 //
 // It needs nothing from the node that it runs in. It reads the data folder as any other reader does (ring/reading). So
 // readers do not slow down the ring's thread, and a node that has dropped out of the ring still serves them.
@@ -30,7 +30,7 @@ struct FeedOptions {
     CursorsAhead::AskLog ask_log{};  ///< empty if the folder is the ledger itself
     ClientKeys keys;                 ///< until the first call of clients_are()
     FeedMetrics& metrics;            ///< must outlive the feed
-    Guard& guard;                    ///< the same
+    Guard& guard;                    ///< must outlive the feed, too
     /// Why the folder may lack messages for more than a moment; empty: it does not. Called on the feed's thread.
     std::function<std::string_view()> why_stale;
 };

@@ -46,10 +46,10 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
         } else if (has_news) {
             refused.push_back({std::move(one.from),
                                {ReadFault::too_many_readers,
-                                "other readers have not read what was sent to them, and there is no room for more: "
+                                "other readers have not read what was sent to them, and there is no capacity left: "
                                 "read from another node"}});
         } else {
-            read->bytes = 0;  // the answer only says that this node lives
+            read->bytes = 0;  // the answer only says that this node is alive
             serve(one);
         }
     }

@@ -1,10 +1,10 @@
 // The readers that wait for output, and which of them get an answer now. It knows no socket, file or clock.
 //
-// It keeps requests and no output: the bytes of an answer are read when it is sent. A reader has one request at a time.
+// It stores requests, not output: the bytes of an answer are read when it is sent. A reader has one request at a time.
 // A new request replaces its last one.
 //
-// No sender (sender.hpp) can shut out another: it gets output only while as much room stays free as it has in flight,
-// and if all places are taken, the sender with the most gives one up.
+// No sender (sender.hpp) can shut out another: it gets output only while as much capacity stays free as it has in
+// flight, and if too many readers wait, the sender with the most loses one.
 #pragma once
 
 #include <deque>
@@ -39,21 +39,21 @@ public:
 
     explicit WaitingReaders(std::size_t readers_max = limits::feed_readers_max) : readers_max_{readers_max} {}
 
-    /// Adds the request of a reader. @return a refusal of this reader, or of one that makes room for it.
+    /// Adds the request of a reader. @return a refusal of this reader, or of one that it displaces.
     [[nodiscard]] std::optional<Refusal> add_request(const Connection& from, const Sender& sender, BytesView frame,
                                                      Instant now);
 
     /// Serves the requests that are due, in the order in which they came. Those readers do not wait any more.
-    /// @param end  the last durable message   @param room  how many bytes may be sent now
+    /// @param end  the last durable message   @param capacity  how many bytes may be sent now
     /// @param in_flight  bytes that were sent before and are still in memory
-    /// @return the readers that have waited for room in vain
+    /// @return the readers that timed out waiting for capacity
     [[nodiscard]] std::vector<Refusal> serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight, Instant now,
                                                  const Serve& serve);
     /// Refuses all readers that wait, for this reason.
     [[nodiscard]] std::vector<Refusal> refuse_all(const ReadError& why);
 
     [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
-    /// Whether a reader waits although there are messages for it, because the last serve_due() had no room.
+    /// Whether a reader waits although there are messages for it, because the last serve_due() ran out of capacity.
     [[nodiscard]] bool lack_capacity() const { return lack_capacity_; }
     /// When the next reader has to be answered, even if no message has come.
     [[nodiscard]] std::optional<Instant> next_wakeup() const;

@@ -1,4 +1,4 @@
-# For programs that look at a ledger without being a node: verify, repair and backup.
+# For programs that work on a ledger without being a node: verify, repair and backup.
 add_library(ring_inspect STATIC
   audit.cpp
   audit_output.cpp

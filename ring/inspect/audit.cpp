@@ -53,7 +53,7 @@ private:
             report_.add({.kind = FindingKind::output_replaced, .is_fault = is_fault, .text = "output.txt is a copy"});
         }
         if (!report_.is_restored()) return;
-        // The words with which a node would refuse the folder also say what to do.
+        // Use the error with which a node would refuse the folder, because it includes the hint.
         if (const auto same = check_files(view_.folders, view_.file, output_); !same) {
             report_.findings.front().text = same.error().message();
         }
@@ -69,7 +69,7 @@ private:
     }
 
     Result<void> check_journal() {
-        journal_from_ = ANEL_TRY(output_.begin());
+        retained_from_ = ANEL_TRY(output_.begin());
         SessionAudit sessions{untrimmed_.lowest.value == 1};
         JournalWalk segments{view_, untrimmed_.lowest};
         Segment* newest = nullptr;
@@ -81,7 +81,7 @@ private:
         report_.last_round = at_.round;
         report_.last_sequence = at_.sequence;
         report_.output_bytes = at_.output_end;
-        report_.checked_from = report_.exact_from = std::max(journal_begin_.offset, journal_from_);
+        report_.checked_from = report_.exact_from = std::max(journal_begin_.offset, retained_from_);
         report_.sessions = sessions.sessions();
         report_.counted_rounds = sessions.counted_rounds();
         report_.awaits_recovery = newest != nullptr && newest->from_earlier_boot();
@@ -104,7 +104,7 @@ private:
     }
 
     Result<void> begin_with(Segment& lowest) {
-        // Without a checkpoint of this round or a later one, nobody knows the sessions.
+        // Without a checkpoint of this round or a later one, the sessions are unknown.
         if (lowest.base_round() > report_.checkpoint.value_or(Round{})) return checkpoint_is_damaged(view_.folders);
         at_ = ANEL_TRY(lowest.position_at(0));
         at_.output_end = lowest.header().gap_begin;
@@ -188,7 +188,7 @@ private:
 
     Result<void> check_round(const Segment& segment, const Record& record, bool last) {
         const auto& header = record.header;
-        if (record.text.empty() || header.output_offset < journal_from_) return {};
+        if (record.text.empty() || header.output_offset < retained_from_) return {};
         auto found = ANEL_TRY(difference(record.text, header.output_offset));
         // The last round may have been decided just now. Its text gets 200 ms to appear.
         for (int attempt = 0; found && last && !report_.is_restored() && attempt < 20; ++attempt) {
@@ -215,7 +215,7 @@ private:
     }
 
     Result<void> check_filler(const SegmentHeader& header, bool perhaps_unwritten) {
-        if (header.gap_begin == header.base_offset || header.gap_begin < journal_from_) return {};
+        if (header.gap_begin == header.base_offset || header.gap_begin < retained_from_) return {};
         ++report_.filler_lines;
         report_.filler_bytes += header.base_offset - header.gap_begin;
         const auto compare = [&](std::string_view part, std::uint64_t offset) -> Result<void> {
@@ -251,7 +251,7 @@ private:
         return {};
     }
 
-    /// Only the first fault is noted, because later ones mostly follow from it.
+    /// Only the first fault is reported, because later ones mostly follow from it.
     void report_sessions(std::string text) {
         if (!report_.has(FindingKind::sessions)) report_.add({.kind = FindingKind::sessions, .text = std::move(text)});
     }
@@ -292,9 +292,9 @@ private:
     bool compared_ = false;
     TextEnd journal_begin_;
     Position at_;
-    std::uint64_t journal_from_ = 0;  ///< the output before this offset was removed
-    bool has_own_text_ = false;       ///< the text of some round is where it belongs
-    unsigned foreign_rounds_ = 0;     ///< rounds in whose place the output has other text
+    std::uint64_t retained_from_ = 0;  ///< the output before this offset was removed
+    bool has_own_text_ = false;        ///< the text of some round is where it belongs
+    unsigned foreign_rounds_ = 0;      ///< rounds in whose place the output has other text
     ReadAhead records_;
     ReadAhead text_;
     ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read(into, at); };

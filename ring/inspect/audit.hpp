@@ -1,5 +1,5 @@
-// The one checker of a ledger. A pass compares the output with the journal, the index and the checkpoint, and lists what
-// it finds. `anel verify` prints the list, `repair` acts on it, and `backup` and `doctor` ask it.
+// The one checker of a ledger. A pass compares the output with the journal, the index and the checkpoint, and lists
+// what it finds. `anel verify` prints the list, `repair` acts on it, and `backup` and `doctor` use it.
 //
 // It only reads, so the ring may be running.
 #pragma once
@@ -19,8 +19,8 @@ enum class FindingKind {
     ledger_copied,    ///< `.anel` is not the one that was made here
     output_replaced,  ///< output.txt is not the ledger's own file
     output_missing,   ///< there is no output.txt
-    file_missing,     ///< a finished file is missing between others
-    file_extra,       ///< a finished file has text that the ledger does not know
+    file_missing,     ///< a rotated file is missing between others
+    file_extra,       ///< a rotated file has text that the ledger does not know
     differs,          ///< text is not what the journal has
     changed,          ///< text that is older than the journal is not what its checksum says
     unchecked,        ///< such text has no checksum, or is the rest of a round that was cut
@@ -51,10 +51,10 @@ struct AuditFinding {
 struct AuditReport {
     std::vector<AuditFinding> findings;
     std::optional<std::string> difference;  ///< the line of the first fault; none: all is well
-    std::optional<Error> failure;           ///< why the pass ended early. The figures are of a part only then
+    std::optional<Error> failure;           ///< why the pass ended early. The counts are then partial
 
     std::uint64_t segments = 0;
-    std::uint64_t rounds = 0;    ///< whose records are kept and were read
+    std::uint64_t rounds = 0;    ///< whose records are not yet trimmed and were read
     std::uint64_t messages = 0;  ///< of those rounds
     Round first_round;           ///< the first of those rounds; 0: there are none
     Round last_round;            ///< the last decided round; 0: none

@@ -131,10 +131,10 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
 Result<void> audit_older_text(const LedgerView& view, const OutputReader& output,
                               const std::optional<CheckpointMark>& mark, const TextEnd& journal_begin,
                               const Progress& progress, AuditReport& report) {
-    const auto journal_from = ANEL_TRY(output.begin());
+    const auto retained_from = ANEL_TRY(output.begin());
     const auto gaps = mark.value_or(CheckpointMark{}).gaps;
     for (const auto& file : output.manifest()) {
-        if (file.base < journal_from || file.base > journal_begin.offset) continue;
+        if (file.base < retained_from || file.base > journal_begin.offset) continue;
         const bool is_newest = file.number == output.newest().number;
         const bool is_older = output.end_of(file.number) <= journal_begin.offset;
         const auto end = is_older ? end_before(output.manifest().after(file.number)) : journal_begin;
@@ -145,7 +145,7 @@ Result<void> audit_older_text(const LedgerView& view, const OutputReader& output
         if (!size) continue;
         FileAudit text{output, file, *size, report};
         const auto check = [&](const TextPart& part) {
-            progress("checking", part.bytes.end - journal_from, journal_begin.offset - journal_from);
+            progress("checking", part.bytes.end - retained_from, journal_begin.offset - retained_from);
             return text.check(part, mark.has_value());
         };
         const auto bad_entry = [&](Round round) {
@@ -156,7 +156,7 @@ Result<void> audit_older_text(const LedgerView& view, const OutputReader& output
         ANEL_TRY(walk_index(index, file, {std::min(end.round, journal_begin.round), end.sequence, end.offset}, gaps,
                             {check, bad_entry}));
     }
-    if (mark) report.checked_from = journal_from;
+    if (mark) report.checked_from = retained_from;
     return {};
 }
 
@@ -166,7 +166,7 @@ Result<void> explain_findings(const LedgerView& view, const OutputReader& output
         if (finding.file != 0) explain_finding(finding, output, view.folders.path);
     }
     if (!report.has(index_differs, index_lost)) return {};
-    // Even the file that `output` knows as output.txt may have been finished since, and removed with its index.
+    // Even the file that `output` knows as output.txt may have been rotated since, and removed with its index.
     const auto now = ANEL_TRY(OutputReader::open(view.files, view.folders));
     std::erase_if(report.findings, [&](const AuditFinding& finding) {
         const bool needs_index =

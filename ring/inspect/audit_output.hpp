@@ -1,4 +1,5 @@
-// The part of an audit that needs no journal: which files the output has, and whether their old text fits its checksums.
+// The part of an audit that needs no journal: which files the output has, and whether their old text fits its
+// checksums.
 #pragma once
 
 #include "ring/inspect/audit.hpp"
@@ -13,7 +14,8 @@ namespace anel {
                                             const std::optional<CheckpointMark>& mark, const TextEnd& journal_begin,
                                             const Progress& progress, AuditReport& report);
 
-/// Gives the findings about text and index their words, and drops those about an index that retention has removed.
+/// Fills in the message and hint of findings about text and index, and drops those about an index that retention has
+/// removed.
 [[nodiscard]] Result<void> explain_findings(const LedgerView& view, const OutputReader& output, AuditReport& report);
 
 }  // namespace anel

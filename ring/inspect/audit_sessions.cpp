@@ -17,7 +17,7 @@ std::optional<std::string> fault_of(const SessionChange& change, const SessionEn
     if (!before) return std::nullopt;
     if (now.session_epoch < before->session_epoch ||
         (now.session_epoch == before->session_epoch && now.instance != before->instance)) {
-        return fmt::format("client {} has an older birth, or another instance of the same birth", client);
+        return fmt::format("client {} has an older session epoch, or another instance in the same one", client);
     }
     if (now.last < before->last || now.sequence < before->sequence) {
         return fmt::format("client {} goes back from message {} to {}", client, before->last.value, now.last.value);

@@ -25,8 +25,8 @@ struct Moment {
     Position end;      ///< of the last decided round
 };
 
-/// Opens the text and the index of output.txt. That is the moment's newest file, or the one before while the newest waits
-/// for its name. @return false: the ring may have finished that file since, so retention may have been there first.
+/// Opens the text and the index of output.txt. That is the moment's newest file, or the one before while the newest
+/// waits for its name. @return false: the ring may have rotated that file since, so retention may have removed it.
 Result<bool> hold_newest_file(const LedgerView& view, OutputReader& output, Moment& moment) {
     const auto& file = moment.segments.back()->header().output;
     ANEL_TRY(output.open_up_to(file));

@@ -17,7 +17,7 @@ Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurp
     // Without the keys, the ring would serve every client, even those without a key.
     ANEL_TRY(copy_keys(from.files, from.folders, to));
     if (purpose != CopyPurpose::adoption) ANEL_TRY(copy_shared_keys(from.files, from.folders, to));
-    // The backup of a replica goes to another machine, where nobody would ever move the cursors of its readers.
+    // The backup of a replica goes to another machine, where its named readers would never commit again.
     if (purpose != CopyPurpose::backup || !ANEL_TRY(is_replica(from.folders))) {
         ANEL_TRY(copy_readers(from.files, from.folders, to, end));
     }

@@ -1,11 +1,11 @@
 // What a copy of a ledger takes from `.anel`. A new kind of file there needs a line in this list, and in docs/DISK.md.
 //
 //                                     backup                   adoption       take-over by a replica
-//     manifest.*, index/                copied                   copied         copied
+//     manifest.*, index/              copied                   copied         copied
 //     clients/, server.*, page.token  copied                   copied         copied
 //     keys                            copied                   -              copied
 //     readers/                        unless of a replica      copied         copied
-//     follower, newcomer, founder     -                        -              copied
+//     replica, newcomer, founder      -                        -              copied
 //     ledger, journal/, checkpoint/   as of one moment         made anew      made anew
 //     all others                      -                        -              -
 //
@@ -23,9 +23,9 @@ enum class CopyPurpose {
     take_over,  ///< a replica continues in a copied folder, under the same id
 };
 
-/// Copies the series and the index. Do this before the text: retention removes an index after its text, so any text
+/// Copies the manifest and the index. Do this before the text: retention removes an index after its text, so any text
 /// that is still there afterwards has its index in the copy.
-/// @param newest_index  from hold_index(), for the last file of the series
+/// @param newest_index  from hold_index(), for the last file of the manifest
 [[nodiscard]] Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Manifest& manifest,
                                               const Descriptor& newest_index);
 

@@ -15,7 +15,7 @@ namespace {
 Result<void> remove_unfinished_copy(FileSystem& files, const std::filesystem::path& target) {
     const auto folders = open_folder_to_read(target);
     if (!folders) return {};
-    remove_abandoned(files, folders->data.get(), "note");  // the last attempt may have ended before its note had a name
+    remove_abandoned(files, folders->data.get(), "note");  // an attempt may have died before its marker had a name
     if (!ANEL_TRY(has_marker(*folders, Marker::unfinished))) return {};
     const auto names = ANEL_TRY(list_names(folders->data.get(), "the copy"));
     for (const auto& name : names) {
@@ -59,8 +59,8 @@ Result<void> adopt_copy(const std::filesystem::path& copy, const Progress& progr
     return {};
 }
 
-/// What the note `moved` says: which files the ledgers of the copies are. Their id would not do, because the copies of
-/// an earlier attempt have it, too.
+/// The text of the marker `moved`: the file identity of each copy's ledger. The ledger id is not enough, because the
+/// copies of an earlier attempt have it, too.
 Result<std::string> names_of_copies(FileSystem& files, const std::vector<std::filesystem::path>& targets) {
     std::string names;
     for (const auto& target : targets) {

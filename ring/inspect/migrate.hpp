@@ -11,10 +11,10 @@ namespace anel {
 
 struct MigrationReport {
     BackupReport copy;  ///< all copies are alike
-    /// The folder was a copy itself, or followed a log. Others may still continue its ledger, so the targets have a new
+    /// The folder was a copy itself, or a replica. Others may still continue its ledger, so the targets have a new
     /// one that continues it, as after `anel repair --adopt`.
     bool is_adopted = false;
-    /// An earlier call had done all but open the copies. The other fields say nothing then.
+    /// An earlier call had done all but open the copies. The other fields are then unset.
     bool was_copied_before = false;
 };
 

@@ -11,9 +11,9 @@
 namespace anel {
 namespace {
 
-/// Makes the checksums of one file agree with its text as it is now. Each round whose text is changed or lost becomes one
-/// without messages, so that readers find a gap in the sequences, and are told. A sequence never names other bytes than
-/// those that were acked.
+/// Makes the checksums of one file agree with its text as it is now. Each round whose text is changed or lost becomes
+/// one without messages, so that readers find a gap in the sequences and get an error. A sequence never names other
+/// bytes than those that were acked.
 Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputReader& output, const OutputFile& file,
                          const TextEnd& end, std::vector<TextSum>& gaps) {
     const ReadAt read = [&](std::span<std::byte> into, std::uint64_t at) { return output.read(into, at); };
@@ -50,7 +50,7 @@ Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputRe
     return changed.write(files, fresh);
 }
 
-/// Gives the new ledger its series and its index. @return the checksums of its gaps
+/// Gives the new ledger its manifest and its index. @return the checksums of its gaps
 Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders& fresh, const OutputReader& output,
                                            const LedgerEnd& end, std::uint64_t output_end) {
     auto manifest = output.manifest();

@@ -19,7 +19,7 @@ struct LedgerEnd {
     IndexWriter index;                   ///< of the rounds in its journal
     IndexEntry entry;                    ///< of the last of those
     std::vector<TextSum> gaps;           ///< of its newest checkpoint
-    std::uint64_t unnumbered_bytes = 0;  ///< text after the last round that is kept
+    std::uint64_t unnumbered_bytes = 0;  ///< text after the last round that stays
 };
 
 /// Begins the new ledger after the last byte of the output, which ends with a line feed. All earlier text is accepted

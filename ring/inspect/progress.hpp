@@ -1,4 +1,4 @@
-// How long work tells how far it has come.
+// Progress reports of long operations.
 #pragma once
 
 #include <cstdint>

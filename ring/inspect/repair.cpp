@@ -69,7 +69,7 @@ private:
         for (JournalWalk walk{view_, untrimmed.lowest}; untrimmed.newest.value != 0 && !walk.at_newest();) {
             Segment& segment = *ANEL_TRY(walk.next());
             const auto& header = segment.header();
-            // The time may have gone back before here. To assume so only costs a search by time one more step.
+            // The time may have gone back before here. Assuming so adds just one step to a search by time.
             if (segment.number() == untrimmed.lowest) end.entry.rising_from = segment.base_round().next();
             ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, put));
             const auto slots = std::min(ANEL_TRY(segment.slots()), report_.last_round.value - header.base_round);

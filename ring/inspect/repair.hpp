@@ -54,7 +54,7 @@ struct RepairReport : AuditReport {
     [[nodiscard]] bool needs_adoption() const {
         return !has_all_text() || is_restored() || has(FindingKind::appended, FindingKind::sessions);
     }
-    /// There is something that only the operator can put right.
+    /// There is something that only the operator can fix.
     [[nodiscard]] bool needs_operator() const { return has(FindingKind::file_missing, FindingKind::file_extra); }
     /// A node of a replicated ledger takes such a folder over as it is. Text that only the journal has is no loss: a
     /// backup of a running node may end before the last text.
@@ -63,8 +63,8 @@ struct RepairReport : AuditReport {
     }
 };
 
-/// `folder_unusable`: there is nothing to repair here, a node is running, or the folder is to be adopted and follows a
-/// log. `ledger_damaged`: nothing on the volume can restore it; the text says what to do. Nothing was changed then.
+/// `folder_unusable`: there is nothing to repair here, a node is running, or the folder is to be adopted but is a
+/// replica. `ledger_damaged`: nothing on the volume can restore it; the text says what to do. Nothing was changed then.
 [[nodiscard]] Result<RepairReport> repair(const RepairOptions& options);
 
 /// The report for people, line by line; the last one says how it ended.

@@ -76,7 +76,7 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
         return fmt::format("adopted: a new ledger continues {}; the old one is in {}, which may be removed", after,
                            (options.folder / *report.old_ledger).string());
     }
-    if (report.needs_operator()) return "CANNOT be put right by a repair: do what the lines about finished files say";
+    if (report.needs_operator()) return "CANNOT be put right by a repair: do what the lines about rotated files say";
     if (!report.needs_rewrite()) return "nothing to do";
     return options.dry_run ? "can be repaired" : "repaired";
 }

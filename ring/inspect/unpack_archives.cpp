@@ -31,7 +31,7 @@ Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folder
                                                  const std::vector<ByteRange>& to_write,
                                                  const std::vector<ByteRange>& in_doubt) {
     const int data = folders.data.get();
-    std::vector<std::string> kept;
+    std::vector<std::string> put_aside;
     for (const auto& file : output.manifest()) {
         const ByteRange text{file.base, output.end_of(file.number)};
         const bool is_written = overlaps_any(text, to_write);
@@ -46,14 +46,14 @@ Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folder
         };
         ANEL_TRY(for_each_frame(output, text, write_part));
         ANEL_TRY(plain.replace(name));  // if there is a plain file, it has only a part of the text
-        kept.push_back(archive_name(file.number) + ".damaged");
-        if (files.rename(data, archive_name(file.number).c_str(), kept.back().c_str()) != 0) {
+        put_aside.push_back(archive_name(file.number) + ".damaged");
+        if (files.rename(data, archive_name(file.number).c_str(), put_aside.back().c_str()) != 0) {
             return io_failure("rename " + archive_name(file.number), errno);
         }
         ANEL_TRY(fsync_folder(files, data, "the data folder"));
         output.forget_rotated();
     }
-    return kept;
+    return put_aside;
 }
 
 }  // namespace anel

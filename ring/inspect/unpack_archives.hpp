@@ -9,8 +9,8 @@
 
 namespace anel {
 
-/// Unpacks each archive that has text in `to_write`, or in `in_doubt` and cannot be read to its end. What cannot be read
-/// becomes blanks. It may be interrupted and run again. `disk_full`, `io_failed`, `sync_failed`.
+/// Unpacks each archive that has text in `to_write`, or in `in_doubt` and cannot be read to its end. What cannot be
+/// read becomes blanks. It may be interrupted and run again. `disk_full`, `io_failed`, `sync_failed`.
 /// @return the names under which those archives are kept
 [[nodiscard]] Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folders& folders,
                                                                OutputReader& output,

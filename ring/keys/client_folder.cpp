@@ -13,7 +13,7 @@ namespace {
 
 constexpr auto comes_or_goes = IN_CREATE | IN_CLOSE_WRITE | IN_MOVE | IN_DELETE | IN_ATTRIB;
 
-/// The pair by which clients with keys know all nodes. The first process that needs it makes it.
+/// The key pair that identifies all nodes to clients with keys. The first process that needs it makes it.
 Result<KeyPair> own_pair(FileSystem& files, const Folders& folders) {
     auto fresh = new_key_pair();
     if (!fresh) return fresh;
@@ -60,7 +60,7 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     watch(anel / status_key_file, IN_CLOSE_WRITE);
     watch(anel / clients_folder, comes_or_goes);
     watch(secret_clients_folder, comes_or_goes);
-    // A folder hears nothing of a file that is mounted in it.
+    // A watch on a folder gets no events for a file that is mounted in it.
     std::error_code problem;
     std::filesystem::directory_iterator secret{secret_clients_folder, problem};
     for (; secret != std::filesystem::directory_iterator{}; secret.increment(problem))

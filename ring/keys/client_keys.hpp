@@ -21,13 +21,13 @@ struct KnownClient {
 struct ClientKeys {
     bool needed = false;                         ///< a client has a key, so no client is served without one
     std::map<std::string, KnownClient> clients;  ///< by their public keys
-    /// The pair by which these clients know all nodes. None: keys are not needed, or it could not be read.
+    /// The key pair that identifies all nodes to these clients. None: keys are not needed, or it could not be read.
     std::optional<KeyPair> own;
     bool certain = true;   ///< false: a change may go unnoticed, so the keys must be read again soon
     bool complete = true;  ///< false: the system could not read all files, so an unknown key may be a good one
     /// The public halves of the keys with which anybody who reads a node's folder asks for the status.
     std::set<std::string> status_keys{};
-    /// On several machines: from then on the ring may have other keys, so nobody is served by these.
+    /// On several machines: when these keys expire. The ring may have other keys by then, so no client is served.
     std::optional<std::chrono::steady_clock::time_point> until{};
     std::map<std::uint64_t, std::string> warnings{};  ///< on several machines: why a node serves nobody, by its id
 

@@ -58,7 +58,7 @@ Result<Certificate> read_client(const std::filesystem::path& file, bool is_secre
     if (hard_link_count(file, ignored) == 0) {
         return failure(ErrorCode::malformed, fmt::format("{} was deleted or replaced on the host", file.string()));
     }
-    // A pipe would stop the node that reads it, and no node would hear that the target of a link was deleted. The
+    // A pipe would stop the node that reads it, and no node would notice that the target of a link was deleted. The
     // secrets of Kubernetes are links, but it changes their folder with each update.
     const auto kind = is_secret ? status(file, ignored) : symlink_status(file, ignored);
     if (exists(kind) && !is_regular_file(kind)) {

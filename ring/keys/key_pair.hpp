@@ -1,4 +1,5 @@
-// Keys by which nodes know each other. Each life of a node makes a pair, and puts the public half in the register.
+// Keys with which nodes authenticate each other. Each incarnation of a node makes a pair, and puts the public half in
+// the register.
 #pragma once
 
 #include <zmq.h>

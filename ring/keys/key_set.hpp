@@ -1,4 +1,4 @@
-// The keys of a ring on several machines, as one value that its engine keeps (docs/decisions/0036).
+// The keys of a ring on several machines, as one value that its engine stores (docs/decisions/0036).
 //
 // Keys are only ever added and removed, and a removed one is remembered. So any two states can be merged, and the
 // result has all removals of both. For example, the servers go back to a snapshot in which alice has a key. A node that
@@ -52,7 +52,7 @@ struct KeySet {
     void merge(const KeySet& other);
 };
 
-/// What a node that may be serving clients has last said.
+/// The last report of a node that may be serving clients.
 struct KeyHolder {
     std::uint64_t node = 0;     ///< its id, for people: a node that is cut off and a newcomer may have the same
     std::uint64_t version = 0;  ///< of the keys by which it serves
@@ -73,7 +73,7 @@ struct SharedKeys {
 /// `malformed`, with the number of the line.
 [[nodiscard]] Result<SharedKeys> parse_shared_keys(std::string_view text);
 
-/// "node 2 serves nobody: ...", for a holder that has a trouble.
+/// "node 2 serves nobody: ...", for a holder that has a warning.
 [[nodiscard]] std::string warning_of(const KeyHolder& holder);
 
 }  // namespace anel

@@ -11,7 +11,7 @@
 namespace anel {
 namespace {
 
-/// Readers see the old text or the new one. @return whether it was another one
+/// Readers see the old text or the new one. @return whether the text changed
 Result<bool> replace_key_file(FileSystem& files, int folder, const std::string& name, const std::string& text) {
     if (read_key_file(files, folder, name).value_or("") == text) return false;
     auto file = ANEL_TRY(new_key_file(files, folder, name, text));
@@ -41,7 +41,7 @@ Result<void> write_shared_keys(FileSystem& files, const Folders& folders, const 
 Result<std::vector<std::string>> show_keys(FileSystem& files, const Folders& folders, const KeySet& set) {
     const int anel = folders.anel.get();
     std::vector<std::string> changed;
-    // In this order a copy of the folder is closed at any moment at which it was before, and is to be.
+    // With this order, if the folder is closed before and after, a copy made at any moment in between is closed, too.
     if (set.is_closed()) {
         ANEL_TRY(replace_key_file(files, anel, server_public, text_of({.public_key = set.server()})));
         if (!ANEL_TRY(is_named(anel, clients_folder))) ANEL_TRY(make_key_folder(files, folders, anel, clients_folder));

@@ -1,4 +1,4 @@
-// What a machine's folder has of the keys of a ring on several machines: the last state that its node has seen, and the
+// The key files in each folder of a ring on several machines: the last state that its node has seen, and the
 // changes that `anel key` has left for that node to pass on.
 #pragma once
 
@@ -19,11 +19,11 @@ inline constexpr const char* shared_keys_file = "keys";
 /// In `.anel`. A file for each change that has not reached the servers yet.
 inline constexpr const char* key_changes_folder = "key_changes";
 
-/// None: the folder has its keys for itself.
+/// None: the folder does not share its keys.
 [[nodiscard]] Result<std::optional<SharedKeys>> read_shared_keys(const Folders& folders);
 /// Durably, and only if they differ from what is there. Only the folder's node does this.
 [[nodiscard]] Result<void> write_shared_keys(FileSystem& files, const Folders& folders, const SharedKeys& keys);
-/// Makes `.anel/clients` and `.anel/server.key` say the same as the set, for all that reads a folder.
+/// Makes `.anel/clients` and `.anel/server.key` match the set, for programs that read the folder.
 /// @return the names of the clients whose files were written or removed
 [[nodiscard]] Result<std::vector<std::string>> show_keys(FileSystem& files, const Folders& folders, const KeySet& set);
 /// For another `.anel` of the same ledger. It does nothing if there is no such file.
@@ -39,7 +39,7 @@ inline constexpr const char* key_changes_folder = "key_changes";
 /// `bad_configuration`: it has another pair. Other codes: it has none that can be read.
 [[nodiscard]] Result<KeyPair> read_ring_pair(const Folders& folders, const std::string& server);
 
-/// What the nodes have said who serve nobody, as far as this data folder knows.
+/// The warnings of the nodes that serve no client, as far as this data folder knows.
 [[nodiscard]] std::vector<std::string> key_warnings_in(const std::filesystem::path& data);
 
 }  // namespace anel

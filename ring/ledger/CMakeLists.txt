@@ -1,5 +1,5 @@
-# The ledger on the shared volume. Its rooms build on each other: disk (system calls), output (output.txt and the finished
-# files), journal (segments, records, checkpoints, index), and here what a node calls.
+# The ledger on the shared volume. Its modules build on each other: disk (system calls), output (output.txt and the
+# rotated files), journal (segments, records, checkpoints, index), and here what a node calls.
 add_library(ring_ledger STATIC
   disk/crc32c.cpp
   disk/durable_file.cpp

@@ -27,7 +27,8 @@ Result<bool> index_contains(const LedgerView& view, const Tip& known) {
 Result<bool> FileLedger::contains(const Tip& known) {
     ANEL_TRY(go_to_newest());
     if (newest() == nullptr) return true;
-    // A segment loses its name only after it was sealed. If the journal is whole without an open one, it is another.
+    // A segment loses its name only after it was sealed. If the journal is whole without an open one, it is another
+    // journal.
     const bool has_name = newest()->status_in(folders_.journal.get()).has_value();
     if (!has_name && !newest()->sealed() && !newest()->from_earlier_boot() && find_untrimmed_journal(view()))
         return false;
@@ -35,9 +36,9 @@ Result<bool> FileLedger::contains(const Tip& known) {
     std::unique_ptr<Segment> older;
     Segment* segment = nullptr;
     if (const auto number = ANEL_TRY(segment_after(known.round))) {
-        const auto kept = segments_.find(*number);
-        if (kept == segments_.end()) older = ANEL_TRY(view().open_segment(*number, Access::read));
-        segment = kept == segments_.end() ? older.get() : kept->second.get();
+        const auto cached = segments_.find(*number);
+        if (cached == segments_.end()) older = ANEL_TRY(view().open_segment(*number, Access::read));
+        segment = cached == segments_.end() ? older.get() : cached->second.get();
     }
     if (segment == nullptr) return index_contains(view(), known).value_or(true);
     const std::uint64_t slot = known.round.value - segment->base_round().value;
@@ -54,7 +55,7 @@ Result<void> FileLedger::check_contains(const Tip& known) {
 Result<void> FileLedger::check_path() const {
     const auto own = ANEL_TRY(status_of(folders_.data.get(), "the data folder"));
     const auto named = status_at(AT_FDCWD, (folders_.path / ".").c_str());  // with the dot, a link is followed
-    if (!named && errno != ENOENT && errno != ENOTDIR) return {};           // nobody can tell now
+    if (!named && errno != ENOENT && errno != ENOTDIR) return {};           // cannot be checked now
     if (named && named->inode == own.inode && named->device == own.device) return file_.check_name(folders_);
     return modified_externally(
         fmt::format("{} was moved, removed or replaced while this node ran", folders_.path.string()),

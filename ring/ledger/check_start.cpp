@@ -67,7 +67,7 @@ Result<void> check_no_remains(FileSystem& files, const Folders& folders) {
     }
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid() || ANEL_TRY(list_numbers(folder->get(), name)).empty()) continue;
-        // Another node may have made the ledger since we looked for it.
+        // Another node may have made the ledger since we checked.
         if (!ANEL_TRY(LedgerFile::open(files, folders, true))) {
             if (ANEL_TRY(is_bound_to_log(folders))) {
                 return ledger_damaged(fmt::format("{}/.anel/ledger is missing", folders.path.string()),
@@ -87,7 +87,7 @@ Result<void> check_no_remains(FileSystem& files, const Folders& folders) {
 }
 
 Result<void> check_inner_folders(Folders& folders) {
-    // They are made before the ledger, but maybe after we looked for them.
+    // They are made before the ledger, but maybe after we checked.
     ANEL_TRY(open_inner_folders(folders));
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid()) {
@@ -110,7 +110,7 @@ Result<void> check_no_rotated_files(const Folders& folders) {
     for (const auto& name : names) {
         const auto number = rotated_number(name);
         if (!number || (name != rotated_name(*number) && name != archive_name(*number))) continue;
-        return unusable(fmt::format("{} is a finished file of an earlier ledger", (folders.path / name).string()),
+        return unusable(fmt::format("{} is a rotated file of an earlier ledger", (folders.path / name).string()),
                         "move all of those to another folder");
     }
     return {};

@@ -39,7 +39,7 @@ namespace anel {
 
 [[nodiscard]] tl::unexpected<Error> output_is_missing(const Folders& folders);
 
-/// Checks that there are no finished files of an earlier ledger: this ledger will need their names for its own files.
+/// Checks that there are no rotated files of an earlier ledger: this ledger will need their names for its own files.
 [[nodiscard]] Result<void> check_no_rotated_files(const Folders& folders);
 
 }  // namespace anel

@@ -15,7 +15,7 @@ namespace anel {
 
 class CheckpointThread {
 public:
-    /// While this thread has finished files of the output open, it checks this often whether it can close them.
+    /// While this thread has rotated files of the output open, it checks this often whether it can close them.
     static constexpr std::chrono::seconds check_interval{1};
     /// @param output  opened for this thread alone
     CheckpointThread(const LedgerView& view, SyncThread& sync, OutputWriter output);
@@ -25,11 +25,12 @@ public:
 
     /// The output continues in a new file. `output` was just opened for this thread alone.
     void take_output(OutputWriter output);
-    /// Soon writes again the text that was written before this thread had the new file open (OutputWriter::opened_before).
-    /// The next checkpoint would do so, too, but by then the file may be finished, and other programs would treat it as
+    /// Soon writes again the text that was written before this thread had the new file open
+    /// (OutputWriter::opened_before).
+    /// The next checkpoint would do so, too, but by then the file may be rotated, and other programs would treat it as
     /// new.
     void begin_catch_up();
-    /// Makes a checkpoint soon. If one still waits, this one takes its place.
+    /// Makes a checkpoint soon. If one still waits, this one replaces it.
     void begin(SegmentNumber segment, Snapshot snapshot);
     /// Closes a segment soon. @param segment  whatever owns a descriptor of it
     void close(std::shared_ptr<void> segment);
@@ -61,8 +62,8 @@ private:
     /// Checks that the folder of checkpoints was not moved or replaced. `modified_externally`.
     [[nodiscard]] Result<void> check_folder() const;
     /// Compares the end of output.txt with the records and with the previous checkpoint. A difference is
-    /// `modified_externally`, because after the checkpoint a start would accept the changed text as the ring's own. Finished files are left to
-    /// readers and audits: whatever happens to old text must not stop new writes.
+    /// `modified_externally`, because after the checkpoint a start would accept the changed text as the ring's own.
+    /// Rotated files are left to readers and audits: whatever happens to old text must not stop new writes.
     [[nodiscard]] Result<void> check_tail(const Walk& walk, const std::optional<CheckpointMark>& previous);
     [[nodiscard]] Result<std::optional<std::uint32_t>> crc_of_output(const ByteRange& bytes);
     [[nodiscard]] Result<void> write(Job& job);

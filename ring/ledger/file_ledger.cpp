@@ -70,7 +70,7 @@ Result<FileLedger::End> FileLedger::end() {
 
 Result<void> FileLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     const Round round = record.round;
-    // A round is refused for lack of room only when no spare is left.
+    // A round is refused for lack of space only when no spare is left.
     Result<void> written;
     do {
         // NOLINTNEXTLINE(bugprone-use-after-move): a failed write leaves the record as it is

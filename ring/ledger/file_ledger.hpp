@@ -25,7 +25,7 @@ struct LedgerOptions {
     bool adopt = false;  ///< a new ledger may begin after the text of an output.txt that is not empty
     /// The folder is one machine's copy of this replicated ledger, and has its id. After a power cut, what was written
     /// after the last whole round is cut off instead of becoming blanks, because the same text will be written again.
-    /// And a lack of room is always `disk_full`, never `fenced`.
+    /// And a lack of space is always `disk_full`, never `fenced`.
     std::optional<LedgerId> copy_of;
     DurableCallback durable;  ///< called on a thread of the ledger, or by sync() before it returns
     SyncTookCallback sync_took;
@@ -67,7 +67,7 @@ public:
     /// Decides the record that was written last, by compare-and-set on the segment's word. `disk_full`. `fenced`: the
     /// segment is sealed, or another node was first.
     [[nodiscard]] Result<void> decide(SegmentNumber segment, Round round);
-    /// Writes the round that was decided last to output.txt, at its offset. `fenced`: there is no room for it.
+    /// Writes the round that was decided last to output.txt, at its offset. `fenced`: the disk is full.
     [[nodiscard]] Result<void> write_output(Round round);
 
     /// Where the last decided round ends, and what the newest file of the output holds by then. Only after a grant.
@@ -88,7 +88,7 @@ public:
     /// Checks that the folder's path still leads to this ledger. `modified_externally`. Any thread may call this.
     [[nodiscard]] Result<void> check_path() const;
     /// Closes what was output.txt when this node last used the ledger, if that file has been removed or compressed
-    /// since. A node that never gets the token would otherwise keep its space from the disk for good.
+    /// since. A node that never gets the token would otherwise never free its space.
     void leave_removed_output();
     /// The error of a sync or a checkpoint, if there was one. Any thread may call this.
     [[nodiscard]] Result<void> check() const { return sync_->check(); }

@@ -1,8 +1,8 @@
 // Seals the newest segment and makes the next one: for a new epoch, or because the segment or output.txt is full.
 //
 // Before a segment gets its name, the segment before it is durable and output.txt has all rounds up to there. So a
-// segment that was made since the machine started proves that everything before it is in order. docs/RECOVERY.md tells
-// the whole story of a start after a power cut.
+// segment that was made since the machine started proves that everything before it is in order. docs/RECOVERY.md
+// describes a start after a power cut.
 //
 // For example, the power fails when segment 8 has rounds 51 to 60. output.txt may lack some of them, and it may have
 // torn text after them. The next grant seals segment 8, writes the rounds since the last checkpoint again, and makes
@@ -45,7 +45,7 @@ Result<Grant> FileLedger::grant(Epoch highest_named) {
     fail_points::pass("grant.sealed");
     const Epoch epoch = highest_named.next();
     auto number = make_next(std::move(prepared), epoch);
-    output_.forget_rotated();  // recovery may have opened finished files of the output to write them again
+    output_.forget_rotated();  // recovery may have opened rotated files of the output to write them again
     if (!number) return forward_error(number);
     return Grant{.epoch = epoch, .segment = *number};
 }

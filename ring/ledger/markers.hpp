@@ -1,7 +1,7 @@
-// Small files that say who may continue the ledger of a folder. A folder without any has that right itself.
+// Marker files that say who may continue the ledger of a folder. A folder without any has that right itself.
 //
-// For example, `anel migrate old a b` leaves `old` moved. `a` and `b` are followers and newcomers, and `a` is the
-// founder. Its node makes the log, the node on `b` waits for that, and then both are only followers.
+// For example, `anel migrate old a b` leaves `old` moved. `a` and `b` are replicas and newcomers, and `a` is the
+// founder. Its node makes the log, the node on `b` waits for that, and then both are only replicas.
 #pragma once
 
 #include <string>
@@ -27,9 +27,9 @@ enum class Marker {
 [[nodiscard]] Result<void> put_marker(FileSystem& files, const Folders& folders, Marker marker,
                                       std::string_view text = {});
 [[nodiscard]] Result<void> remove_marker(FileSystem& files, const Folders& folders, Marker marker);
-/// Whether the note is there, with just this text.
+/// Whether the marker exists and has exactly this text.
 [[nodiscard]] Result<bool> marker_says(FileSystem& files, const Folders& folders, Marker marker, std::string_view text);
-/// Gives `to` the notes that tie `from` to a log.
+/// Gives `to` the markers that tie `from` to a log.
 [[nodiscard]] Result<void> copy_markers(FileSystem& files, const Folders& from, const Folders& to);
 
 /// Whether a log still decides what is in this folder. An adoption would then make a second ledger beside that log.

@@ -11,7 +11,7 @@
 namespace anel {
 namespace {
 
-/// Looks at the text that is in output.txt before the ledger is made. Without `adopt` there may be none.
+/// Checks the text that is in output.txt before the ledger is made. Without `adopt` there may be none.
 Result<void> inspect_output(FileSystem& files, const Folders& folders, bool adopt, LedgerIdentity& identity) {
     auto output = ANEL_TRY(OutputReader::open(files, folders));
     if (!output) return {};
@@ -55,13 +55,13 @@ Error as_of_folder(const Folders& folders, Error error) {
 Result<void> FileLedger::make(FileSystem& files, Folders& folders, const LedgerOptions& options) {
     LedgerIdentity identity{.id = {}, .format = options.format, .output = {}, .file = {}};
     ANEL_TRY(check_no_remains(files, folders));
-    auto looked = check_no_rotated_files(folders).and_then(
+    auto checked = check_no_rotated_files(folders).and_then(
         [&] { return inspect_output(files, folders, options.adopt, identity); });
-    if (!looked) {
-        // Another node may have made the ledger, and written text, since we looked.
+    if (!checked) {
+        // Another node may have made the ledger, and written text, since we checked.
         auto opened = open_inner_folders(folders);
         auto file = opened && *opened ? LedgerFile::open(files, folders, true) : std::optional<LedgerFile>{};
-        return file && *file ? Result<void>{} : looked;
+        return file && *file ? Result<void>{} : checked;
     }
     ANEL_TRY(make_inner_folders(files, folders));
     ANEL_TRY(try_file_system(files, folders));

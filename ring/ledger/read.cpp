@@ -40,7 +40,7 @@ Result<History> FileLedger::read(Round applied) {
             }
         }
         if (*lowest > newest()->number()) {
-            continue;  // this node was paused since it looked for the newest segment, and that one is sealed by now
+            continue;  // this node was paused since it found the newest segment, and that one is sealed by now
         }
         const auto oldest = ANEL_TRY(view().newest_mark()).value_or(CheckpointMark{}).segment;
         history.has_many_segments = newest()->number().value >= oldest.value + many_segments;
@@ -55,8 +55,8 @@ Result<History> FileLedger::read(Round applied) {
 
 Result<std::optional<SegmentNumber>> FileLedger::segment_after(Round applied) {
     auto mark = ANEL_TRY(view().newest_mark());
-    const SegmentNumber kept = mark ? mark->segment : SegmentNumber{1};
-    for (SegmentNumber number = newest()->number(); number >= kept; --number.value) {
+    const SegmentNumber lowest = mark ? mark->segment : SegmentNumber{1};
+    for (SegmentNumber number = newest()->number(); number >= lowest; --number.value) {
         const auto known = segments_.find(number);
         if (known != segments_.end()) {
             if (known->second->base_round() <= applied) return std::optional{number};

@@ -200,7 +200,7 @@ bool RegisterFiles::take_changes() {
 }
 
 /// A beat changes the file's size. That takes no space, and it is exact, unlike the timestamp, which some file systems
-/// keep in whole seconds.
+/// store in whole seconds.
 void RegisterFiles::beat() {
     const auto bytes = static_cast<off_t>(beats() + 1) % beat_bytes_max;
     (void)!::ftruncate(beats_.get(), bytes);  // if that fails, others may think this ring is dead, which costs an epoch

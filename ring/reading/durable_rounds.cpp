@@ -11,10 +11,10 @@ namespace anel {
 
 Result<void> DurableRounds::refresh() {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        auto followed = tail_journal();
-        if (followed) return forget_indexed();
+        auto tailed = tail_journal();
+        if (tailed) return forget_indexed();
         segments_.clear();
-        if (followed.error().code != ErrorCode::fenced) return followed;
+        if (tailed.error().code != ErrorCode::fenced) return tailed;
     }
     return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be read");
 }
@@ -72,7 +72,8 @@ Result<void> DurableRounds::tail_journal() {
         const std::uint64_t durable = reach_ == Reach::durable ? segment.durable() : UINT64_MAX;
         const std::uint64_t decided = ANEL_TRY(segment.slots());
         const std::uint64_t slots = next || segment.from_earlier_boot() ? decided : std::min(durable, decided);
-        // The records of another boot may be those of a ring on the other side of a share, which has not synced them yet.
+        // The records of another boot may be those of a ring on the other side of a share, which has not synced them
+        // yet.
         const bool is_new = segment.base_round().value + slots > last_.round.value;
         if (!next && is_new && slots > durable && view_.files.fdatasync(segment.fd()) != 0 && errno != EINVAL &&
             errno != EROFS) {

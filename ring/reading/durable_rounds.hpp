@@ -1,11 +1,11 @@
-// All durable rounds of a ledger, by their numbers: those up to a checkpoint from the index, and the later ones from the
-// journal. It only reads, and needs no node.
+// All durable rounds of a ledger, by their numbers: those up to a checkpoint from the index, and the later ones from
+// the journal. It only reads, and needs no node.
 //
 // How far the journal is durable is in the words of its segments, which every process on the machine can map. After a
 // restart of the machine the words may be old. Then the valid records count, as they will for the next grant.
 //
-// A ring on the other side of a shared folder looks the same at first, because its boot is not ours. But its words go on
-// changing, and from then on they count.
+// A ring on the other side of a shared folder looks the same at first, because its boot is not ours. But its words go
+// on changing, and from then on they count.
 #pragma once
 
 #include <deque>
@@ -16,7 +16,7 @@
 
 namespace anel {
 
-/// How far a reader reads. Only one that gives no messages away may go beyond what is durable.
+/// How far a reader reads. Only a reader that delivers no messages may go beyond what is durable.
 enum class Reach { durable, decided };
 
 class DurableRounds {
@@ -30,11 +30,12 @@ public:
 
     /// Takes in the rounds that have become durable. `ledger_damaged`, `modified_externally`, `io_failed`.
     [[nodiscard]] Result<void> refresh();
-    /// Whether what this object knows may be void, so that the folder has to be opened anew: it was restored or
-    /// adopted, or the journal was trimmed beyond the last look.
+    /// Whether this object's state may be invalid, so that the folder has to be opened anew: it was restored or
+    /// adopted, or the journal was trimmed beyond the last refresh.
     [[nodiscard]] bool is_stale();
-    /// The boot of a kernel that has made more rounds durable since the last look, without our maps and caches knowing.
-    /// The folder has to be opened anew then. None: there is no such kernel, or no news.
+    /// The boot of a kernel that has made more rounds durable since the last refresh, which our maps and caches do not
+    /// show.
+    /// The folder has to be opened anew then. None: there is no such kernel, or nothing new.
     [[nodiscard]] std::optional<BootId> remote_writer() const;
 
     [[nodiscard]] const OpenedLedger& ledger() const { return opened_; }
@@ -44,22 +45,23 @@ public:
     /// The offset of the output up to which its bytes are final. The last round's may still be on their way. None: no
     /// node has run since the machine started, so a power cut may have left anything there.
     [[nodiscard]] std::optional<std::uint64_t> text_end() const;
-    /// Whether no decided round was waiting for its sync at the last look.
+    /// Whether no decided round was waiting for its sync at the last refresh.
     [[nodiscard]] bool is_settled() const { return is_settled_; }
 
     /// The file of the output that has this round, and its last round so far.
     [[nodiscard]] const OutputFile& file_of(Round round) const { return output().manifest().with_round(round); }
     [[nodiscard]] Round last_round_of(const OutputFile& file) const;
-    /// A round before that of this message, as late a one as is known without the index.
+    /// The latest round that is known, without the index, to come before this message.
     [[nodiscard]] Round round_before(Sequence sequence) const {
         return !recent_.empty() && sequence >= recent_.front().first ? last_indexed() : Round{};
     }
     /// The first round from `from` to `to` whose entry is intact; none: there is no such round.
     [[nodiscard]] Result<std::optional<IndexEntry>> first_intact(Round from, Round to);
-    /// The round's text as the journal has it, if the ring may not have written it to the output yet: its holder may
-    /// sleep between the two, and a power cut may have taken all text since the checkpoint. Valid until the next call.
+    /// The round's text as the journal has it, if the ring may not have written it to the output yet: its holder may be
+    /// paused between the two writes, and a power cut may have lost all text since the checkpoint. Valid until the next
+    /// call.
     [[nodiscard]] Result<std::optional<std::string_view>> unwritten_text(Round round);
-    /// Closes finished files and their index: a removed file takes space for as long as somebody has it open.
+    /// Closes rotated files and their index: a removed file takes space for as long as somebody has it open.
     void close_files();
 
 private:

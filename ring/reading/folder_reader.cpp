@@ -33,10 +33,10 @@ ReadResult<void> FolderReader::refresh() {
         opened.is_remote = is_remote();
         rounds_.emplace(files_, std::move(opened), reach_);
     }
-    auto looked = rounds_->refresh();
-    if (!looked) {
+    auto refreshed = rounds_->refresh();
+    if (!refreshed) {
         rounds_.reset();
-        return forward_error(looked);
+        return forward_error(refreshed);
     }
     rounds_->close_files();
     return {};
@@ -55,7 +55,7 @@ ReadResult<Bounds> FolderReader::find(const Search& search) {
     if (search.offset != 0) found->first = std::max(found->first, ANEL_TRY(find_by_offset(search.offset)));
     found->last.value = std::max(found->last.value, found->first.value - 1);
     if (search.offset != 0 && found->first > end()) {
-        // Whoever has such an offset has read another output, or one that was taken back.
+        // An offset past the end comes from another ledger, or from before a restore.
         if (const auto bytes = ANEL_TRY(rounds_->output().size()); search.offset > bytes) {
             return read_failure(ReadFault::malformed,
                                 fmt::format("offset {} is beyond the {} bytes of the output", search.offset, bytes));
@@ -84,11 +84,11 @@ Result<Sequence> FolderReader::find_by_offset(std::uint64_t offset) {
 }
 
 ReadResult<ReadBatch> FolderReader::read(const Cursor& cursor, std::size_t bytes) {
-    // The cursor may come from another reader of this folder, which has looked later.
+    // The cursor may come from another reader of this folder, which has refreshed more recently.
     if (!rounds_ || cursor.sequence > end()) ANEL_TRY(refresh());
     auto batch = read_after(cursor, bytes);
     if (!batch && batch.error().fault == ReadFault::damaged) {
-        // What was output.txt at the last look may have been finished since, and removed with its index.
+        // What was output.txt at the last refresh may have been rotated since, and removed with its index.
         const auto newest_before = manifest().back().number;
         ANEL_TRY(refresh());
         if (manifest().back().number > newest_before) batch = read_after(cursor, bytes);
@@ -140,11 +140,11 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
                                         "messages now; the ledger ends with {}",
                                         was_restored, at, end().value));
     }
-    // Retention has removed the index. If the next message is gone, too, the reader is told when it asks for that.
+    // Retention has removed the index. If the next message is gone, too, the reader gets an error when it reads on.
     if (cursor.sequence <= end() && ANEL_TRY(rounds_->output().is_removed(file_of(cursor.sequence)))) return found;
     if (cursor.sequence <= end()) {
         return read_failure(ReadFault::damaged,
-                            fmt::format("the reader's place after sequence {} cannot be checked, because {} lacks it: "
+                            fmt::format("the reader's cursor at sequence {} cannot be checked, because {} lacks it: "
                                         "put that file back",
                                         at, index_name(file_of(cursor.sequence).number)),
                             cursor.sequence.next());
@@ -187,16 +187,16 @@ Result<void> FolderReader::load(const IndexEntry& first, std::size_t bytes) {
     if (text_.size() < size) text_.resize(size);
     const auto into = std::as_writable_bytes(std::span{text_}).first(size);
     const auto read = rounds_->output().read(into, first.output_offset);
-    // explain() says why a finished file cannot be read.
+    // explain() says why a rotated file cannot be read.
     if (!read && !rounds_->output().is_rotated(first.output_offset)) return tl::unexpected{read.error()};
     const std::size_t got = read.value_or(0);
     for (const auto& entry : entries_) {
         const std::size_t at = entry.output_offset - first.output_offset;
         const auto text = std::string_view{text_}.substr(at, entry.text_bytes);
         if (at + text.size() > got || crc32c(as_bytes(text)) != entry.text_crc) {
-            const auto kept = ANEL_TRY(rounds_->unwritten_text(entry.round));
-            if (!kept) break;
-            kept->copy(text_.data() + at, text.size());
+            const auto unwritten = ANEL_TRY(rounds_->unwritten_text(entry.round));
+            if (!unwritten) break;
+            unwritten->copy(text_.data() + at, text.size());
         }
         loaded_.push_back({entry.round, entry.wall_us, entry.hash, entry.first, entry.count, text});
         latest_ = entry;
@@ -212,7 +212,7 @@ Result<Sequence> FolderReader::next_readable(Sequence after) {
         if (entry->count == 0) continue;
         ANEL_TRY(load(*entry, 0));
         if (!loaded_.empty()) return entry->first;
-        // A file that cannot be opened is another matter, and gets its own line.
+        // A file that cannot be opened is reported as a separate error.
         const auto& file = rounds_->file_of(entry->round);
         if (!rounds_->output().size_of(file).value_or(std::nullopt)) return entry->first;
     }
@@ -228,11 +228,11 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
             fault, fmt::format("{} cannot be read: {}", sequences_text(sequence, {resume.value - 1}), why), resume);
     };
     if (ANEL_TRY(output.is_removed(file))) {
-        const auto* kept = &manifest().after(file.number);
-        while (ANEL_TRY(output.is_removed(*kept))) kept = &manifest().after(kept->number);
-        const auto others = kept->number > file.number + 1 ? " to " + rotated_name(kept->number - 1) : "";
+        const auto* retained = &manifest().after(file.number);
+        while (ANEL_TRY(output.is_removed(*retained))) retained = &manifest().after(retained->number);
+        const auto others = retained->number > file.number + 1 ? " to " + rotated_name(retained->number - 1) : "";
         const bool has_index = ANEL_TRY(is_named(rounds_->ledger().folders.data.get(), index_name(file.number)));
-        return refuse(ReadFault::removed, kept->base_sequence.next(),
+        return refuse(ReadFault::removed, retained->base_sequence.next(),
                       fmt::format("{}{} {} not there; {}", name, others, others.empty() ? "is" : "are",
                                   has_index ? "a file that is put back is read again"
                                             : "what retention has removed can be read from a backup"));

@@ -13,7 +13,7 @@ namespace anel {
 /// The error for a cursor with a hash that lies beyond the true end of the ledger.
 [[nodiscard]] ReadError ends_before(const Cursor& cursor, Sequence end);
 
-/// Who asks about a reader's name.
+/// The caller that uses a reader's name.
 struct NameUser {
     bool is_at_feed = false;  ///< else it has the folder itself
     std::string key{};        ///< the name of its key; empty: it needs none, and may use any name
@@ -27,25 +27,25 @@ public:
 
     /// Takes in what has become durable.
     [[nodiscard]] ReadResult<void> refresh();
-    /// Looks, and then searches.
+    /// Refreshes, and then searches.
     [[nodiscard]] ReadResult<Bounds> find(const Search& search);
-    /// As MessageSource::read(), but it does not wait, and gives what was durable at the last look. The portion ends
+    /// As MessageSource::read(), but it does not wait, and gives what was durable at the last refresh. The batch ends
     /// with a whole round, however large that is.
     [[nodiscard]] ReadResult<ReadBatch> read(const Cursor& cursor, std::size_t bytes);
-    /// Looks, and does what MessageSource::keep() says. This alone writes to the folder.
+    /// Refreshes, and then does as MessageSource::commit_cursor(). Only this call writes to the folder.
     [[nodiscard]] ReadResult<CommittedCursor> commit_cursor(const CommitCursor& request, const NameUser& user = {});
     /// Closes all files, because removed ones take space while they are open. The next call opens the folder again.
     void close() { rounds_.reset(); }
     /// Whether the ring may run under another kernel, which shares the folder with ours.
     [[nodiscard]] bool is_remote() const { return remote_boot_ || is_on_share(folder_); }
 
-    // As of the last look, which must have succeeded:
+    // As of the last refresh, which must have succeeded:
     [[nodiscard]] const LedgerIdentity& identity() const { return rounds_->ledger().file.identity(); }
     [[nodiscard]] Sequence end() const { return rounds_->last_sequence(); }
     [[nodiscard]] Round last_round() const { return rounds_->last_round(); }
     /// As DurableRounds::text_end().
     [[nodiscard]] std::optional<std::uint64_t> text_end() const { return rounds_->text_end(); }
-    /// Whether no decided round was waiting for its sync. Then the next news is a write to output.txt.
+    /// Whether no decided round was waiting for its sync. Then nothing changes until output.txt is written.
     [[nodiscard]] bool is_settled() const { return rounds_->is_settled(); }
     [[nodiscard]] const Manifest& manifest() const { return rounds_->output().manifest(); }
     /// The bytes of its files, unchecked.

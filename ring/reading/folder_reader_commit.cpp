@@ -1,4 +1,4 @@
-// What a folder answers a named reader: who may make and move which name, and where to.
+// Commits the cursor of a named reader, and checks who may create a name or move its cursor, and how far.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -15,7 +15,7 @@ tl::unexpected<ReadError> refuse_name(const std::string& name, std::string_view 
     return read_failure(ReadFault::name_refused, fmt::format("the reader {} {}", name, why));
 }
 
-/// Each name may hold back retention, so those who cannot write the folder get only some.
+/// Each name may hold back retention, so clients that cannot write the folder get a lower limit.
 ReadResult<void> check_name_limit(const std::string& name, const std::vector<ReaderName>& all, const NameUser& user) {
     constexpr auto hint = "anel reader list shows them, and anel reader remove takes one away";
     const auto most = user.is_at_feed ? limits::reader_names_feed_max : limits::reader_names_max;
@@ -27,13 +27,13 @@ ReadResult<void> check_name_limit(const std::string& name, const std::vector<Rea
     return refuse_name(name, fmt::format("cannot be made: the key {} has {} names; {}", user.key, own, hint));
 }
 
-/// A node may be able to write again later. A program that cannot write the folder has to be told what to do.
+/// A node may be able to write again later. A program that cannot write the folder needs a hint.
 tl::unexpected<ReadError> cannot_commit(const std::string& name, const Error& error, const NameUser& user) {
     if (error.code == ErrorCode::modified_externally) return read_failure(ReadFault::name_refused, error.message());
     if (user.is_at_feed || error.code == ErrorCode::disk_full)
         return read_failure(ReadFault::unreadable, error.message());
-    return refuse_name(name, fmt::format("cannot keep its place in this folder ({}): if it may not write there, let it "
-                                         "read from a feed (ANEL_FEED_PORT)",
+    return refuse_name(name, fmt::format("cannot commit its cursor in this folder ({}): if it may not write there, "
+                                         "let it read from a feed (ANEL_FEED_PORT)",
                                          error.message()));
 }
 
@@ -46,7 +46,7 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
     ANEL_TRY(refresh());
     auto found = ANEL_TRY(find_reader(files_, rounds_->ledger().folders, name));
     if (found && found->committed_to > end()) ANEL_TRY(refresh());  // another process may have moved it just now
-    // Otherwise the reader would wait in silence, and leave out the new messages up to its place.
+    // Otherwise the reader would wait without an error, and skip the new messages up to its committed cursor.
     if (found && found->committed_to > end() && !ANEL_TRY(is_replica(rounds_->ledger().folders))) {
         return tl::unexpected{ends_before({.sequence = found->committed_to}, end())};
     }
@@ -57,7 +57,7 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
     if (!found && request.done && request.may_make) {
         const auto all = ANEL_TRY(list_readers(files_, folders));
         ANEL_TRY(check_name_limit(name, all, user));
-        // A place in a removed file would hold all others for good.
+        // A cursor in a removed file would block retention forever.
         const Sequence first = std::max(done, std::min(ANEL_TRY(rounds_->output().oldest()).base_sequence, end()));
         const auto made = make_reader(files_, folders, {name, first, user.key});
         if (!made) return cannot_commit(name, made.error(), user);
@@ -77,7 +77,8 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
     if (request.done) {
         const auto raised = found ? raise_reader(files_, folders, name, done) : std::optional<Sequence>{};
         if (!raised) return cannot_commit(name, raised.error(), user);
-        if (!*raised) return refuse_name(name, "was removed, so its place is not kept; a new start makes it again");
+        if (!*raised)
+            return refuse_name(name, "was removed, so its cursor is not committed; a new start makes it again");
         committed_to = *raised;
     }
     CommittedCursor committed{.cursor = {}, .is_copy = ANEL_TRY(is_replica(folders))};

@@ -9,7 +9,7 @@ namespace anel {
 template <class Answer>
 ReadResult<std::optional<Answer>> FolderSource::unless_cached(ReadResult<Answer> answer,
                                                               std::chrono::milliseconds wait) {
-    // Shares keep sizes and names for about a second, and each file for itself.
+    // Shares cache sizes and names for about a second, for each file separately.
     constexpr std::chrono::seconds cache_timeout{3};
     const auto since = std::exchange(failing_since_, std::nullopt);
     if (answer) return std::move(*answer);
@@ -50,7 +50,7 @@ ReadResult<std::optional<CommittedCursor>> FolderSource::commit_cursor(const Com
 
 void FolderSource::await_news(std::chrono::milliseconds wait) {
     if (!writes_) {
-        writes_.emplace().add(folder_, IN_MODIFY);  // from now on; so the caller looks at once
+        writes_.emplace().add(folder_, IN_MODIFY);  // misses earlier writes, so the caller polls at once
     } else if (reader_.is_settled()) {
         pause_ = poll_interval;
         writes_->wait(wait);

@@ -6,7 +6,7 @@
 
 namespace anel {
 
-/// The time between two looks while a round waits for its sync. Nothing tells a reader when a sync ends.
+/// The time between two polls while a round waits for its sync. Nothing tells a reader when a sync ends.
 inline constexpr std::chrono::milliseconds poll_interval{5};
 
 class FolderSource final : public MessageSource {

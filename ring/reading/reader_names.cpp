@@ -52,15 +52,15 @@ Result<ReaderName> read_reader(int fd, const std::string& name) {
     return ReaderName{name, {page->load(sequence_word)}, key.data()};
 }
 
-/// After a failed sync Linux takes the page for written, and the next sync succeeds without it. So this first writes a
-/// zero that is there already, next to the place.
+/// After a failed sync Linux marks the page as clean, and the next sync succeeds without it. So this first writes a
+/// zero that is there already, next to the cursor.
 Result<void> sync_cursor(FileSystem& files, int fd, const std::string& name) {
     ANEL_TRY(write_all(files, fd, {Bytes(1)}, key_offset + key_bytes, "reader.write", reader_path(name)));
     if (files.fdatasync(fd) != 0) return io_failure(fmt::format("make {} durable", reader_path(name)), errno);
     return {};
 }
 
-/// A reader may run as another user than retention, which writes to its file. So whoever can write the folder may.
+/// A reader may run as another user than retention, which writes to its file. So the folder's writers may write it.
 void share_with_writers(int fd, int folder) {
     give_to_owner(fd, folder);
     struct stat own {};
@@ -82,7 +82,7 @@ Result<std::vector<ReaderName>> read_readers(FileSystem& files, const Folders& f
     for (const auto& name : names) {
         const auto fd = is_client_name(name) ? ANEL_TRY(open_reader(files, folders, name, access)) : Descriptor{};
         if (!fd.valid()) continue;
-        // The sync comes after the read, so the disk has this place or a later one.
+        // The sync comes after the read, so the disk has this cursor or a later one.
         readers.push_back(ANEL_TRY(read_reader(fd.get(), name)));
         if (cursors == Cursors::durable) ANEL_TRY(sync_cursor(files, fd.get(), name));
     }

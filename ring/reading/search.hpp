@@ -1,7 +1,7 @@
 // Finds rounds by bisection, so the time that it takes hardly depends on the size of the output.
 //
-// Where entries of the index are damaged, a search takes too many messages and never too few. Then the reader is told of
-// the damage when it comes to it.
+// Where entries of the index are damaged, a search takes too many messages and never too few. The reader then gets an
+// error when it reaches the damage.
 #pragma once
 
 #include <functional>

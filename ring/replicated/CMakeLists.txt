@@ -1,4 +1,4 @@
-# The engines that can keep a log on several machines. Each folder adds its own files and libraries to this target.
+# The engines that can store a log on several machines. Each folder adds its own files and libraries to this target.
 add_library(ring_engines STATIC engine.cpp engine_address.cpp warnings.cpp)
 target_link_libraries(ring_engines PUBLIC common ring_core PRIVATE fmt::fmt)
 add_subdirectory(nats)
@@ -10,6 +10,6 @@ add_library(ring_replicated STATIC copy_thread.cpp find_start.cpp local_copy.cpp
 target_link_libraries(ring_replicated PUBLIC common ring_core ring_engines ring_ledger
                                       PRIVATE ring_inspect PkgConfig::xxhash PkgConfig::zstd fmt::fmt spdlog::spdlog)
 
-# The keys of such a ring, which the engine keeps beside the log.
+# The keys of such a ring, which the engine stores beside the log.
 target_sources(ring_replicated PRIVATE key_sync.cpp)
 target_link_libraries(ring_replicated PUBLIC ring_keys PRIVATE spdlog::spdlog Threads::Threads)

@@ -1,4 +1,4 @@
-// The engines that can keep a ledger for several machines, by the scheme of their address.
+// The engines that can store a ledger for several machines, by the scheme of their address.
 #pragma once
 
 #include <memory>
@@ -33,7 +33,7 @@ struct Engine {
     std::unique_ptr<NodeRegister> nodes;
     std::unique_ptr<SharedValue> keys;  ///< of clients (ring/keys/key_set.hpp)
     std::shared_ptr<Warnings> warnings;
-    std::shared_ptr<void> watch;  ///< keeps looking for troubles for as long as it lives
+    std::shared_ptr<void> watch;  ///< polls the servers for warnings for as long as it lives
     AskCopies ask_copies;
 };
 
@@ -42,11 +42,11 @@ struct Engine {
 
 struct ServersFound {
     std::string warnings;            ///< empty: all is well
-    std::optional<LedgerId> ledger;  ///< the one that they keep under the name in the address; none: they have none
+    std::optional<LedgerId> ledger;  ///< the one that they store under the name in the address; none: they have none
 };
 
-/// Asks the servers all that a starting node asks, and changes nothing: whether they take this node, have room, and
-/// whether an ack of theirs means that an entry is on the disks of a majority.
+/// Asks the servers all that a starting node asks, and changes nothing: whether they accept this node, have free space,
+/// and whether an ack of theirs means that an entry is on the disks of a majority.
 /// `unreachable`, `bad_configuration`: why a node would not start
 [[nodiscard]] Result<ServersFound> check_servers(const EngineAddress& address);
 

@@ -51,7 +51,7 @@ Result<Sequence> last_shared(LogSearch& search, ReplicatedLog::Range range, cons
 }
 
 /// A folder may be given up only if it is proved that all its messages are in the log.
-std::string advice_for(const CopyEnd& copy, Sequence shared) {
+std::string hint_for_copy(const CopyEnd& copy, Sequence shared) {
     if (shared >= copy.at.sequence) {
         return "it has no message of its own, so move it aside, and start on a backup of another machine's folder";
     }
@@ -99,7 +99,7 @@ Result<StartInLog> find_start_in(LogSearch& search, ReplicatedLog::Range range, 
     const auto why = ANEL_TRY(difference(search, range, start, copy.at.round));
     const auto shared = ANEL_TRY(last_shared(search, range, start, copy));
     return unusable(fmt::format("this node's folder has {} rounds, and {}", copy.at.round.value, why),
-                    advice_for(copy, shared));
+                    hint_for_copy(copy, shared));
 }
 
 }  // namespace
@@ -126,7 +126,7 @@ Error explain_other_log(ReplicatedLog& log, const LogStart& start, const CopyEnd
         search.range().and_then([&](ReplicatedLog::Range range) { return find_start_in(search, range, start, copy); });
     if (found) return {ErrorCode::unreachable, lost + "it still has all rounds of this node's folder: start it again"};
     const bool is_explained = found.error().code == ErrorCode::folder_unusable;
-    return {ErrorCode::folder_unusable, lost + (is_explained ? found.error().message() : advice_for(copy, {}))};
+    return {ErrorCode::folder_unusable, lost + (is_explained ? found.error().message() : hint_for_copy(copy, {}))};
 }
 
 }  // namespace anel

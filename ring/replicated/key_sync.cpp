@@ -18,7 +18,7 @@ namespace {
 // While the keys hold, they are read and written this many times.
 constexpr int key_reads_per_hold = 60;
 constexpr int key_writes_per_hold = 6;
-/// New keys leave this much room in the value, for the lines of the nodes.
+/// New keys leave this many bytes free in the value, for the lines of the nodes.
 constexpr std::size_t holders_bytes = 32 * 1024;
 constexpr std::chrono::seconds start_quietly_for{2};
 
@@ -39,8 +39,8 @@ Result<std::uint64_t> index_of(const Folders& folders) {
                                                 status.device, identity.inode, identity.created_ns));
 }
 
-/// Whether this is news, which is then remembered.
-bool is_new_error(std::string& last, const std::string& warning) { return std::exchange(last, warning) != warning; }
+/// Whether `error` differs from the last one. It becomes the last one.
+bool is_new_error(std::string& last, const std::string& error) { return std::exchange(last, error) != error; }
 
 }  // namespace
 
@@ -145,7 +145,8 @@ Result<bool> KeySync::cycle() {
     const auto changes = key_changes(folders_).value_or(std::map<std::string, KeySet>{});
     const auto secrets = secret_client_files().value_or(std::vector<ClientFile>{});
     add_changes(after, changes, secrets);
-    // A start makes all nodes answer, too. So the lines of dead ones go, even if the keys never change.
+    // A start also raises the version, which all nodes must confirm. So dead nodes lose their lines even if the keys
+    // never change.
     if (after.set != before.set || !started_) ++after.version;
     after.nodes[index_] = own_line(after);
     drop_silent_nodes(after);
@@ -179,8 +180,8 @@ void KeySync::add_changes(SharedKeys& keys, const std::map<std::string, KeySet>&
         keys.set.entries[fresh->shown] = {std::string{closing_entry}, *server};
 }
 
-/// A node that wrote would have said the newest version. So one that has lagged for as long as keys hold has not
-/// written for that long, and serves nobody. The tenth more is for clocks that run at different speeds.
+/// A node that writes reports the newest version. So one that has lagged for as long as keys hold has not
+/// written for that long, and serves nobody. The extra tenth is for clocks that run at different speeds.
 void KeySync::drop_silent_nodes(SharedKeys& keys) {
     const auto now = Clock::now();
     std::map<std::uint64_t, Lagging> still;

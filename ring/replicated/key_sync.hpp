@@ -2,7 +2,8 @@
 //
 // Twice a second it reads the ring's keys, merges what its folder knows and what `anel key` has left there, and gives
 // the result to the ports. Then it writes the value back, if that differs, with a line that says which version this
-// node serves by. Every five seconds it writes in any case, because only a write shows that what it read was the newest.
+// node serves by. Every five seconds it writes in any case, because only a write shows that what it read was the
+// newest.
 //
 // For example, alice is removed in version 8 while node 2 is frozen. Nodes 0 and 1 say "8". Node 2 has last written
 // before that, so 30 s later it serves nobody, whenever it wakes up. Then the others take its line out, all lines say
@@ -32,10 +33,11 @@ public:
         std::filesystem::path folder;  ///< the data folder, which has its ledger
         NodeId self;
         std::chrono::milliseconds hold = keys_hold_for;  ///< the same for all nodes; the other times follow from it
-        std::shared_ptr<Warnings> warnings = std::make_shared<Warnings>();  ///< is told if the folder takes no keys
+        std::shared_ptr<Warnings> warnings = std::make_shared<Warnings>();  ///< set if the keys cannot be stored
     };
     /// Returns when it has the ring's present keys, however long the engine takes; the log says what it waits for.
-    /// @param value  must outlive the follower   @return `folder_unusable`, `io_failed`: the folder's keys cannot be read
+    /// @param value  must outlive this object
+    /// @return `folder_unusable`, `io_failed`: the folder's keys cannot be read
     [[nodiscard]] static Result<std::unique_ptr<KeySync>> start(SharedValue& value, Options options);
     /// Tells the ring that this node serves nobody any more, so its ports must be closed by now.
     ~KeySync();
@@ -47,7 +49,7 @@ public:
 
 private:
     using Clock = std::chrono::steady_clock;
-    /// A node that has not said the newest version.
+    /// A node that has not reported the newest version.
     struct Lagging {
         std::uint64_t version = 0;
         Clock::time_point since;
@@ -65,7 +67,7 @@ private:
     /// Waits until read() has returned them. @return false: the node ends
     [[nodiscard]] bool hand_over(const SharedKeys& keys, const std::vector<ClientFile>& secrets);
     void hold_until(Clock::time_point until);
-    /// Writes them into the folder, and then removes the changes. A failure is a trouble, and is tried again.
+    /// Writes them into the folder, and then removes the changes. A failure sets a warning, and is retried.
     void store(const SharedKeys& keys, const std::map<std::string, KeySet>& changes);
     void leave();
 
@@ -74,7 +76,7 @@ private:
     FileSystem files_;
     Folders folders_;
     std::uint64_t index_ = 0;  ///< of this node's line among those of all nodes
-    KeySet brought_;           ///< the keys that the folder had before it first followed a ring
+    KeySet brought_;           ///< the keys that the folder had before its first key sync with a ring
     KeySet known_;             ///< all that this folder has seen of the ring's keys
     SharedKeys stored_;        ///< in the folder
     SharedKeys handed_;        ///< to the ports

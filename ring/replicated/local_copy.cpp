@@ -57,7 +57,7 @@ Result<bool> LocalCopy::is_whole_copy(const std::filesystem::path& folder, std::
 /// Here the log decides for all copies.
 Result<bool> LocalCopy::take_over() const {
     if (!ANEL_TRY(is_whole_copy(options_.folder, options_.boot))) return false;
-    // The note comes first: without it, the folder would have the right to continue the ledger alone.
+    // The marker comes first: without it, the folder would have the right to continue the ledger alone.
     FileSystem files;
     const auto opened = ANEL_TRY(open_to_read(files, options_.folder));
     ANEL_TRY(put_marker(files, opened.folders, Marker::replica));
@@ -98,7 +98,7 @@ Result<void> LocalCopy::start() {
     sessions_.forget_ended();
     segment_ = history.tip.segment;
     if (ledger_->ends_with_empty_segment()) {
-        FileSystem files;  // the life that made the segment may have ended before its name was durable
+        FileSystem files;  // the process that made the segment may have ended before its name was durable
         ANEL_TRY(fsync_folder(files, folders().journal.get(), ".anel/journal"));
     } else {
         segment_ = ANEL_TRY(ledger_->grant(history.tip.epoch)).segment;
@@ -121,7 +121,7 @@ Result<void> LocalCopy::bind_to_log() const {
 }
 
 Result<void> LocalCopy::write(LoggedRound next) {
-    // The last life of this node may have begun the file and not written the round.
+    // The previous run of this node may have begun the file and not written the round.
     const bool begins_file = next.begins_file && end_.fill.bytes > 0;
     if (begins_file || segment_bytes_ >= 2 * options_.checkpoint_bytes) {
         const auto new_output = begins_file ? std::optional{next.header.wall_us} : std::nullopt;

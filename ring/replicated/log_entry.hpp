@@ -23,7 +23,7 @@ struct LogEntry {
     enum class Kind : std::uint8_t {
         grant = 1,    ///< begins an epoch. Rounds of earlier epochs do not count after it
         part = 2,     ///< of a round. A round counts when all its parts are there, before the next grant
-        barrier = 3,  ///< says nothing; a node reads up to it to know that it has read everything before
+        barrier = 3,  ///< has no content; a node reads up to it to know that it has read everything before
     };
     Kind kind = Kind::barrier;
     Epoch epoch;                ///< as its writer knew it; for a grant, the new one

@@ -25,9 +25,9 @@ constexpr unsigned tries_before_barrier = 20;
 constexpr std::chrono::milliseconds barriers_apart{10};
 /// A barrier may be lost with the end of the log. If nothing is read for so long before it, another one is appended.
 constexpr std::chrono::seconds barrier_timeout{1};
-/// An exiting node waits this long for rounds that it knows of and has not read. Otherwise its next life reads them.
+/// An exiting node waits this long for rounds that it knows of and has not read. Otherwise its next run reads them.
 constexpr std::chrono::seconds finish_timeout{2};
-/// After this many looks without an entry, the node asks whether the log has lost its end.
+/// After this many polls without an entry, the node asks whether the log has lost its end.
 constexpr unsigned quiet_polls_max = 10;
 
 constexpr auto start_again = "start this node again, and it compares its folder with the log";
@@ -82,7 +82,7 @@ void LogLedger::replicate() {
     Lock lock{mutex_};
     std::optional<PollStamp> asked;
     for (unsigned quiet_polls = 0; check();) {
-        // What was on its way during a break may be from another log: the entry just taken, and those behind it.
+        // What was on its way during a break may be from another log: the entry just taken, and those after it.
         const bool had_break = !is_recent(std::exchange(asked, stamp()));
         if (had_break) sure_at_.reset();
         const auto position = position_;
@@ -105,7 +105,7 @@ Result<void> LogLedger::take_delivered(Lock& lock, const ReplicatedLog::Entry& e
         static_cast<void>(copy_.make_durable());  // the ring will continue from the folders; the node ends in any case
         return placed;
     }
-    // An entry of this node may have been taken already, when the engine said yes.
+    // An entry of this node may have been taken already, when the engine acked it.
     if (entry.position <= position_) return {};
     // Its writer has read another log than this node, so one of the two was overtaken.
     const auto decoded = decode_log_entry(entry.bytes.bytes());
@@ -226,7 +226,7 @@ Result<bool> LogLedger::try_append(Lock& lock, std::size_t count,
     lock.lock();
     if (last && link_to(last->position, last->bytes) == link && sure_at_) sure_at_ = begun;
     if (position_ < before + there) ANEL_TRY(make_sure(lock));
-    while (position_ < before + there && check()) {  // the thread that follows the log may have taken some meanwhile
+    while (position_ < before + there && check()) {  // the consumer thread may have taken some meanwhile
         if (auto taken = take({position_ + 1, entries[position_ - before]}); !taken) fail(std::move(taken.error()));
     }
     if (there > 0 && !is_recent(begun)) sure_at_.reset();  // the answer may be from another log than the one there now

@@ -1,4 +1,4 @@
-// The ledger of a ring that spans machines: a replicated log decides, and each machine keeps a copy of everything.
+// The ledger of a ring that spans machines: a replicated log decides, and each machine stores a copy of everything.
 //
 // For example, node 1 holds the token and decides round 7 while the log ends at position 40. It appends the round after
 // position 40. The engine takes it and answers: the round is decided, and on the disks of a majority. Nodes 0 and 2
@@ -18,13 +18,14 @@
 
 namespace anel {
 
-/// Calls wait for the engine, for as long as that takes: nothing is decided by a time-out. stop() ends them.
+/// Calls wait for the engine, for as long as that takes: nothing is decided by a timeout. stop() ends them.
 class LogLedger final : public Ledger {
 public:
     struct Options {
         OutputRotation rotation;
         DurableCallback durable;  ///< called with the error if the copy cannot follow the log any more
-        /// After this long the node looks again whether it is the same log, also if no server has ended its connection.
+        /// After this long the node checks again whether it is the same log, also if no server has ended its
+        /// connection.
         std::chrono::milliseconds sure_for{1000};
     };
     /// Continues where the copy ends. The errors are those of find_start().
@@ -53,7 +54,7 @@ public:
 
 private:
     using Lock = std::unique_lock<Mutex>;
-    /// When a look at the log began, and on which connection.
+    /// When a poll of the log began, and on which connection.
     struct PollStamp {
         std::chrono::steady_clock::time_point at;
         std::uint64_t connection = 0;
@@ -92,8 +93,8 @@ private:
     [[nodiscard]] PollStamp stamp() const { return {env().now(), log_->connections()}; }
     /// Whether there was no break since then: no new connection, and less time than `sure_for`.
     [[nodiscard]] bool is_recent(const std::optional<PollStamp>& then) const;
-    /// Called when an entry or an ack has come, and before it is taken. On a new connection, after a silence, or in
-    /// doubt, it reads the last entry again, and fails the ledger if the log has another one there.
+    /// Called when an entry or an ack has come, and before it is taken. On a new connection, after a silence, or if
+    /// `sure_at_` is unset, it reads the last entry again, and fails the ledger if the log has another one there.
     [[nodiscard]] Result<void> make_sure(Lock& lock);
     /// Fails the ledger if the log ends before what was read here.
     void check_end(Lock& lock);
@@ -117,7 +118,7 @@ private:
     std::uint64_t committed_hash_ = 0;  ///< only the caller of commit() uses it
     std::optional<LoggedRound> own_;    ///< the round that this node appends; it need not be decoded when it is there
     LogLink link_;                      ///< the last entry up to `position_` that counts
-    /// When the log was last seen to be the one that was read here; none: there is a reason for doubt.
+    /// When the log was last seen to be the one that was read here; none: it must be checked again.
     std::optional<PollStamp> sure_at_;
     bool is_other_log_ = false;  ///< it is not, so nothing more is taken
     std::chrono::steady_clock::time_point next_barrier_;

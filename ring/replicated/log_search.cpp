@@ -52,13 +52,13 @@ MaybeFound LogSearch::decode_at(std::uint64_t position, std::optional<Replicated
 
 MaybeFound LogSearch::find_entry(std::uint64_t position, std::uint64_t end, const Wanted& wanted) {
     const auto subscribe_at = position + long_row;
-    for (bool follows = false; position < end; ++position) {
+    for (bool is_subscribed = false; position < end; ++position) {
         if (position == subscribe_at && node_ == Node::starts) {
             log_.subscribe_from(position);
-            follows = true;
+            is_subscribed = true;
         }
-        auto read = follows ? log_.next(std::chrono::seconds{1}) : log_.read(position);
-        if (!read || read->position != position) follows = false;  // it would stay out of step
+        auto read = is_subscribed ? log_.next(std::chrono::seconds{1}) : log_.read(position);
+        if (!read || read->position != position) is_subscribed = false;  // it would stay out of step
         auto found = ANEL_TRY(decode_at(position, std::move(read)));
         if (found && ANEL_TRY(wanted(*found))) return found;
     }

@@ -31,12 +31,12 @@ using MaybeFound = Result<std::optional<FoundEntry>>;
 [[nodiscard]] Result<void> check_placed(const ReplicatedLog::Entry& entry);
 
 /// Errors: `unreachable` if an entry cannot be read now, `ledger_damaged` if it cannot be decoded, and that of
-/// check_placed(). An entry that the engine has removed for its age is taken to be what others say of it.
+/// check_placed(). An entry that the engine has removed for its age is assumed to match the links that name it.
 class LogSearch {
 public:
     enum class Node {
         starts,  ///< it waits for the engine, and may use subscribe_from() and next()
-        runs,    ///< it gives up at once, and leaves those two to the thread that follows the log
+        runs,    ///< it gives up at once, and leaves those two to the consumer thread
     };
     LogSearch(ReplicatedLog& log, Node node) : log_{log}, node_{node} {}
 

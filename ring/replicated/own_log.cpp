@@ -9,16 +9,16 @@
 namespace anel {
 
 Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own, const std::string& name,
-                                            std::optional<LedgerId> kept) {
+                                            std::optional<LedgerId> on_servers) {
     const auto folder = folders.path.string();
-    if (kept == own) return std::nullopt;
-    if (kept) {
+    if (on_servers == own) return std::nullopt;
+    if (on_servers) {
         return Mismatch{fmt::format(
             "{0} is a copy of another ledger ({1:016x}, {2} has {3:016x}): check the name in ANEL_LEDGER. "
             "If it is right, give the node another folder, and keep this one: it may have the last copy of "
             "acked messages, which anel read {0} shows (SCALE.md, \"A folder that does not fit\"). But if that ledger "
             "was begun by mistake, on servers that had lost this one, see \"If the servers lose the log\" there",
-            folder, own.value, name, kept->value)};
+            folder, own.value, name, on_servers->value)};
     }
     if (ANEL_TRY(has_marker(folders, Marker::founder))) return std::nullopt;
     if (!ANEL_TRY(has_marker(folders, Marker::replica))) {
@@ -46,8 +46,8 @@ Result<Engine> open_own_log(const EngineAddress& address, const LocalCopy* copy,
     while (true) {
         auto engine = open_engine(address, start, format);
         if (!engine && engine.error().code != ErrorCode::log_missing) return engine;
-        const auto kept = engine ? std::optional{engine->start.id} : std::nullopt;
-        const auto mismatch = ANEL_TRY(mismatch_of(copy->folders(), copy->id(), address.name, kept));
+        const auto on_servers = engine ? std::optional{engine->start.id} : std::nullopt;
+        const auto mismatch = ANEL_TRY(mismatch_of(copy->folders(), copy->id(), address.name, on_servers));
         if (!mismatch) return engine;
         if (!mismatch->passes) return failure(mismatch->code, mismatch->text);
         spdlog::warn("ledger (ANEL_LEDGER): {}", mismatch->text);

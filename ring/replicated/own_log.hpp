@@ -7,17 +7,17 @@
 
 namespace anel {
 
-/// Why a node cannot start on its folder with what the servers keep.
+/// Why a node cannot start on its folder with the ledger that the servers have.
 struct Mismatch {
-    std::string text;     ///< with the cure
+    std::string text;     ///< with the hint
     bool passes = false;  ///< the node waits, because another one is about to begin the log
     ErrorCode code = ErrorCode::folder_unusable;
 };
 
 /// None: the folder fits, or may begin the log.
-/// @param own  the folder's ledger   @param kept  the ledger that the servers have under `name`
+/// @param own  the folder's ledger   @param on_servers  the ledger that the servers have under `name`
 [[nodiscard]] Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own, const std::string& name,
-                                                          std::optional<LedgerId> kept);
+                                                          std::optional<LedgerId> on_servers);
 
 /// The errors of open_engine(), and `folder_unusable` if the log has another ledger. The other copies of a migration
 /// wait here until the first one has begun the log.

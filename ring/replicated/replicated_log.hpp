@@ -1,5 +1,5 @@
-// A log that a distributed engine keeps on several machines: all that Anel needs of one. ring/replicated/nats has it on
-// NATS JetStream.
+// A log that a distributed engine stores on several machines: all that Anel needs of one. ring/replicated/nats has it
+// on NATS JetStream.
 #pragma once
 
 #include <chrono>
@@ -60,7 +60,7 @@ public:
     [[nodiscard]] virtual std::optional<Entry> read(std::uint64_t position) = 0;
     /// From now on next() begins at this position.
     virtual void subscribe_from(std::uint64_t position) = 0;
-    /// Waits for the next entry. None: none came within `patience`. Called by one thread.
+    /// Waits for the next entry. None: none came within `timeout`. Called by one thread.
     [[nodiscard]] virtual std::optional<Entry> next(std::chrono::milliseconds timeout) = 0;
 };
 

@@ -1,4 +1,4 @@
-// One small text that an engine keeps beside the log of a ledger, and that is changed by compare-and-set. Unlike an
+// One small text that an engine stores beside the log of a ledger, and that is changed by compare-and-set. Unlike an
 // entry of the log, it stays however old it is.
 #pragma once
 

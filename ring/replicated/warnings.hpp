@@ -1,4 +1,4 @@
-// What is wrong with the servers that keep the ledger, for a node's log and its status.
+// What is wrong with the servers that store the ledger, for a node's log and its status.
 #pragma once
 
 #include <chrono>
@@ -22,14 +22,14 @@ public:
 
     using Say = std::function<void(const std::string&)>;
     Warnings() = default;
-    /// @param begins  gets the message of a new trouble   @param ends  gets only its cause
+    /// @param begins  gets the message of a new warning   @param ends  gets only its cause
     Warnings(Say begins, Say ends);
 
-    /// For what has just happened, such as a refusal. The trouble lasts until it has not been noted for `lasts_for`.
+    /// For what has just happened, such as a refusal. The warning lasts until it has not been reported for `lasts_for`.
     void report(const Error& error, Clock::time_point now = Clock::now());
-    /// For a state. The trouble lasts until the next call with this topic. @param error  none: all is well
+    /// For a state. The warning lasts until the next call with this topic. @param error  none: all is well
     void set(const std::string& topic, const std::optional<Error>& error);
-    /// Ends all that were noted, because what was refused has worked since.
+    /// Ends all warnings of report(), because what was refused has worked since.
     void end_reported();
     [[nodiscard]] std::vector<std::string> all(Clock::time_point now = Clock::now());
 

@@ -109,7 +109,7 @@ private:
         // The ring needs the disk more than we do.
         if (written_ + 2 * bytes.size() > bytes_available_at(data_)) {
             return failure(ErrorCode::disk_full, "its archive would take more than half of the free space",
-                           "make room");
+                           "free some space");
         }
         ANEL_TRY(archive_->append({bytes}));
         written_ += bytes.size();
@@ -147,7 +147,7 @@ private:
         const auto hidden = waiting_archive_name(file_.number);
         files_.unlink(data_, hidden.c_str());  // a crash may have left it
         if (!ANEL_TRY(archive_->publish(hidden))) return fenced("another process has it");
-        // The other archive again, because all this takes a while.
+        // Check for another archive again, because compression takes a while.
         auto named = check_other_archive().and_then([this] { return check_named(plain_.get(), plain_name_); });
         fail_points::pass("archive.before_rename");
         if (named && files_.rename(data_, hidden.c_str(), archive_name_.c_str()) != 0) {
@@ -207,7 +207,7 @@ private:
     std::uint64_t written_back_ = 0;
 };
 
-/// The numbers of the plain finished files, the newest first. On the way it removes the hidden archives of all others,
+/// The numbers of the plain rotated files, the newest first. On the way it removes the hidden archives of all others,
 /// so a frozen node does not bring back what somebody has removed with `rm`.
 Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(FileSystem& files, int data) {
     const auto names = ANEL_TRY(list_names(data, "the data folder"));

@@ -14,7 +14,7 @@ inline constexpr std::uint64_t free_step_bytes = 4 << 20;
 /// Whoever closes a removed file last frees all of it at once. So this waits for the others: a node closes it within a
 /// second. A file that is still open elsewhere after that, or that has another name, is left as it is.
 /// The removal of the file's name must be durable.
-/// @param pause  waits some 10 ms; false: free the rest at once   @return false: it has said so
+/// @param pause  waits some 10 ms; false: free the rest at once   @return false: `pause` returned false
 inline bool free_in_steps(FileSystem& files, Descriptor file, const std::function<bool()>& pause) {
     constexpr int pauses_for_others = 120;
     if (!file.valid()) return true;

@@ -42,7 +42,7 @@ public:
             const bool is_passed = checkpoint_.value > next.base_round;
             report_.slowest = slowest_before(readers, next.base_sequence);
             if (is_due && is_passed && !report_.slowest && !options_.dry_run) {
-                // A name may be new, and a power cut must not take a place back into this file.
+                // A name may be new, and a power cut must not move a cursor back into this file.
                 report_.slowest = slowest_before(ANEL_TRY(list_durable_readers(files_, folders_)), next.base_sequence);
             }
             if (!is_due || !is_passed || report_.slowest || must_stop_) {
@@ -79,7 +79,7 @@ private:
         return plain ? plain : bytes_of_file(archive_name(number));
     }
 
-    /// Sets `retained_bytes`. @return the bytes of each finished file of which the text or the index is there
+    /// Sets `retained_bytes`. @return the bytes of each rotated file of which the text or the index is there
     Result<std::map<std::uint64_t, std::uint64_t>> measure() {
         const std::uint64_t newest = manifest_.back().number;
         auto numbers = ANEL_TRY(list_indexed(files_, folders_));
@@ -98,7 +98,7 @@ private:
         return rotated;
     }
 
-    /// The text goes first, and durably. So whoever finds the text of a file after it has opened its index has both.
+    /// The text goes first, and durably. So a reader that opens a file's index and then finds its text has both.
     /// @return false: the text was gone already
     Result<bool> remove(std::uint64_t number) {
         const int data = folders_.data.get();
@@ -117,7 +117,8 @@ private:
         auto dropped = drop_index(files_, folders_, gone, manifest_.after(number));
         if (dropped) give_back(std::move(index));
         if (dropped) dropped = trim_manifest(files_, folders_.anel.get(), number);
-        // On a full disk the next file may give the room that this needs. The next call finds the index again.
+        // On a full disk removing the next file may free the space that this needs. The next call finds the index
+        // again.
         if (!dropped && dropped.error().code != ErrorCode::disk_full) return forward_error(dropped);
         return !removed.empty();
     }
@@ -147,7 +148,7 @@ private:
 std::uint64_t count_old_files(const Manifest& manifest, std::uint64_t days, WallTime now_us) {
     constexpr auto day_us = static_cast<WallTime>(seconds_of_day) * 1'000'000;
     std::set<WallTime> days_since;
-    // A file was finished before any later one began. So one that was finished under a fast clock does not block others.
+    // A file was rotated before any later one began. So one that was rotated under a fast clock does not block others.
     WallTime rotated_us = std::numeric_limits<WallTime>::max();
     for (auto next = manifest.end() - 1; next != manifest.begin() && days != 0; --next) {
         days_since.insert(next->begun_us / day_us);

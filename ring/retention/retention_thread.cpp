@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 
 constexpr auto rest_min = 50ms;
 constexpr auto rest_max = 1000ms;
-/// Low, but a machine that is always busy must still get its room back.
+/// Low, but a machine that is always busy must still free disk space.
 constexpr int retention_niceness = 10;
 
 }  // namespace
@@ -48,7 +48,7 @@ bool RetentionThread::rest(std::chrono::milliseconds time, const std::stop_token
 }
 
 void RetentionThread::tend(const std::stop_token& stop) {
-    // A ring can write hundreds of megabytes between two regular looks.
+    // A ring can write hundreds of megabytes between two regular scans.
     const auto output = status_at(AT_FDCWD, (folder_ / "output.txt").c_str()).value_or(FileStatus{});
     const bool has_grown = output.inode != output_.inode || output.bytes < output_.bytes ||
                            output.bytes - output_.bytes > limits_.bytes / 32;
@@ -58,7 +58,7 @@ void RetentionThread::tend(const std::stop_token& stop) {
     Seen seen;
     const auto report = scan(seen, stop);
     if (!report && limits_.any()) seen.warning = "retention does not work: " + report.error().message();
-    // What is in the way is usually gone a moment later.
+    // An obstacle is usually gone a moment later.
     poll_after_ = has_grown ? rest_min : std::min<Clock::duration>(2 * poll_after_, rest_max);
     if (report && report->obstacle == PruneReport::Obstacle::none) poll_after_ = rest_max;
     poll_at_ = begun + poll_after_;
@@ -73,7 +73,7 @@ void RetentionThread::tend(const std::stop_token& stop) {
 Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& stop) {
     auto folders = ANEL_TRY(open_folder_to_read(folder_));
     if (ANEL_TRY(open_inner_folders(folders))) seen.readers = ANEL_TRY(list_readers(files_, folders));
-    // Also without limits, because `anel prune` may be what a reader holds back.
+    // Also without limits, because a reader may hold back `anel prune`.
     if (!limits_.any() && seen.readers.empty()) return PruneReport{};
     const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
     const PruneOptions options{.limits = limits_, .now_us = now.count(), .pause = [&] { return rest(10ms, stop); }};

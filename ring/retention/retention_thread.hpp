@@ -1,5 +1,5 @@
-// The thread of a node that applies retention to its folder, makes archives, and watches the named readers. No ack waits
-// for it.
+// The thread of a node that applies retention to its folder, makes archives, and watches the named readers. No ack
+// waits for it.
 //
 // Every node of a folder has one, so a frozen node stops nothing.
 #pragma once
@@ -22,11 +22,11 @@ namespace anel {
 
 class RetentionThread {
 public:
-    /// As of the last look, which is about a second ago at most.
+    /// As of the last scan, which is about a second ago at most.
     struct Seen {
         std::vector<ReaderName> readers;
-        std::string held;     ///< names the reader that needs the oldest finished file; empty: none does
-        std::string warning;  ///< why the folder is beyond its limits, with the cure; empty: it is not
+        std::string held;     ///< names the reader that needs the oldest rotated file; empty: none does
+        std::string warning;  ///< why the folder is beyond its limits, with a hint; empty: it is not
     };
 
     RetentionThread(std::filesystem::path folder, RetentionLimits limits, Compress compress);
@@ -37,10 +37,10 @@ public:
 private:
     using Clock = std::chrono::steady_clock;
     void run(const std::stop_token& stop);
-    /// Looks if it is time to, or if output.txt has grown much.
+    /// Scans if a scan is due, or if output.txt has grown much.
     void tend(const std::stop_token& stop);
     [[nodiscard]] Result<PruneReport> scan(Seen& seen, const std::stop_token& stop);
-    /// Compresses the files that are due, if it is time to look for some. Retention goes on meanwhile.
+    /// Compresses the files that are due, if it is time to check for some. Retention goes on meanwhile.
     void make_archives(const std::stop_token& stop);
     /// @return false: the thread has to end
     bool rest(std::chrono::milliseconds time, const std::stop_token& stop);
@@ -52,10 +52,10 @@ private:
     Clock::time_point compress_at_{};
     std::map<std::uint64_t, std::string> not_compressed_;  ///< what the log says of each such file
     FileSystem files_;
-    FileStatus output_;  ///< output.txt at the last look
+    FileStatus output_;  ///< output.txt at the last scan
     Clock::time_point poll_at_{};
     Clock::duration poll_after_{};
-    std::string logged_;  ///< the last trouble that the log has
+    std::string logged_;  ///< the last warning that was logged
     Clock::time_point log_at_{};
     mutable std::mutex mutex_;  ///< guards `seen_`
     std::condition_variable_any stopped_;

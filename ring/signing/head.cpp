@@ -52,7 +52,7 @@ Result<Head> parse_unchecked_head(std::string_view note) {
     head.size = parse_number(take_until('\n', rest)).value_or(0);
     if (const auto roots = take_hash_lines(rest); roots && !roots->empty()) head.root = roots->front();
     const auto fits = [](std::uint64_t number) { return number > 0 && number <= head_number_max; };
-    // Whatever was passed over above, or could not be read, makes a difference here.
+    // Writing the head again catches whatever was skipped above, or could not be parsed.
     if (head_text(head) != text || !fits(head.origin.first.value) || !fits(head.size)) {
         return failure(ErrorCode::malformed, "it is no head that anel sign writes");
     }

@@ -29,7 +29,7 @@ struct Head {
     std::string note;  ///< all of this as text, with the signatures
 
     [[nodiscard]] Sequence last() const { return {origin.first.value + size - 1}; }
-    /// The tree of this head, if these hashes are its edge. So an edge needs no signature of its own.
+    /// The tree of this head, if these hashes are its frontier. So a frontier needs no signature of its own.
     [[nodiscard]] std::optional<Tree> tree_with(std::vector<Hash> frontier) const;
 };
 

@@ -23,7 +23,7 @@ struct HeadFile {
 Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, const PublicKey& key,
                                          HeadsReport& report) {
     std::vector<HeadFile> found;
-    // A signer may be at work. If its newest head is read first, the list has all that it kept before that one.
+    // A signer may be at work. If its newest head is read first, the list has all that it stored before that one.
     const auto newest = read_head(heads / newest_head_name, &key);
     const auto paths = ANEL_TRY(list_heads(heads));
     for (const auto& path : paths) {
@@ -129,7 +129,7 @@ private:
         return differs(fmt::format("a message was changed, removed or inserted{}", stranger()));
     }
 
-    /// Adds the messages of a portion to the tree, up to `last`. @return the last one that it has added
+    /// Adds the messages of a batch to the tree, up to `last`. @return the last one that it has added
     ReadResult<Sequence> take(const ReadBatch& batch, Sequence last) {
         const auto& front = batch.rounds.front();
         const auto entry = ANEL_TRY(reader_.round_of(front.first));
@@ -148,7 +148,7 @@ private:
     }
 
     /// Checks that the files have `text_` at this offset, and only blanks between the last text and that. The reader
-    /// goes by the index and the journal, so an editor could show it the signed messages, and others to `cat`.
+    /// goes by the index and the journal, so a forger could give it the signed messages while `cat` shows other text.
     ReadResult<void> account_for(std::uint64_t offset, Sequence first) {
         if (!accounted_ && first == bounds_.oldest) report_.bytes_before = offset - std::min(offset, text_begin_);
         const std::uint64_t at = accounted_.value_or(offset);

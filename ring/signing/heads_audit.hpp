@@ -1,7 +1,7 @@
 // `anel verify --heads`: compares the messages of a data folder with signed heads.
 //
-// It believes nothing but the public key. The data folder may have been rewritten with all its checksums, and files may
-// have been taken from the heads. What it cannot check, it names.
+// It trusts only the public key. The data folder may have been rewritten with all its checksums, and files may
+// have been taken from the heads. It reports what it cannot check.
 #pragma once
 
 #include <filesystem>
@@ -14,7 +14,7 @@
 
 namespace anel::signing {
 
-/// Messages in a row, and what is to be said of them.
+/// Consecutive messages, and the reason why they are reported.
 struct SequenceRange {
     Sequence first;
     Sequence last;

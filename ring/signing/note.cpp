@@ -29,7 +29,7 @@ using CryptoKey = std::unique_ptr<EVP_PKEY, void (*)(EVP_PKEY*)>;
 using CryptoContext = std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)>;
 
 const unsigned char* octets(std::string_view bytes) { return reinterpret_cast<const unsigned char*>(bytes.data()); }
-unsigned char* room_in(std::string& bytes) { return reinterpret_cast<unsigned char*>(bytes.data()); }
+unsigned char* writable_octets(std::string& bytes) { return reinterpret_cast<unsigned char*>(bytes.data()); }
 
 CryptoKey secret_of(std::string_view seed) {
     CryptoKey key{EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr, octets(seed), seed.size()), EVP_PKEY_free};
@@ -40,7 +40,7 @@ CryptoKey secret_of(std::string_view seed) {
 std::string public_half_of(std::string_view seed) {
     std::string bytes(key_bytes, '\0');
     std::size_t size = bytes.size();
-    const int result = EVP_PKEY_get_raw_public_key(secret_of(seed).get(), room_in(bytes), &size);
+    const int result = EVP_PKEY_get_raw_public_key(secret_of(seed).get(), writable_octets(bytes), &size);
     ANEL_ASSERT(result == 1);
     return bytes;
 }
@@ -148,7 +148,7 @@ Result<SigningKey> SigningKey::make(std::string_view name) {
                                    name, key_name_bytes_max));
     }
     std::string seed(key_bytes, '\0');
-    if (RAND_priv_bytes(room_in(seed), static_cast<int>(key_bytes)) != 1) {
+    if (RAND_priv_bytes(writable_octets(seed), static_cast<int>(key_bytes)) != 1) {
         return failure(ErrorCode::io_failed, "the system gives no random numbers");
     }
     return SigningKey{name, std::move(seed)};
@@ -168,8 +168,9 @@ std::string SigningKey::sign(std::string_view text) const {
     const CryptoContext context{EVP_MD_CTX_new(), EVP_MD_CTX_free};
     std::string signature(signature_bytes, '\0');
     std::size_t size = signature.size();
-    const bool is_done = context && EVP_DigestSignInit(context.get(), nullptr, nullptr, nullptr, key.get()) == 1 &&
-                         EVP_DigestSign(context.get(), room_in(signature), &size, octets(text), text.size()) == 1;
+    const bool is_done =
+        context && EVP_DigestSignInit(context.get(), nullptr, nullptr, nullptr, key.get()) == 1 &&
+        EVP_DigestSign(context.get(), writable_octets(signature), &size, octets(text), text.size()) == 1;
     ANEL_ASSERT(is_done);
     return fmt::format("{}\n{}{} {}\n", text, signature_prefix, public_.name_, to_base64(public_.id_ + signature));
 }

@@ -26,11 +26,11 @@ Result<Proof> open_proof(std::string_view text, const PublicKey& key) {
     proof.index = parse_number(take_until('\n', rest)).value_or(0);
     proof.path = take_hash_lines(rest).value_or(std::vector<Hash>{});
     proof.head.note = rest;
-    // Whatever was passed over above, or could not be read, makes a difference here.
+    // Writing the proof again catches whatever was skipped above, or could not be parsed.
     if (proof.text() != text) return failure(ErrorCode::malformed, "it is no proof that anel prove writes");
     proof.head = ANEL_TRY(open_head(rest, key));
     if (!proof.holds())
-        return failure(ErrorCode::malformed, "its message is not the one that was signed at this place");
+        return failure(ErrorCode::malformed, "its message is not the one that was signed at this index");
     return proof;
 }
 
@@ -40,15 +40,15 @@ Prover::Prover(const Head& head, const Tree& start, Sequence wanted)
       finder_{start, proof_.index} {}
 
 Result<std::optional<Prover>> Prover::open(const std::filesystem::path& heads, Sequence wanted) {
-    std::map<Sequence, std::filesystem::path> kept;
+    std::map<Sequence, std::filesystem::path> permanent;
     std::optional<std::filesystem::path> covering;
     const auto paths = ANEL_TRY(list_heads(heads));
     for (const auto& path : paths) {
-        if (const auto named = last_by_name(path)) kept.emplace(*named, path);
+        if (const auto named = last_by_name(path)) permanent.emplace(*named, path);
         if (path == heads || path == heads / newest_head_name) covering = path;
     }
-    const auto after = kept.lower_bound(wanted);
-    if (after != kept.end()) covering = after->second;
+    const auto after = permanent.lower_bound(wanted);
+    if (after != permanent.end()) covering = after->second;
     if (!covering) return std::nullopt;
     const auto head = ANEL_TRY(read_head(*covering, nullptr));
     if (wanted > head.last()) return std::nullopt;
@@ -56,7 +56,7 @@ Result<std::optional<Prover>> Prover::open(const std::filesystem::path& heads, S
         return failure(ErrorCode::malformed, fmt::format("sequence {} was never signed: the tree in {} begins with {}",
                                                          wanted.value, heads.string(), head.origin.first.value));
     }
-    for (auto before = std::make_reverse_iterator(after); before != kept.rend(); ++before) {
+    for (auto before = std::make_reverse_iterator(after); before != permanent.rend(); ++before) {
         const auto earlier = read_head(before->second, nullptr);
         if (!earlier || earlier->origin != head.origin || earlier->last() >= wanted) continue;
         if (const auto tree = read_tree(before->second, *earlier)) return Prover{head, *tree, wanted};

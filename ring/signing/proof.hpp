@@ -25,7 +25,8 @@ struct Proof {
 /// Reads and checks a proof. `malformed`: it is none, the key has not signed its head, or it does not hold.
 [[nodiscard]] Result<Proof> open_proof(std::string_view text, const PublicKey& key);
 
-/// Makes the proof for one message, from the messages between the kept head before it and the first one that covers it.
+/// Makes the proof for one message, from the messages between the permanent head before it and the first one that
+/// covers it.
 class Prover {
 public:
     /// `bad_configuration`: the folder cannot be listed. `malformed`: a head cannot be read, or the tree begins later.

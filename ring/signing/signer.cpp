@@ -32,7 +32,7 @@ std::string state_text(const SignerState& state, const Head& head) {
                        hash_lines(state.tree.frontier()), head.note);
 }
 
-/// The head in the state vouches for the edge, and for the cursor's sequence.
+/// The head in the state vouches for the frontier, and for the cursor's sequence.
 Result<SignerState> parse_state(std::string_view text, const PublicKey& key) {
     const auto damaged = failure(ErrorCode::malformed, "it is damaged");
     const auto cursor = parse_cursor(take_until('\n', text));
@@ -128,7 +128,7 @@ Result<void> Signer::sign() {
     return {};
 }
 
-// The stored state still has the old stretch. So after a crash in here, the next round ends it once more.
+// The stored state still has the old range. So after a crash in here, the next round ends it once more.
 Result<void> Signer::end_range() {
     ANEL_TRY(sign());
     const auto month = utc_text(state_.wall_us).substr(0, std::strlen("2026-12"));

@@ -1,11 +1,13 @@
 // The signer: adds messages to a tree, and writes its heads into a folder.
 //
-// It never signs two different trees under one origin. Before a head is shown, the tree's edge and the reader's cursor
-// are durable, in one file with it. Every later head grows from that edge, whatever has become of the ledger.
+// It never signs two different trees under one origin. Before a head is shown, the tree's frontier and the reader's
+// cursor are durable, in one file with it. Every later head grows from that frontier, whatever has become of the
+// ledger.
 //
-// Each head replaces the one before. Only the last head of each stretch is kept for good, with its edge, so that an audit
-// or a proof can begin there. A stretch ends with a file of the output, because retention removes whole files. It also
-// ends after an hour by the ring's clock, and after 16 MiB, so that a difference can be placed and a proof is quick.
+// Each head replaces the one before. Only the last head of each range is permanent. It is stored with its frontier, so
+// that an audit or a proof can begin there. A range ends with a file of the output, because retention removes whole
+// files. It also ends after an hour by the ring's clock, and after 16 MiB, so that a difference can be located and a
+// proof is quick.
 #pragma once
 
 #include <filesystem>
@@ -22,7 +24,7 @@ struct SignerState {
     Origin origin;
     Tree tree;
     Cursor cursor;                  ///< after the tree's last message
-    WallTime wall_us = 0;           ///< of the first message since the last head that was kept
+    WallTime wall_us = 0;           ///< of the first message since the last permanent head
     std::uint64_t range_bytes = 0;  ///< of text since that head
 };
 
@@ -46,7 +48,7 @@ public:
     [[nodiscard]] Result<void> sign();
 
     [[nodiscard]] const Cursor& cursor() const { return state_.cursor; }
-    /// The place after the newest head: the signer never needs a message up to there again.
+    /// The cursor after the newest head: the signer never needs a message up to there again.
     [[nodiscard]] const Cursor& signed_cursor() const { return signed_cursor_; }
     [[nodiscard]] const std::optional<Head>& newest() const { return newest_; }
 

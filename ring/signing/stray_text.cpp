@@ -60,7 +60,7 @@ ReadResult<std::vector<std::string>> find_stray_text(const std::filesystem::path
     auto names = ANEL_TRY(list_names(data, "the data folder"));
     std::ranges::sort(names);
     ANEL_TRY(
-        reader.refresh());  // after the list was made, so that the reader knows each file that the ring has finished
+        reader.refresh());  // after the list was made, so that the reader knows each file that the ring has rotated
     if (!std::ranges::is_sorted(reader.manifest(), {}, &OutputFile::base)) {
         return read_failure(ReadFault::damaged, ".anel/manifest is out of order, so readers pass over a file");
     }

@@ -1,7 +1,7 @@
 // Finds text that `cat output.0*.txt` or `zstdcat output.0*.txt.zst` would print, and that no reader of ours gets.
 //
 // Readers take one form of each file that .anel/manifest names. An editor can put other text into the second form, or
-// into a file that the series does not name.
+// into a file that the manifest does not name.
 #pragma once
 
 #include <filesystem>

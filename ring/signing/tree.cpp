@@ -11,7 +11,7 @@
 namespace anel::signing {
 
 Hash sha256(std::initializer_list<std::string_view> parts) {
-    // To look the algorithm up and to make a context takes longer than to hash a message, so both are kept.
+    // Fetching the algorithm and making a context take longer than hashing a message, so both are cached.
     static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
     thread_local const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context{EVP_MD_CTX_new(), EVP_MD_CTX_free};
     ANEL_ASSERT(algorithm != nullptr && context != nullptr);

@@ -29,12 +29,12 @@ using Hash = std::array<unsigned char, 32>;
     return {};
 }
 
-/// A tree of which only the right edge is known: the roots of its full subtrees, the largest first. That is enough to
-/// add leaves and to compute the root. For example, a tree of 13 leaves has an edge of three hashes: those of the first
-/// 8 leaves, of the next 4, and of the last one.
+/// A tree of which only the frontier is known: the roots of its full subtrees, the largest first. That is enough to
+/// add leaves and to compute the root. For example, a tree of 13 leaves has a frontier of three hashes: those of the
+/// first 8 leaves, of the next 4, and of the last one.
 class Tree {
 public:
-    /// None: a tree of this size has an edge of another length.
+    /// None: a tree of this size has a frontier of another length.
     [[nodiscard]] static std::optional<Tree> with_frontier(std::uint64_t size, std::vector<Hash> frontier);
 
     void add(Hash leaf);
@@ -48,7 +48,7 @@ private:
 };
 
 /// Finds the audit path of one leaf (RFC 6962, section 2.1.1) while the leaves pass by in their order. The subtrees to
-/// the left of the leaf are the edge of the tree before it, so it can begin at any earlier edge.
+/// the left of the leaf are the frontier of the tree before it, so it can begin at any earlier frontier.
 class PathFinder {
 public:
     /// @param start  has at most `index` leaves   @param index  of the leaf, from 0

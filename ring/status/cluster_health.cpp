@@ -44,8 +44,8 @@ void ClusterHealth::saw(const std::map<NodeId, Outsider>& outsiders, const std::
 }
 
 bool ClusterHealth::is_missing(const LogCopies::Replica& replica) const {
-    const auto looks = polls_behind_.find(replica.server);
-    return looks != polls_behind_.end() && looks->second >= polls_to_believe;
+    const auto polls = polls_behind_.find(replica.server);
+    return polls != polls_behind_.end() && polls->second >= polls_to_believe;
 }
 
 std::size_t ClusterHealth::copies() const {
@@ -56,8 +56,8 @@ std::size_t ClusterHealth::copies() const {
 
 std::set<NodeId> ClusterHealth::unreached() const {
     std::set<NodeId> nodes;
-    for (const auto& [node, looks] : polls_unreached_) {
-        if (looks >= polls_to_believe) nodes.insert(node);
+    for (const auto& [node, polls] : polls_unreached_) {
+        if (polls >= polls_to_believe) nodes.insert(node);
     }
     return nodes;
 }
@@ -79,12 +79,13 @@ void ClusterHealth::add_copy_warnings(std::vector<std::string>& lines) const {
                                    copies_wanted());
     for (const auto& replica : last_.replicas) {
         if (!is_missing(replica)) continue;
-        lines.push_back(fmt::format(
-            "{}. The server {} is {}. If its disk was full, make room and restart that server", count, replica.server,
-            replica.is_away ? "away: start it, or check its network" : "behind: wait while it catches up"));
+        lines.push_back(
+            fmt::format("{}. The server {} is {}. If its disk was full, free some space and restart that server", count,
+                        replica.server,
+                        replica.is_away ? "away: start it, or check its network" : "behind: wait while it catches up"));
     }
     if (last_.replicas.size() + 1 < last_.wanted) {
-        lines.push_back(count + ". A server was removed from the cluster: add one that has room for the log");
+        lines.push_back(count + ". A server was removed from the cluster: add one that has free space for the log");
     }
 }
 

@@ -1,7 +1,8 @@
-// What a node on a machine of its own concludes from asking the servers and the other nodes. Pure: the HealthMonitor asks.
+// What a node on a machine of its own concludes from asking the servers and the other nodes. Pure: the HealthMonitor
+// asks.
 //
-// One missing answer means nothing, so each trouble must be seen in several looks in a row. Looks are counted, not
-// seconds, so a node that was frozen blames nobody for it. Nothing here changes what the ring does.
+// One missing answer means nothing, so a warning needs the same result in several polls in a row. Polls are counted,
+// not seconds, so a node that was frozen blames nobody for it. Nothing here changes what the ring does.
 #pragma once
 
 #include <cstddef>
@@ -24,13 +25,13 @@ public:
     struct Outsider {
         std::string address;     ///< of its cluster port, as it announces it
         bool answers = false;    ///< at that address
-        bool reaches_us = true;  ///< false: it says that it does not
+        bool reaches_us = true;  ///< false: it reports that it cannot reach this node
     };
     void saw(const std::optional<LogCopies>& copies);
     /// @param own_address  as this node announces it   @param lacks_ring  it refuses clients for that reason
     void saw(const std::map<NodeId, Outsider>& outsiders, const std::string& own_address, bool lacks_ring);
 
-    /// Each line has a cause and its cure.
+    /// Each line has a cause and a hint.
     [[nodiscard]] std::vector<std::string> warnings() const;
     /// False: rounds may be decided of which this machine does not hear.
     [[nodiscard]] bool is_in_touch() const { return failed_polls_ < polls_to_believe; }

@@ -15,7 +15,7 @@ constexpr std::chrono::seconds poll_period{1};
 constexpr std::chrono::milliseconds outsider_timeout{800};
 constexpr std::chrono::milliseconds stop_noticed_within{20};
 
-/// Whether another node's figures say that it cannot reach this one.
+/// Whether another node's metrics say that it cannot reach this one.
 bool names_unreached(const std::string& metrics, NodeId self) {
     const auto document = nlohmann::json::parse(metrics, nullptr, false);
     const nlohmann::json::json_pointer pointer{"/status/unreached"};
@@ -43,7 +43,7 @@ void HealthMonitor::run(const std::stop_token& stop) {
         for (const auto& line : warnings) {
             if (std::ranges::find(before, line) == before.end()) spdlog::warn("{}", line);
         }
-        if (warnings.empty() && !before.empty()) spdlog::info("the trouble with servers or other nodes is over");
+        if (warnings.empty() && !before.empty()) spdlog::info("the warnings about servers or other nodes are over");
         never.wait_until(lock, stop, next_poll, [] { return false; });
     }
 }
@@ -60,7 +60,7 @@ std::optional<Report> HealthMonitor::ask_loop(const std::stop_token& stop) const
 
 void HealthMonitor::ask_outsiders(const Report& report) {
     const auto own = report.living.find(parts_.self);
-    // A node that has left the register is a stranger to the others.
+    // A node that has left the register is unknown to the others.
     if (own == report.living.end()) return health_.saw({}, {}, false);
     const auto& view = report.node.view;
     auto others = report.living;

@@ -1,5 +1,6 @@
-// Once a second, asks the servers about the copies of the log, and the living nodes outside the ring whether they can be
-// reached. It has a thread of its own, and logs each trouble when it begins. Only nodes on several machines have one.
+// Once a second, asks the servers about the copies of the log, and the living nodes outside the ring whether they can
+// be reached. It has a thread of its own, and logs each warning when it begins. Only nodes on several machines have
+// one.
 #pragma once
 
 #include <condition_variable>

@@ -34,7 +34,7 @@ constexpr std::uint32_t request_bytes_max = 32'768;  ///< with all headers
 constexpr std::size_t connections_max = 48;
 /// How many of them may still be sending their requests. One more, and the oldest is cut.
 constexpr std::size_t unfinished_max = 24;
-constexpr std::chrono::milliseconds accept_pause{2};  ///< while there is no room or no free descriptor
+constexpr std::chrono::milliseconds accept_pause{2};  ///< at `connections_max`, or while no descriptor is free
 
 /// The page consists of one document, one script and one style sheet, all from this node. The browser must load nothing
 /// else.
@@ -149,7 +149,7 @@ private:
         listener.pause.async_wait([this, &listener](error_code) { accept(listener); });
     }
 
-    /// Keeps requests that never end from taking the room of a health check.
+    /// Keeps requests that never end from crowding out a health check.
     void cut_unfinished() {
         std::size_t newer = 0;
         for (auto one = connections_.rbegin(); one != connections_.rend(); ++one) {

@@ -158,7 +158,7 @@ void put_transport_counters(Families& out, const TransportCounters& counters) {
     out.counter("control_malformed_total", "Control messages that could not be read.", control.malformed);
     out.counter("link_received_total", "Messages that came over links.", links.received);
     out.counter("link_sent_total", "Messages sent over links.", links.sent);
-    out.counter("link_refused_total", "Messages that a link had no room for.", links.refused);
+    out.counter("link_refused_total", "Messages that a link had no capacity for.", links.refused);
     out.counter("link_malformed_total", "Messages received over links that could not be read.", links.malformed);
     out.counter("link_dropped_total", "Links whose connection was lost.", links.dropped);
 }

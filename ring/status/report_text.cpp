@@ -38,7 +38,7 @@ nlohmann::ordered_json readers_json(const std::vector<ReaderName>& readers, Sequ
     return list;
 }
 
-/// What only a node on a machine of its own has to say.
+/// Adds the fields that only a ring on several machines has.
 void add_machines(nlohmann::ordered_json& json, const Report& report, const ClusterHealth& health) {
     json["copies"] = health.copies();
     json["copies_wanted"] = health.copies_wanted();
@@ -56,9 +56,9 @@ std::optional<std::string_view> refuses_because(Readiness readiness) {
     switch (readiness) {
         case Readiness::ready: return std::nullopt;
         case Readiness::no_ring: return "it cannot reach the ring";
-        case Readiness::no_space: return "the data folder has no room; the log says what is used up";
+        case Readiness::no_space: return "the data folder has no free space; the log says what is used up";
         case Readiness::no_sync: return "nothing becomes durable; check the disk";
-        case Readiness::no_ledger: return "the servers that keep the ledger do not answer";
+        case Readiness::no_ledger: return "the servers that store the ledger do not answer";
         case Readiness::no_keys: return "no client can be served; the log says why";
         case Readiness::leaving: return "it was told to stop";
     }
@@ -73,14 +73,14 @@ std::string_view state_of(const NodeStatus& status) {
 std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& process) {
     auto lines = process.warnings();
     const auto health = process.health.now();
-    // If the servers cannot be asked, what the engine knows of them says better why.
+    // If the servers cannot be reached, the engine's warnings give the better reason.
     if (health.is_in_touch() || lines.empty()) {
         for (auto& line : health.warnings()) lines.push_back(std::move(line));
     }
-    // A full disk may be a reader's doing, also if the limit is not reached or is applied by hand.
-    const auto kept = process.retention.seen();
+    // A named reader may be the cause of a full disk, even if the limit is not reached or is applied by hand.
+    const auto retention = process.retention.seen();
     const auto& why_full =
-        kept.warning.empty() && report.node.readiness == Readiness::no_space ? kept.held : kept.warning;
+        retention.warning.empty() && report.node.readiness == Readiness::no_space ? retention.held : retention.warning;
     if (!why_full.empty()) lines.push_back(why_full);
     lines.insert(lines.begin(), report.warnings.begin(), report.warnings.end());
     return lines;

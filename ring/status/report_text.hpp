@@ -40,7 +40,7 @@ struct ProcessInfo {
     Moment started;
     const SharedHistogram& sync_us;  ///< how long syncs of the journal took
     const FeedMetrics& output_feed;
-    /// What is wrong now with the servers that keep the ledger, as lines for people.
+    /// What is wrong now with the servers that store the ledger, as lines for people.
     std::function<std::vector<std::string>()> warnings;
     const SharedHealth& health;  ///< empty on one folder
     const RetentionThread& retention;
@@ -51,7 +51,7 @@ struct ProcessInfo {
 [[nodiscard]] std::string_view state_of(const NodeStatus& status);
 /// Why the node takes no messages; none: it takes them.
 [[nodiscard]] std::optional<std::string_view> refuses_because(Readiness readiness);
-/// What the node knows to be wrong, each with its cure. It may take messages all the same.
+/// The node's warnings, each with its hint. It may take messages all the same.
 [[nodiscard]] std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& process);
 [[nodiscard]] nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& process);
 [[nodiscard]] std::string status_json(const Report& report, const ProcessInfo& process);

@@ -102,8 +102,8 @@ RingPicture::Buckets RingPicture::grown(const std::string& histogram) const {
     return sum;
 }
 
-/// The slope of the straight line that fits the counter best (least squares). The first and the last picture alone would
-/// not do: with one round of five messages each second, the rate would jump with each round that comes or goes.
+/// The slope of the straight line that fits the counter best (least squares). The first and the last picture alone
+/// would not do: with one round of five messages each second, the rate would jump with each round that comes or goes.
 Json RingPicture::rate(std::uint64_t Basis::*counter, std::uint64_t first_epoch) const {
     const auto& last = recent_.back();
     const auto first = std::ranges::find_if(recent_, [&](const Basis& one) { return one.epoch >= first_epoch; });
@@ -144,7 +144,7 @@ std::string RingPicture::draw(const std::map<NodeId, std::string>& documents, co
             draw_node(id, document, basis, picture);
             pending += document.at("status").at("pending_messages").get<std::uint64_t>();
         } catch (const std::exception&) {
-            // The text is empty, or a node of another version has sent other figures. The node is shown as silent.
+            // The text is empty, or a node of another version has sent other metrics. The node is shown as silent.
             picture["nodes"].push_back({{"id", id.value}, {"answers", false}});
         }
     }

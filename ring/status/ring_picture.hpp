@@ -1,4 +1,4 @@
-// Makes the picture of the whole ring for the status page, from the figures of each node. Rates and quantiles are
+// Makes the picture of the whole ring for the status page, from the metrics of each node. Rates and quantiles are
 // computed from the pictures of the last seconds.
 #pragma once
 
@@ -27,7 +27,7 @@ public:
 private:
     using Json = nlohmann::ordered_json;
     using Buckets = std::array<std::uint64_t, Histogram::bucket_count>;
-    /// Figures of one node that only grow.
+    /// Metrics of one node that only grow.
     struct Grown {
         std::string incarnation;
         std::map<std::string, Buckets> histograms;

@@ -1,6 +1,6 @@
 // Everything that a node serves over HTTP: the status page, metrics and health checks.
 //
-// The page fetches `/picture` twice a second. Only then does this node ask the others for their figures. All browsers
+// The page fetches `/picture` twice a second. Only then does this node ask the others for their metrics. All browsers
 // share one picture, so many of them cost the ring hardly more than one.
 #pragma once
 

@@ -1,5 +1,5 @@
 // The port for clients. It refuses the requests that a client may not make with its key. It never waits
-// for a client: if an answer finds no room it is dropped, and the client asks again.
+// for a client: if the send queue is full, the answer is dropped, and the client asks again.
 #pragma once
 
 #include "ring/transport/guard/public_port.hpp"

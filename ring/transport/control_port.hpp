@@ -21,7 +21,7 @@ public:
     void watch(PollSet& set) { set.add(socket_, readable_); }
     /// Reads the messages that other nodes have sent, up to a limit for each cycle.
     void receive(std::vector<Input>& inputs);
-    /// Another node has asked for this node's figures and waits for them.
+    /// Another node has asked for this node's metrics and waits for them.
     [[nodiscard]] bool metrics_asked() const { return !metrics_asked_.empty(); }
     void tell_metrics(const std::string& json);
     /// The bound port, which the system may have chosen.

@@ -8,7 +8,7 @@ namespace anel {
 struct LinkCounters {
     std::uint64_t received = 0;
     std::uint64_t sent = 0;
-    std::uint64_t refused = 0;    ///< messages that found no room or no connection
+    std::uint64_t refused = 0;    ///< messages that found a full queue or no connection
     std::uint64_t malformed = 0;  ///< messages that could not be read
     std::uint64_t dropped = 0;    ///< links whose connection is gone
 };

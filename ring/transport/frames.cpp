@@ -16,7 +16,7 @@ constexpr int frames_per_call = 64;
 
 void drop_owner(void*, void* hint) { delete static_cast<Blob*>(hint); }
 
-/// What libzmq has noted about the connection of a message.
+/// What libzmq has recorded about the connection of a message.
 const char* property_of(const zmq::message_t& message, const char* name, const char* if_absent = "") {
     const char* text = zmq_msg_gets(message.handle(), name);
     return text == nullptr ? if_absent : text;

@@ -48,7 +48,8 @@ inline constexpr std::size_t envelope_bytes_max = 512;
 [[nodiscard]] inline bool is_probe(const Received& received) {
     return received.frames.size() == 2 && received.frames.back().empty();
 }
-/// Whether the sender has named itself. The routing ids that libzmq gives are a zero byte and a number of four bytes.
+/// Whether the sender has set its own routing id. The routing ids that libzmq gives are a zero byte and a number of
+/// four bytes.
 [[nodiscard]] inline bool has_chosen_routing_id(const Received& received) {
     if (received.frames.empty()) return false;
     const auto id = received.frames.front().text();
@@ -58,7 +59,7 @@ inline constexpr std::size_t envelope_bytes_max = 512;
 /// ends with an empty frame. None: the message has another shape.
 [[nodiscard]] std::optional<ClientArrived> request_of(Received&& received);
 
-/// Sends without waiting. @return false: there was no room, or a ROUTER's peer is gone.
+/// Sends without waiting. @return false: the send queue is full, or a ROUTER's peer is gone.
 [[nodiscard]] bool send_frames(Socket& socket, const Frames& frames);
 /// Sends one frame to a peer of a ROUTER, after the peer's envelope.
 [[nodiscard]] bool send_to_peer(Socket& router, const Connection& to, Blob frame);

@@ -1,4 +1,4 @@
-// Asks the other nodes for their figures, for a status page. It uses sockets of its own on the caller's thread, so it
+// Asks the other nodes for their metrics, for a status page. It uses sockets of its own on the caller's thread, so it
 // does not disturb the node's loop, and no connection stays open while nobody looks at the page.
 #pragma once
 
@@ -12,7 +12,7 @@
 namespace anel {
 
 /// @param key  of this node: the others answer only nodes
-/// @return the document of each of these nodes; empty for one that did not answer within `patience`.
+/// @return the document of each of these nodes; empty for one that did not answer within `timeout`.
 [[nodiscard]] std::map<NodeId, std::string> ask_metrics(zmq::context_t& context, const KeyPair& key,
                                                         const Registrations& nodes, std::chrono::milliseconds timeout);
 

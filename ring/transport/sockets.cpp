@@ -91,7 +91,7 @@ void set_heartbeat(zmq::socket_t& socket, Heartbeat heartbeat) {
 }
 /// Options of all ports that many peers connect to.
 void make_port(zmq::socket_t& socket) {
-    // A message to a peer that is gone is an error and does not vanish.
+    // A message to a peer that is gone fails, instead of being dropped silently.
     socket.set(zmq::sockopt::router_mandatory, true);
     socket.set(zmq::sockopt::router_handover, true);  // a peer that comes back under its old name is served
     socket.set(zmq::sockopt::tcp_keepalive, 1);

@@ -58,12 +58,12 @@ public:
     }
     /// Whether the next frame belongs to the same message as the last one.
     [[nodiscard]] bool in_message() const { return in_message_; }
-    /// @return whether there was room. Throws zmq::error_t (EHOSTUNREACH: the peer of a ROUTER is gone).
+    /// @return whether it was queued. Throws zmq::error_t (EHOSTUNREACH: the peer of a ROUTER is gone).
     [[nodiscard]] bool send(zmq::message_t& frame, zmq::send_flags flags = zmq::send_flags::none) {
         drained_ = false;
         flags = flags | zmq::send_flags::dontwait;
         if (socket_.send(frame, flags)) return true;
-        // libzmq looks for room that the peer has made only once a millisecond. This question makes it look now.
+        // libzmq checks only once a millisecond whether the queue has drained. Reading the events forces a check.
         static_cast<void>(socket_.get(zmq::sockopt::events));
         return socket_.send(frame, flags).has_value();
     }
@@ -81,7 +81,7 @@ private:
     bool in_message_ = false;
 };
 
-/// Closes connections whose other end has been silent for long. It may be slow, because the token's own time-outs find
+/// Closes connections whose other end has been silent for long. It may be slow, because the token's own timeouts find
 /// silent nodes. Only the end that connects sends heartbeats, and it tells the other end after how much silence to
 /// close. On a bound socket, libzmq's own heartbeats can end the process.
 struct Heartbeat {

@@ -30,7 +30,7 @@ struct TransportOptions {
     std::size_t client_frame_bytes_max = 0;
     ClientBounds client_bounds{};
     std::size_t link_frame_bytes_max = 0;
-    KeyPair key;  ///< by which the other nodes know this life of this node
+    KeyPair key;  ///< by which the other nodes know this incarnation of this node
     Heartbeat heartbeat{};
     ClientKeys client_keys{};  ///< until the first clients_are()
     std::string landmark{};    ///< as OwnHost takes it
@@ -82,7 +82,7 @@ public:
     /// @return false: the client is gone, or does not read
     bool perform(const ReplyClient& action) { return clients_.reply(action.connection, action.reply); }
 
-    /// Whether another node needs this node's figures for its status page, and waits for tell_metrics().
+    /// Whether another node needs this node's metrics for its status page, and waits for tell_metrics().
     [[nodiscard]] bool metrics_asked() const { return control_.metrics_asked(); }
     void tell_metrics(const std::string& json) { control_.tell_metrics(json); }
 

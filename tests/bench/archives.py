@@ -1,6 +1,6 @@
 """How long `anel read` takes for one message in an archive, against the same message in the plain file.
 
-A ring compresses its finished file, and a backup from before keeps the plain one. Both are read in turn, from the page
+A ring compresses its rotated file, and a backup from before keeps the plain one. Both are read in turn, from the page
 cache. A time includes the start of the process.
 """
 

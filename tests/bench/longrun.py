@@ -36,7 +36,7 @@ def verify_seconds(place, ring):
 
 
 def push(place, ring):
-    """@return messages a second of one stretch of full load on this ring."""
+    """@return messages a second of one period of full load on this ring."""
     return measure.on_ring(place, ring, CHUNK_SECONDS, **AS_IT_COMES)["messages_per_second"]
 
 
@@ -113,8 +113,8 @@ def many_clients(bench, count):
 
 
 class Watch(threading.Thread):
-    """Collects the epochs of a ring under load. It also verifies the finished files of the output and removes them, because
-    an hour of full load writes more than a disk has room for."""
+    """Collects the epochs of a ring under load. It also verifies the rotated files of the output and removes them,
+    because an hour of full load writes more than a disk can hold."""
 
     def __init__(self, place, ring):
         super().__init__(daemon=True)

@@ -60,7 +60,7 @@ class Place:
 
 
 def run(arguments, timeout):
-    """What a program prints; it is ended when it takes longer than `patience` seconds."""
+    """What a program prints; it is ended when it takes longer than `timeout` seconds."""
     try:
         done = subprocess.run(arguments, capture_output=True, text=True, check=False, timeout=timeout)
     except subprocess.TimeoutExpired:

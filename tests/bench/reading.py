@@ -54,7 +54,7 @@ def seconds_of(command, prints=None):
     """Of one run. @param prints  how many bytes it has to print"""
     with subprocess.Popen(["wc", "-c"], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as counter:
         begun = time.monotonic()
-        # No time-out: waiting with one polls, which takes longer than the fastest of these commands.
+        # No timeout: waiting with one polls, which takes longer than the fastest of these commands.
         code = subprocess.call(command, stdout=counter.stdin, env={**os.environ, "LC_ALL": "C"})
         took = time.monotonic() - begun
         printed = int(counter.communicate()[0])
@@ -101,7 +101,7 @@ def reader_mib(output):
 
 
 def speeds(output):
-    """Finishes output.txt, because only finished files are exported."""
+    """Rotates output.txt, because only rotated files are exported."""
     size, target = output.bytes, os.path.join(output.ring.folder, "rows")
     payloads = output.messages * (len(PAYLOAD % 0) + 1)
     seconds = in_turn(TURNS, {"cat": lambda: seconds_of(["cat", output.path], size),

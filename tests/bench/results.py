@@ -1,4 +1,4 @@
-"""The figures of all rows, kept in one file: a row that is measured again replaces the one before."""
+"""The figures of all rows, stored in one file: a row that is measured again replaces the one before."""
 
 import json
 import os

@@ -1,6 +1,6 @@
 """What retention and archives cost the acks: a ring at a tenth of its peak, in turn with them and without.
 
-Both rings begin new files at the same size, so only what becomes of the finished ones differs.
+Both rings begin new files at the same size, so only what becomes of the rotated ones differs.
 """
 
 import glob
@@ -11,7 +11,7 @@ from common import Ring
 from rows import AS_IT_COMES, Row
 
 TEXT_BYTES = 124  # of a message of 100 bytes in the format classic
-FILES = 12  # that are finished in one run
+FILES = 12  # that are rotated in one run
 
 
 def run_of(place, seconds, settings, **load):
@@ -29,7 +29,7 @@ def runs(bench, count, seconds):
     rate = int(run_of(bench.place, seconds, {})["messages_per_second"]) // 10
     file_bytes = max(int(rate * seconds * TEXT_BYTES / FILES), 65536)
     plain = {"ANEL_OUTPUT_BYTES": str(file_bytes), "ANEL_OUTPUT_SECONDS_MIN": "0"}
-    # The messages of the bench shrink to almost nothing, so there is room for hardly more than one plain file.
+    # The messages of the bench shrink to almost nothing, so the limit allows hardly more than one plain file.
     kept = plain | {"ANEL_RETENTION_BYTES": str(file_bytes), "ANEL_COMPRESS": "zstd"}
     both = [("plain", plain), ("kept", kept)]
     taken = [{name: run_of(bench.place, seconds, settings, rate=rate)["latency"]

@@ -78,7 +78,7 @@ def anel_rows():
         plain("pipeline-100", "plain pipeline, 100 B", **AS_IT_COMES),
         ring("anel-1024", "1 KiB, the client library as it comes", size=KIB, **AS_IT_COMES),
         plain("pipeline-1024", "plain pipeline, 1 KiB", size=KIB, **AS_IT_COMES),
-        # This row stands for plain ZeroMQ clients, and those do not follow the holder.
+        # This row stands for plain ZeroMQ clients, and those do not redirect to the holder.
         ring("anel-unbatched", "100 B, one message a ZeroMQ message, 1,024 in flight", insist="true", **UNBATCHED),
         plain("pipeline-unbatched", "plain pipeline, one message a ZeroMQ message", **UNBATCHED),
         ring("anel-latency", "one message in flight, nothing else", kind="latency", group="lone"),

@@ -45,7 +45,7 @@ class Senders:
         return seconds_of(["sh", "-c", 'cat "$0" | "$@"', self.path, *self.command(*options)])
 
     def followed(self):
-        """Until the ledger has all lines, and the follower has their acks."""
+        """Until the ledger has all lines, and `send --follow` has their acks."""
         last = self.ring.status(0)["sequence"] + self.lines
         begun = time.monotonic()
         with subprocess.Popen(self.command("--follow", self.path)) as follower:
@@ -59,7 +59,7 @@ class Senders:
         return took
 
     def lone_line_ms(self):
-        """From the write until the follower's node says that the line is durable, which is when it acks."""
+        """From the write until the sender's node says that the line is durable, which is when it acks."""
         path, times = os.path.join(self.ring.folder, "lone.log"), []
 
         def is_durable(sequence):

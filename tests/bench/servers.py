@@ -176,7 +176,7 @@ class Nats(Servers):
         return '"error"' not in answer and '"bench"' in answer
 
     def ask(self, subject, payload):
-        """One request to the first server. OSError (also a time-out) when nothing comes."""
+        """One request to the first server. OSError (also a timeout) when nothing comes."""
         with socket.create_connection(("127.0.0.1", self.ports[0]), 2) as asking:
             asking.sendall(f"CONNECT {{\"verbose\":false}}\r\nSUB _INBOX.run 1\r\n"
                            f"PUB {subject} _INBOX.run {len(payload)}\r\n{payload}\r\n".encode())

@@ -1,7 +1,7 @@
 """How fast `anel sign` catches up with an output of messages of 100 bytes, on one core.
 
 The time is that of the clock, with the start of the process and the syncs of all heads. The output is in the page cache,
-as it is for a signer that follows a ring.
+as it is for a signer that tails a ring.
 """
 
 import json

@@ -106,7 +106,7 @@ class Campaign:
     def traffic(self, nodes, everybody=False, first=None):
         """`nodes` are in the ring. `first`: the address that is tried first."""
         first = (first or self.chance.choice(nodes)).id
-        # Sometimes the ledger has grown past a lost place before its witness comes.
+        # Sometimes the ledger has grown past a lost cursor before its witness comes.
         for _ in range(self.chance.choice([0, 0, 12])):
             self.plain.ask([self.chance.choice(nodes)])
         self.library.send()

@@ -184,7 +184,7 @@ class Faults:
 
     # --- fail points --------------------------------------------------------------------------------
     def arm(self, fault, bodies, may_end, reached):
-        """Starts the first one armed and waits until it comes to the place; a second one dies to bring it there."""
+        """Starts the first one armed and waits until it reaches the fail point; a second one dies to bring it there."""
         victim = bodies[0]
         victim.kill()
         victim.start(fault.point, may_end)

@@ -40,7 +40,7 @@ class Follower(threading.Thread):
         """All there is, of this file and of those behind it. @return the newest."""
         while True:
             named = os.stat(self.path).st_ino
-            self.take(file)  # behind the look: a file that has lost the name is whole
+            self.take(file)  # after the check: a file that has lost the name is whole
             here = os.fstat(file.fileno())
             assert here.st_size >= file.tell(), f"a file has {here.st_size} bytes, {file.tell()} were there"
             if here.st_ino == named:

@@ -29,7 +29,7 @@ class Read(NamedTuple):
 
 
 class Warned(NamedTuple):
-    """A client or a reader was told that the ledger lacks its place. A reader then begins again with message 1."""
+    """A client or a reader was told that the ledger lacks its cursor. A reader then begins again with message 1."""
     name: str
 
 
@@ -59,7 +59,7 @@ class Ended(NamedTuple):
 
 
 class Advised(NamedTuple):
-    """A node has refused its folder. `shown`: the sequences that the command in its advice prints. None: the advice was
+    """A node has refused its folder. `shown`: the sequences that the command in its hint prints. None: the hint was
     to replace the folder."""
     folder: str
     output: bytes
@@ -99,7 +99,7 @@ class Judge:
         self.folders = {}     # what each had when it was last seen
         self.places = {}      # of clients and readers: the last message that they know, as (sequence, text)
         self.readers = set()
-        self.renamed = set()  # readers whose place is in a ledger that has been adopted since
+        self.renamed = set()  # readers whose cursor is in a ledger that has been adopted since
         # Of the present era:
         self.era, self.output, self.texts, self.acks = 0, b"", [], {}
 
@@ -154,7 +154,7 @@ class Judge:
     def on_warned(self, name):
         place = self.places.pop(name, None)
         is_lost = place is not None and not self.contains(*place)
-        self.expect(is_lost or name in self.renamed, "S7", f"{name} was told of a loss, but its place is {place}")
+        self.expect(is_lost or name in self.renamed, "S7", f"{name} was told of a loss, but its cursor is {place}")
         self.renamed.discard(name)
 
     def on_exited(self, name, code, is_well):
@@ -188,4 +188,4 @@ class Judge:
         self.judge_growth(folder, output)
         own = {row["sequence"] for row in rows_of(output) if not self.contains(row["sequence"], row["message"])}
         hidden = sorted(own - set(shown or ()))
-        self.expect(not hidden, "S7", f"only {folder} has the sequences {hidden}, and the advice does not say so")
+        self.expect(not hidden, "S7", f"only {folder} has the sequences {hidden}, and the hint does not say so")

@@ -95,7 +95,7 @@ class History(unittest.TestCase):
         self.check({"read lost": None}, "S7", "reader was told")
         self.check({"read lost": None, "back": WentBack(SNAPSHOT, is_adopted=True)})
 
-    def test_advice_that_gives_up_the_last_copy_of_a_message_is_found(self):
+    def test_a_hint_that_gives_up_the_last_copy_of_a_message_is_found(self):
         self.check({"advice": Advised("b", OLD, None)}, "S7", "only b has")
         self.check({"advice": Advised("b", OLD, [1])}, "S7", "only b has")
 

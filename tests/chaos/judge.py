@@ -1,7 +1,7 @@
 """Compares output.txt with what was sent and what was acked. Shares no code with the writer.
 
 Every message must be one that was sent, once, in its client's order, in the order of its round; every ack must name
-the very place where its message stands.
+the very position where its message stands.
 """
 
 import re

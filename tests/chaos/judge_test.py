@@ -132,7 +132,7 @@ class Finds(unittest.TestCase):
 
 
 class Follows(unittest.TestCase):
-    def test_the_follower_finds_bytes_that_changed_after_it_read_them(self):
+    def test_the_tailer_finds_bytes_that_changed_after_it_read_them(self):
         with tempfile.TemporaryDirectory() as folder:
             path = os.path.join(folder, "output.txt")
             with open(path, "wb") as file:
@@ -144,7 +144,7 @@ class Follows(unittest.TestCase):
             self.assertEqual(list(follower.findings(b"as it is.")), ["bytes that the reader saw have changed"])
             self.assertEqual(list(follower.findings(b"as it")), ["the reader saw 9 bytes, the output has 5"])
 
-    def test_the_follower_goes_from_file_to_file_and_finds_a_name_that_went_back_to_an_older_file(self):
+    def test_the_tailer_goes_from_file_to_file_and_finds_a_name_that_went_back_to_an_older_file(self):
         with tempfile.TemporaryDirectory() as folder:
             def put(name, text):
                 with open(os.path.join(folder, name), "wb") as file:

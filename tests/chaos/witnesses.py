@@ -113,7 +113,7 @@ class Resuming(Witness):
 
 
 class PlainText(Witness):
-    """It shows no place and asks one node only, so nothing but that node's own checks stands before an ack."""
+    """It shows no cursor and asks one node only, so nothing but that node's own checks stands before an ack."""
 
     def ask(self, nodes, meanwhile=lambda: None):
         """Gives each node a message, and waits until one of them has answered or ended."""
@@ -136,7 +136,7 @@ class PlainText(Witness):
 
 
 class FeedReader(Witness):
-    """One reader of the Python library, which stays connected. If its place is gone, a new one begins."""
+    """One reader of the Python library, which stays connected. If its cursor is gone, a new one begins."""
 
     def __init__(self, *arguments):
         super().__init__(*arguments)
@@ -162,7 +162,7 @@ class FeedReader(Witness):
 
 
 class CursorReader(Witness):
-    """`anel read --cursor-file`. If its place is gone, it begins at the start."""
+    """`anel read --cursor-file`. If its cursor is gone, it begins at the start."""
 
     def read(self, sources):
         cursor = os.path.join(self.ring.folder, f"{self.name}.cursor")

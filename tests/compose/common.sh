@@ -45,7 +45,7 @@ down() {
     rm -f "$stage/up"
 }
 
-# On every way out, also that of a time-out's SIGTERM.
+# On every way out, also that of a timeout's SIGTERM.
 clean_up() {
     local result=$?
     trap - EXIT

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The ways to share a ring's output (compose/README.md), each on a real engine: readers of a named volume and without it,
-# two rings and a reader of both, finished files made into rows, and what a node says of a folder that it may not write.
+# two rings and a reader of both, rotated files made into rows, and what a node says of a folder that it may not write.
 #
 #   share_test.sh BIN_DIR    the programs of BIN_DIR put into the image
 #
@@ -96,19 +96,19 @@ grows_and_shrinks() {
     say "a ring of 1 node grew to 7 and went back to 2 under load"
 }
 
-# ---- finished files, as rows --------------------------------------------------------------------------------------
+# ---- rotated files, as rows --------------------------------------------------------------------------------------
 
-# Of the ring's finished files alone: their messages in order, as they stand there and as rows.
+# Of the ring's rotated files alone: their messages in order, as they stand there and as rows.
 messages_finished() { cat "$ANEL_SHARED_DATA"/output.0*.txt 2>/dev/null | sed -n 's/^Mensagem: //p'; }
 rows_exported() { # The header says what is where; the messages of this test have no quotes or commas.
     local file
     for file in "$ANEL_EXPORTS"/output.0*.csv; do
         [ -f "$file" ] || return 0
-        [ "$(head -n 1 "$file")" = sequence,round,time,container,message,message_base64 ] || fail "the header of $file"
+        [ "$(head -n 1 "$file")" = sequence,round,time,node,message,message_base64 ] || fail "the header of $file"
         tail -n +2 "$file" | cut -d, -f5 | tr -d '"'
     done
 }
-has_exported() { # COUNT: at least so many messages, and all that are finished
+has_exported() { # COUNT: at least so many messages, and all that are in rotated files
     local finished
     finished=$(messages_finished)
     [ "$(wc -l <<<"$finished")" -ge "$1" ] && [ "$(rows_exported)" = "$finished" ]
@@ -129,17 +129,17 @@ exports() {
     up "${nodes[@]}" exporter
     wait_until "$healthy_within" "not all nodes are healthy" healthy "${nodes[@]}"
     push_each cluster_sync_2 1 5
-    wait_until "$read_within" "what the ring finished is not exported" has_exported 4
+    wait_until "$read_within" "what the ring rotated is not exported" has_exported 4
     ring kill cluster_sync_1 >"$stage/kill.log" 2>&1 || { cat "$stage/kill.log"; fail "kill"; }
     push_each cluster_sync_3 6 9
-    wait_until "$read_within" "what the ring finished behind a kill is not exported" has_exported 8
+    wait_until "$read_within" "what the ring rotated after a kill is not exported" has_exported 8
     [ "$(rows_exported)" = "$(printf 'order %s\n' $(seq "$(rows_exported | wc -l)"))" ] || fail "rows: $(rows_exported)"
     [ "$(stat -c %u:%g "$ANEL_EXPORTS/output.000001.csv")" = "$ANEL_UID:$ANEL_GID" ] || fail "the rows have another owner"
     ring stop exporter >"$stage/stop.log" 2>&1 || { cat "$stage/stop.log"; fail "stop"; }
     [ "$(state '{{.State.ExitCode}}' exporter)" = 0 ] || fail "the exporter does not end with 0 when told to stop"
     down
     unset ANEL_OUTPUT_BYTES ANEL_OUTPUT_SECONDS_MIN
-    say "exporter: finished files of the ring are rows, also behind a kill"
+    say "exporter: rotated files of the ring are rows, also behind a kill"
 }
 
 # ---- folders that a node may not write ----------------------------------------------------------------------------

@@ -34,7 +34,7 @@ for name in shop billing; do
     numbers_of $name >"$stage/numbers"
     cmp "$stage/numbers" <(seq "$(wc -l <"$stage/numbers")") || fail "the lines of $name: $(xargs <"$stage/numbers")"
 done
-if docker logs "$sidecar" 2>&1 | grep 'possible loss'; then fail "the sidecar is in doubt"; fi
+if docker logs "$sidecar" 2>&1 | grep 'possible loss'; then fail "the sidecar suspects a loss"; fi
 down
 say "sidecars: each line once, while a sidecar and a node were killed and the logs were rotated"
 

@@ -127,9 +127,9 @@ class Disk(unittest.TestCase):
             checkpoint = self.check_header("Checkpoint header", path.read_bytes(), 0, b"ANELCHK\n")
             body = path.read_bytes()[sum(fields("Checkpoint header")[-1][:2]):]
             self.assertEqual((len(body), crc32c(body)), (checkpoint["body_bytes"], checkpoint["body_crc"]))
-            entry = read("Series entry", (anel / "manifest.2").read_bytes())
-            self.assertEqual(entry["crc"], crc32c(entry["place"]))
-            self.assertEqual(struct.unpack_from("<Q", entry["place"])[0], 2)
+            entry = read("Manifest entry", (anel / "manifest.2").read_bytes())
+            self.assertEqual(entry["crc"], crc32c(entry["file"]))
+            self.assertEqual(struct.unpack_from("<Q", entry["file"])[0], 2)
             self.check_index((anel / "index" / "1").read_bytes(), (anel.parent / "output.000001.txt").read_bytes())
 
 

@@ -1,5 +1,5 @@
-# Rings whose ledger three real NATS servers keep; nodes and servers are killed, frozen and replaced. Whole machines lose
-# their power, or are cut off the network: only root can do that.
+# Rings whose ledger three real NATS servers store; nodes and servers are killed, frozen and replaced. Whole machines
+# lose their power, or are cut off the network: only root can do that.
 anel_test(engine TIER full FIGURES)
 anel_test(servers TIER full)
 anel_test(reading TIER full)

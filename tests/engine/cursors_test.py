@@ -1,4 +1,4 @@
-"""On three machines a client's place is good at each of them, and it is told when servers and folders all went back."""
+"""On three machines a client's cursor is good at each of them, and it is told when all servers and folders go back."""
 
 import os
 import shutil
@@ -11,8 +11,8 @@ from common import BINARIES, free_ports, main  # noqa: E402
 from parts.reading import ReadingTest, run  # noqa: E402
 
 
-class Places(ReadingTest):
-    def test_a_producer_and_a_reader_are_told_while_the_ledger_still_ends_before_their_place(self):
+class Cursors(ReadingTest):
+    def test_a_producer_and_a_reader_are_told_while_the_ledger_still_ends_before_their_cursor(self):
         ring = EngineRing(BINARIES)
         feed, = free_ports(1)
         ring.nodes[0].environment["ANEL_FEED_PORT"] = str(feed)

@@ -19,7 +19,7 @@ from ring import open_bytes, wait_until
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
 WITHOUT_JOURNAL = struct.pack("I", 2)
-DISK_BYTES = 12 << 30  # a hole in a file; a server has room for its stream of 4 GiB
+DISK_BYTES = 12 << 30  # a hole in a file; a server has space for its stream of 4 GiB
 TRIAL = 'cd "$0" && truncate -s 1M disk && mkfs.ext4 -q disk && mkdir root && mount -o loop disk root'
 
 

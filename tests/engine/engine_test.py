@@ -1,4 +1,4 @@
-"""A ring on three machines, and the engine that keeps its ledger: either may lose members, and no message is lost."""
+"""A ring on three machines, and the engine that stores its ledger: either may lose members, and no message is lost."""
 
 import glob
 import os

@@ -1,4 +1,4 @@
-"""What an operator is told about one machine's troubles, and that the cure works. Only root can make the small disks."""
+"""What an operator is told about one machine's errors, and that the hint works. Only root can make the small disks."""
 
 import json
 import os
@@ -29,7 +29,7 @@ def wait_green(ring):
 
 
 class Night(unittest.TestCase):
-    def test_a_machine_with_a_full_disk_pauses_and_says_so_and_catches_up_when_there_is_room(self):
+    def test_a_machine_with_a_full_disk_pauses_and_says_so_and_catches_up_when_there_is_space(self):
         """The others bear any silence, so they go on only because the node has left them."""
         ring, feeds = ring_with_feeds(BINARIES, dict(ANEL_SILENCE_MS="600000"))
         full = ring.nodes[2]
@@ -49,7 +49,7 @@ class Night(unittest.TestCase):
                     self.assertEqual(client.hello()[3], "disk_full")
                 status = ring.anel("status", *LONG_TIMEOUT)
                 self.assertEqual(status.returncode, 1)
-                self.assertRegex(status.stdout, "warning: .*: paused, because .* has no room .*free 16 MiB")
+                self.assertRegex(status.stdout, "warning: .*: paused, because .* has no free space .*free 16 MiB")
                 wait_until(lambda: "catches up by itself" in findings(full), "the doctor repeats it")
                 alone = ring.anel("read", feeds[2])
                 self.assertEqual(alone.returncode, 4)
@@ -64,9 +64,10 @@ class Night(unittest.TestCase):
                 disk.fill()
                 for _ in range(20):
                     sent = push_text(ring, 0, os.urandom(250_000).hex())
-                before = ring.log_tail(2, 1000).count("has no room")
+                before = ring.log_tail(2, 1000).count("has no free space")
                 full.start()
-                wait_until(lambda: ring.log_tail(2, 1000).count("has no room") > before, "a start waits for room, too")
+                wait_until(lambda: ring.log_tail(2, 1000).count("has no free space") > before,
+                           "a start waits for free space, too")
                 disk.clear()
                 ring.wait_healthy()
                 ring.wait_same(sent)

@@ -27,7 +27,7 @@ class Reading(RoundTrip):
                 ring.wait_same(len(messages))
                 for folder, feed in zip(folders, feeds):
                     wait_until(lambda: run("export", folder, folder + ".rows")[::2] == (0, ""),
-                               "the last file is finished")
+                               "the last file is rotated")
                     self.check_every_way(folder, feed, messages)
                 self.assertEqual(len({self.must("read", folder, "--json", "--show-cursor") for folder in folders}), 1)
 

@@ -13,7 +13,7 @@ from library_readers import READERS  # noqa: E402
 from parts.reading import ReadingTest, run  # noqa: E402
 
 
-class Keeping(ReadingTest):
+class Retention(ReadingTest):
     def test_a_name_holds_one_folder_and_folders_that_are_behind_or_replaced_catch_up(self):
         ring, feeds = ring_with_feeds(BINARIES, {"ANEL_RETENTION_BYTES": "100KiB"})
         sent = 0
@@ -57,7 +57,7 @@ class Keeping(ReadingTest):
             wait_pruned(2)
 
             ring.nodes[0].stop()
-            self.assert_fails(run("read", *feeds, "--reader", "billing"), 4, "the first feed keeps the name")
+            self.assert_fails(run("read", *feeds, "--reader", "billing"), 4, "the first feed stores the name")
             readers = [kind(",".join(feeds), name=kind.__name__) for kind in READERS]
             for reader in readers:
                 self.addCleanup(reader.close)

@@ -103,7 +103,7 @@ class ServersTest(unittest.TestCase):
             self.assertRegex(ring.doctor(), "^fail: .*Authorization Violation")
             ring.serve("authorization { user: anel, password: secret }")
             push_text(ring, 0, "after")
-            wait_until(lambda: ring.anel("status").returncode == 0, "the trouble is over", 0.5)
+            wait_until(lambda: ring.anel("status").returncode == 0, "the warning is gone", 0.5)
             self.assertRegex(ring.said(), " I node .: no longer true: no connection to ")
             self.assertNotIn("secret", ring.said() + status.stdout)
 
@@ -172,7 +172,7 @@ class ServersTest(unittest.TestCase):
             push_text(ring, 0, "after")
             wait_until(lambda: ring.doctor().startswith("warn: the stream"), "the doctor misses no permission")
 
-    def test_servers_without_room_say_so(self):
+    def test_servers_without_free_space_say_so(self):
         for settings in ({"store": "max_file_store: 1GB"},
                          {"more": "accounts { A { jetstream: {max_file: 1G}, users: [{user: anel, password: secret}] } }"}):
             with self.subTest(settings), OneNode() as ring:

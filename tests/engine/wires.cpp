@@ -4,7 +4,7 @@
 //   engine_wires DELAY_US NAMESPACE...     the delay is that of one way
 //
 // The N-th machine gets the device `wire` with the address 10.79.0.N. Prints a line when all have theirs. A digit N on
-// standard input cuts the wire of machine N, or mends it again. The network is gone when standard input ends.
+// standard input cuts the wire of machine N, or restores it. The network is gone when standard input ends.
 #include <fcntl.h>
 #include <linux/if.h>
 #include <linux/if_tun.h>
@@ -74,7 +74,7 @@ std::size_t target(const std::vector<char>& bytes) {
 int main(int argc, char** argv) {
     if (argc < 3) return 2;
     const std::chrono::microseconds delay{std::stol(argv[1])};
-    std::vector<pollfd> places{{STDIN_FILENO, POLLIN, 0}};  // machine N is at place N
+    std::vector<pollfd> places{{STDIN_FILENO, POLLIN, 0}};  // machine N is at index N
     for (std::size_t number = 1; number + 1 < static_cast<std::size_t>(argc); ++number) {
         places.push_back({open_wire(argv[number + 1], number), POLLIN, 0});
     }

@@ -1,13 +1,13 @@
-// Makes something happen at the named places of the ledger (ring/ledger/disk/fail_points.hpp). Linked into the tests
+// Makes something happen at the named points of the ledger (ring/ledger/disk/fail_points.hpp). Linked into the tests
 // and into `failing_aneld`, a node for tests, and not into what people run.
 //
-// ANEL_FAIL_POINTS="name=action[@N][,...]": at the N-th time the place is passed (default 1)
+// ANEL_FAIL_POINTS="name=action[@N][,...]": at the N-th time the point is passed (default 1)
 //   stop           SIGSTOP to itself, once
 //   exit           ends at once with code 77, as a crash would, once
 //   error:NAME     the system call there fails with ENOSPC, EIO, EDQUOT or EROFS, from then on
 //   short          the write there is done in two pieces, from then on
 //
-// Places, in the order a round passes them:
+// Points, in the order a round passes them:
 //   record.reserve output.reserve record.write record.written | decide.before decide.after |
 //   output.write output.first_half output.middle output.written | sync.requested (then the token goes on);
 //   segment.sync segment.synced around each fdatasync of a segment

@@ -172,7 +172,7 @@ void read_readers(BytesView bytes) {
         for (const auto& refusal : readers.serve_due(end, room_max - used(), in_flight, now, serve)) {
             require(asked.erase(refusal.to.routing_id) == 1, "a request has one answer");
         }
-        require(used() <= room_max, "answers fit their room");
+        require(used() <= room_max, "answers fit the capacity");
     };
     for (ByteReader input{bytes}; input.ok() && input.left() > 0;) {
         const auto next = [&] { return input.number<std::uint8_t>(); };
@@ -181,7 +181,7 @@ void read_readers(BytesView bytes) {
         asked[std::to_string(reader)] = read;
         const auto refusal = readers.add_request({std::to_string(reader), {}}, sender_of(reader), encode(read), now);
         require(!refusal || asked.erase(refusal->to.routing_id) == 1, "a refusal goes to a waiting reader");
-        require(readers.waiting() == asked.size() && asked.size() <= 4, "places stay within their limit");
+        require(readers.waiting() == asked.size() && asked.size() <= 4, "waiting readers stay within their limit");
         end.value += next() % 32U;
         now += std::chrono::milliseconds{next()};
         if (const auto delivered = next() % 8; delivered < 3) in_flight.erase(sender_of(delivered));

@@ -162,7 +162,7 @@ void read_output(BytesView input) {
         std::string parts;
         if (!writer.append(whole, round)) continue;
         require(writer.append(parts, round.front(1)) && writer.append(parts, round.without(1)) && parts == whole,
-                "the rows do not depend on where a portion ends");
+                "the rows do not depend on where a batch ends");
     }
 }
 std::vector<Bytes> outputs() {

@@ -1,4 +1,4 @@
-// The reader of the C++ library, driven by reader_test.py. Each line of standard input is a time-out in milliseconds,
+// The reader of the C++ library, driven by reader_test.py. Each line of standard input is a timeout in milliseconds,
 // and is answered by a line of JSON with what next() returned. A negative one is for done().
 // Usage: driven_reader FEEDS oldest|end|sequence|time|cursor VALUE [KEY_FILE [NAME]]
 #include <iostream>

@@ -284,7 +284,7 @@ class OnOneRing(unittest.TestCase):
             await sender
         asyncio.run(asyncio.wait_for(body(), 60))
 
-    def test_close_waits_for_earlier_pushes_that_have_no_room_yet_and_refuses_later_ones(self):
+    def test_close_waits_for_earlier_pushes_that_have_no_capacity_yet_and_refuses_later_ones(self):
         async def body():
             client = anel.aio.Client(self.ring.addresses(), options=anel.Options(window_messages=2))
             calls = [*(client.send("early") for _ in range(3)), client.close(None), client.send("late")]
@@ -508,7 +508,7 @@ class WithoutARing(unittest.TestCase):
             return await asyncio.gather(future, client.flush(), client.flush(), client.close(0), return_exceptions=True)
         self.assertEqual([type(one) for one in asyncio.run(body())], [anel.Closed] * 4)
 
-    def test_small_messages_leave_room_for_a_large_one(self):
+    def test_small_messages_leave_capacity_for_a_large_one(self):
         with mock.patch.object(anel.Client, "_take_fresh"):  # as when its thread has not had its turn
             client = anel.Client(self.nodes, options=anel.Options(window_bytes=1500))
             for text in ["small"] * 10 + ["x" * 1000] * 2:
@@ -560,7 +560,7 @@ class WithASlowNameServer(unittest.TestCase):
             wait_until(lambda: read_briefly() or reader.last_error, "the reader has an answer")
         self.assertIn("the first answer", reader.last_error.text)
 
-    def test_a_reader_keeps_to_its_time_out(self):
+    def test_a_reader_keeps_to_its_timeout(self):
         reader = anel.Reader("slow.invalid:7000")
         self.check(reader, lambda: reader.read(0))
 

@@ -139,7 +139,7 @@ for number in range(1, 1000):
 """)
         self.assertEqual(self.written(), numbered("record", 1000))
 
-    def test_its_own_troubles_do_not_reach_the_ring_even_if_standard_error_is_logged(self):
+    def test_its_own_errors_do_not_reach_the_ring_even_if_standard_error_is_logged(self):
         _, errors = self.finish(self.start("""
 class Logged:
     write, flush = staticmethod(logging.error), staticmethod(str)

@@ -106,7 +106,7 @@ class Reading(unittest.TestCase):
             self.answer(*batch(5, end=5))
         self.assertEqual((self.tailer.address.host, self.tailer.error_text), ("b", ""))
 
-    def test_a_reader_pauses_and_gets_more_patient_when_all_nodes_were_silent(self):
+    def test_a_reader_pauses_and_raises_its_timeout_when_all_nodes_were_silent(self):
         self.begin(feeds="a:1,b:1")
         for now in 0, TIMEOUT_MIN:
             self.tailer.ask(now)
@@ -131,7 +131,7 @@ class Wire(unittest.TestCase):
                          bytes.fromhex("9601a568656c6c6fa3746561cf11223344556677880210"))
         welcome = bytes.fromhex("9601a777656c636f6d65a3746561000284b16d61785f6d6573736167655f6279746573ce00100000"
                                 "af6d61785f62617463685f6279746573ce00400000ac77696e646f775f6279746573ce00800000"
-                                "a5626972746810")
+                                "ad73657373696f6e5f65706f636810")
         self.assertEqual(wire.decode(welcome), wire.Welcome("tea", 0, 2, wire.Limits(), 16))
 
     def test_a_push_is_what_any_reader_of_msgpack_reads(self):

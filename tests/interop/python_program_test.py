@@ -124,7 +124,7 @@ class OnOneRing(unittest.TestCase):
                 client.send("inner", timeout=20)
             real_send(link, frame)
         real_send = Link.send
-        patient = anel.Options(answer_timeout=800)  # so that no time-out brings the link back
+        patient = anel.Options(answer_timeout=800)  # so that no timeout brings the link back
         with anel.Client(self.ring.addresses(), options=patient) as client:
             wait_until(lambda: client.send("until it is lent", timeout=20) and client._loan, "the link is lent")
             with mock.patch.object(Link, "send", send_within):
@@ -138,7 +138,7 @@ class OnOneRing(unittest.TestCase):
             async with anel.aio.Client(self.ring.addresses(), options=anel.Options(window_messages=2)) as client:
                 for number in range(100):
                     if number % 2:
-                        await client.flush()  # then a message goes out at once, else it waits for room
+                        await client.flush()  # then a message goes out at once, else it waits for capacity
                     task = asyncio.create_task(client.push(f"cancelled {number}"))
                     for _ in range(number % 5):
                         await asyncio.sleep(0)

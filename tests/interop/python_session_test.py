@@ -38,7 +38,7 @@ class OnlyInPython(unittest.TestCase):
         world.step(Leave())
         self.assertEqual((world.session.has_ended, str(world.session.refusal)), (True, "closed: the client was closed"))
 
-    def test_a_refusal_comes_with_advice(self):
+    def test_a_refusal_comes_with_a_hint(self):
         world = World().meet()
         world.step(wire.Other("news"))
         world.reject(0, "too_many_sessions")

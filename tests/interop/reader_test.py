@@ -40,7 +40,7 @@ class WithARing(unittest.TestCase):
         return [future.result().sequence for future in futures]
 
     def push_files(self, *payloads):
-        """Each payload gets a finished file of its own."""
+        """Each payload gets a rotated file of its own."""
         for payload in payloads:
             self.push(payload)
             done = self.ring.anel("rotate")
@@ -155,7 +155,7 @@ class Starts(WithARing):
                     kind("127.0.0.1:1", start=text)
 
 
-class Troubles(WithARing):
+class Errors(WithARing):
     def test_a_read_that_times_out_loses_no_message(self):
         self.start()
         readers = self.readers()
@@ -172,7 +172,7 @@ class Troubles(WithARing):
         self.expect(readers, b"before")
         self.ring.nodes[0].kill()
         for reader in readers:
-            wait_until(lambda: self.assertIsNone(reader.read(0.05)) or reader.trouble, "the reader has trouble")
+            wait_until(lambda: self.assertIsNone(reader.read(0.05)) or reader.trouble, "the reader has an error")
             self.assertIn("no node answers", reader.trouble)
         self.ring.nodes[0].start()
         self.ring.wait_healthy()
@@ -270,7 +270,7 @@ class InPython(WithARing):
         self.start()
         asyncio.run(body())
 
-    def test_a_reader_that_was_closed_goes_on_from_its_place(self):
+    def test_a_reader_that_was_closed_goes_on_from_its_cursor(self):
         self.start()
         self.push(b"a")
         with anel.Reader(self.feeds) as reader:
@@ -315,7 +315,7 @@ class Pages(WithARing):
             return database.execute("SELECT count(*) FROM counts").fetchone()[0] if has_table else 0
 
         def kill_consumer_after(count):
-            """It works on while this test looks, so the kill meets it at any point of its loop."""
+            """It works on while this test checks, so the kill meets it at any point of its loop."""
             with subprocess.Popen([sys.executable, EXAMPLE / "consume.py", self.feeds, file], env=WITH_PACKAGE) as one:
                 try:
                     wait_until(lambda: self.assertIsNone(one.poll()) or handled() >= count, "it works", step=0.002)

@@ -64,7 +64,7 @@ def open_bytes(name):
 
 
 class Output:
-    """output.txt in the classic format: rounds of (container, payload bytes as they stand in the file)."""
+    """output.txt in the classic format: rounds of (node, payload bytes as they stand in the file)."""
 
     MESSAGE = re.compile(rb"Container (\d+) \nMensagem: ([^\n]*)\n")
 
@@ -97,7 +97,7 @@ class Output:
 
     @property
     def messages(self):
-        """All messages of finished rounds, in order."""
+        """All messages of complete rounds, in order."""
         return [payload for one in self.rounds for _, payload in one]
 
 
@@ -231,7 +231,7 @@ class Ring:
         except OSError:
             return "(no log)"
 
-    # --- looking ------------------------------------------------------------------------------------
+    # --- checking -----------------------------------------------------------------------------------
     def address(self, node):
         return f"tcp://127.0.0.1:{self.nodes[node].port}"
 
@@ -373,7 +373,7 @@ class Dealer:
         return rest
 
     def hello(self, sent=0):
-        """Until the ring answers with something else than a passing trouble. @return that reply."""
+        """Until the ring answers with something else than a transient error. @return that reply."""
         deadline = time.monotonic() + TIMEOUT
         while True:
             self.send("hello", self.client_id, self.instance, sent)

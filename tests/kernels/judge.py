@@ -7,7 +7,7 @@ import re
 LOST = "acked messages are lost"
 # The number of each of these marks is a sequence up to which all messages were durable.
 DURABLE = ("acked", "resumed", "read", "followed")
-# A follower says "possible loss" with code 3 if a log that it had seen is gone. Its lines are judged all the same.
+# `send --follow` says "possible loss" with code 3 if a log that it had seen is gone. Its lines are judged all the same.
 GOOD_CODES = {"follower": (0, 3)}
 
 

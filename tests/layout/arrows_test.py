@@ -14,7 +14,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "interop"))
 from harness import BINARIES, REPOSITORY  # noqa: E402
 
 LEDGER = ["ring/core", "ring/ledger"]
-# What each room may include beside itself and `common`. A file is in the room with the longest path that it begins with.
+# What each module may include beside itself and `common`. A file is in the module with the longest path that it begins
+# with.
 ARROWS = {
     "common": [],
     "ring/core": [],
@@ -85,7 +86,7 @@ def calls_of(library):
 class Arrows(unittest.TestCase):
     BUILD = pathlib.Path(BINARIES).parent
 
-    def test_each_room_includes_only_what_it_may(self):
+    def test_each_module_includes_only_what_it_may(self):
         self.assertGreater(len(includes(REPOSITORY)), 300)
         self.assertEqual(wrong_arrows(REPOSITORY), [])
 

@@ -6,12 +6,12 @@
  * time, and from then on either of them may be the one in the next view, or wake up and finish what it was writing. The
  * token brings a bid's number, which stands for its length and hash; it comes late, and again and again.
  *
- * Asserted: what is decided under a bid, and then written to the output, are the bytes that were placed for it. No bid is
- * decided twice. Where one process has the id and nobody spoils the file, no bid is lost in its own epoch.
+ * Asserted: what is decided under a bid, and then written to the output, are the bytes that were spilled for it. No bid
+ * is decided twice. Where one process has the id and nobody spoils the file, no bid is lost in its own epoch.
  *
  * Sizes:   BIDS, EPOCHS, PROCESSES, SPOILS (bytes of the file go: a power cut, people; the rest of it stays)
  * Breaks:  NO_HASH         the holder takes what it reads
- *          OPEN_OVERWRITE  a node places its next bid while the round with the one before is open
+ *          OPEN_OVERWRITE  a node spills its next bid while the round with the one before is open
  *          MAPPED          the holder checks the bytes in the file, and takes them from there again
  *          RECORD_REFERS   a record does not hold the bytes: whoever writes the output reads the file
  */
@@ -28,11 +28,11 @@
 #define SPOILS 1
 #endif
 
-byte file[2];                  /* the node's place: two halves */
+byte file[2];                  /* the node's bid file: two halves */
 byte epoch = 1;                /* the newest one; who decides in another is fenced */
 byte member[EPOCHS + 1];       /* which process of the node is in this epoch */
 byte on_token[EPOCHS + 1];     /* the bid that came with this epoch's token last */
-bool travels[BIDS + 1];        /* its bytes are on the token: there was no room on the volume */
+bool travels[BIDS + 1];        /* its bytes are on the token: there was no free space on the volume */
 byte closed[EPOCHS + 1];       /* the last bid whose round is closed in this epoch */
 byte bids;                     /* numbers given so far */
 byte decided;                  /* the last bid that was; its record holds two halves */
@@ -60,7 +60,7 @@ inline write_output() {
 #ifdef RECORD_REFERS
             if :: !travels[decided] -> record[0] = file[0]; record[1] = file[1] :: else fi;
 #endif
-            assert(record[0] == decided && record[1] == decided);   /* the output has what was placed */
+            assert(record[0] == decided && record[1] == decided);   /* the output has what was spilled */
             written = true
         :: else
         fi
@@ -109,7 +109,7 @@ proctype holder(byte self) {
             if
             :: self == epoch ->
                 assert((decided_ever & (1 << bid)) == 0);
-                assert(first == bid && second == bid);            /* a record has what was placed for its bid */
+                assert(first == bid && second == bid);            /* a record has what was spilled for its bid */
                 decided = bid; decided_ever = decided_ever | (1 << bid);
                 record[0] = first; record[1] = second; written = false
             :: else -> break                                      /* fenced */

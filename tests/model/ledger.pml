@@ -1,7 +1,7 @@
 /* The ledger under fencing, recovery, checkpoints and power cuts: what ring/ledger does, seen by a few nodes.
  *
- * A frozen process is one that Spin does not schedule; STEP marks the places where it can freeze or end. Anybody may
- * become candidate at any moment and views arrive at any time: no majority, no time-outs, so that nothing here leans on
+ * A frozen process is one that Spin does not schedule; STEP marks the points where it can freeze or end. Anybody may
+ * become candidate at any moment and views arrive at any time: no majority, no timeouts, so that nothing here leans on
  * them. A file is told apart from its name: `name` maps a segment's number to a file, and a file that lost its name
  * lives on for those who have it open. The epoch is called by its first file.
  *
@@ -47,11 +47,11 @@ byte files = 1;
 byte number[FILES];                         /* header: number, boot, slots of the segment before, */
 byte boot_of[FILES];
 byte before[FILES];
-byte gap[FILES]; byte base[FILES];          /*         first place of the gap, first place of round 1 */
+byte gap[FILES]; byte base[FILES];          /*         first position of the gap, and of round 1 */
 bool sealed[FILES]; byte decided[FILES];    /* word 0 */
 byte durable[FILES];                        /* word 1 */
 byte rec[FILES * SLOTS]; bool rec_synced[FILES * SLOTS];
-byte out[PLACES]; byte out_synced;          /* output.txt, one place a round */
+byte out[PLACES]; byte out_synced;          /* output.txt, one position a round */
 byte mark_seg; byte mark_end; byte mark_set; bool mark_synced; byte marks;   /* the newest checkpoint */
 /* --- the epochs, by first file: token and what it carries; was the view told --- */
 byte token[FILES]; byte t_file[FILES]; byte t_slots[FILES]; byte t_set[FILES]; bool told[FILES];
@@ -189,7 +189,7 @@ top:
                     decided[f] = n + 1;
                     newest_file(top_file);
                     assert(top_file == f);                     /* S1: the newest segment alone */
-                    assert(truth[base[f] + n] == 0);           /* one value for a place */
+                    assert(truth[base[f] + n] == 0);           /* one value for a position */
                     assert(rec[f * SLOTS + n] == v);
                     assert((truth_set & BIT(v)) == 0);         /* S3 */
                     truth[base[f] + n] = v;

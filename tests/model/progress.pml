@@ -2,8 +2,8 @@
  * for ever does go on at last.
  *
  * Three nodes, of which two may end for good (DEATHS), at any step, also as the holder: one is enough. False suspicions
- * (freezes, lost messages, wrong time-outs) are a budget, FREEZES: they end. After that only real trouble is suspected: a
- * member of the epoch is dead, or this node knows of a newer epoch, or decided too late.
+ * (freezes, lost messages, wrong timeouts) are a budget, FREEZES: they end. After that only real failures are
+ * suspected: a member of the epoch is dead, or this node knows of a newer epoch, or decided too late.
  *
  * Breaks:  NO_RESEND   the client sends once
  *          NO_TAKEOVER nobody suspects a dead member

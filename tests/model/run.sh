@@ -31,7 +31,7 @@ small|bids.one_life|bids|-DPROCESSES=1|
 small|bids.two_lives|bids|-DBIDS=2|
 small|sessions.instances|sessions|-DCUTS=1 -DROUNDS=3|
 small|sessions.bye|sessions|-DBYES=1 -DSEQS=1|
-small|sessions.births|sessions|-DNODES=1 -DBYES=1 -DSEQS=1 -DROUNDS=6|
+small|sessions.epochs|sessions|-DNODES=1 -DBYES=1 -DSEQS=1 -DROUNDS=6|
 small|sessions.wakes|sessions|-DWAKES=1 -DROUNDS=3 -DSEQS=1|
 small|output.two|output|-DNODES=2|
 small|output.power_cut|output|-DNODES=2 -DFILES=2 -DCUTS=1|
@@ -51,7 +51,7 @@ breaks|mark_outlives_name|ledger|-DSEGS=2 -DCUTS=1 -DCKPTS=1 -DUNORDERED_NAMES -
 breaks|two_holders|token|-DNO_HOP_FILTER -DHOLDERS_ALONE|held_by<=1
 breaks|restarted_member_taken|token|-DNO_INCARNATION -DHOLDERS_ALONE|held_by<=1
 breaks|result_off_too_early|token|-DEARLY_RESULT_OFF|decided==tip
-breaks|kept_results_forgotten|token|-DKEEP_FORGETS|first[i]
+breaks|held_results_forgotten|token|-DKEEP_FORGETS|first[i]
 breaks|closed_without_votes|token|-DNO_VOTE_CHECK|voted==
 breaks|no_hash|bids|-DSPOILS=0 -DNO_HASH|first==bid
 breaks|overwritten_while_open|bids|-DPROCESSES=1 -DSPOILS=0 -DOPEN_OVERWRITE|self!=epoch

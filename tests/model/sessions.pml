@@ -2,15 +2,16 @@
  *
  * A decided round is one step here (ledger.pml is about that); nodes apply rounds late. Instances are not clever: each
  * pushes any of its client sequences to any node that welcomed it, in any order, again and again, and believes every ack.
- * Each number of each instance is a message of its own. Hellos that name no birth may come late at any time: they slept in
- * the socket of a frozen node. What an instance does remember is the birth under which it pushed; it pushes under no other.
+ * Each number of each instance is a message of its own. Hellos that name no session epoch may come late at any time:
+ * they slept in the socket of a frozen node. What an instance does remember is the session epoch under which it pushed;
+ * it pushes under no other.
  *
  * With WAKES a node may send a copy of a push ahead, with a wake: a round may take it at any later time, again and again.
  *
  * Sizes:   NODES, SEQS, ROUNDS, CUTS, BYES, WAKES
  * Breaks:  REPEAT_ACKED   a push at or below `inherited` is acked as a repeat
- *          NO_BIRTH       rounds and nodes do not compare births
- *          NO_BIRTH_TOLD  instances do not know the birth under which they pushed
+ *          NO_BIRTH       rounds and nodes do not compare session epochs
+ *          NO_BIRTH_TOLD  instances do not know the session epoch under which they pushed
  *          EARLY_WELCOME  a hello is welcomed before the session's round is durable
  *          EARLY_ACK      a push is acked before its round is durable
  *          NO_GAP_CHECK   a round takes what comes behind a missing client sequence
@@ -42,7 +43,7 @@ Session now, kept;             /* after the last decided round; after the last d
 byte round, kept_round;
 Session seen[NODES];           /* each node's table, and how far it applied */
 byte seen_round[NODES];
-byte welcomed[NODES * 2];      /* the birth under which this node serves this instance; 0: it does not */
+byte welcomed[NODES * 2];      /* the session epoch under which this node serves this instance; 0: it does not */
 byte bid[NODES * 2];           /* what waits at this node of this instance: client sequence, HELLO or BYE; 0: nothing */
 byte bid_session_epoch[NODES * 2];
 #if WAKES
@@ -52,7 +53,7 @@ byte written, written_kept;    /* ghosts, sets of messages: in the output; and d
 byte acked;
 byte cuts, byes;
 bool over[2];                  /* this instance said bye: it pushes no more */
-byte pushed_under[2];          /* the birth under which this instance pushed; 0: it pushed nothing */
+byte pushed_under[2];          /* the session epoch under which this instance pushed; 0: it pushed nothing */
 hidden byte i, s, q;
 
 #define MESSAGE(instance, sequence) (1 << ((instance) * SEQS + (sequence) - 1))

@@ -3,14 +3,14 @@
  * A link loses, repeats, delays and reorders (more than a PAIR socket does). A hop is sent again until it is acked; the
  * ack may be lost. An open round gathers votes; its opener closes it at once or, while the token rests there, later;
  * decides it in the next slot, puts the result on the token, mostly with the next open round, and takes it off after one
- * lap. It may also keep the token and decide the next round with the same votes; then one lap tells both results. A member
+ * lap. It may also hold the token and decide the next round with the same votes; then one lap tells both results. A member
  * may end and start again: the new incarnation is in no view.
  *
- * Sizes:   NODES, HOPS (the epoch ends there), RESTARTS, KEEPS (how often a token is kept); HOLDERS_ALONE checks only that there is one holder
+ * Sizes:   NODES, HOPS (the epoch ends there), RESTARTS, KEEPS (how often a token is held); HOLDERS_ALONE checks only that there is one holder
  * Breaks:  NO_HOP_FILTER   a hop that was seen is taken again
  *          NO_INCARNATION  a restarted member takes what comes to its old link address
  *          EARLY_RESULT_OFF  the writer takes a result off before its lap is over
- *          KEEP_FORGETS    a token that was kept tells only the last result
+ *          KEEP_FORGETS    a token that was held tells only the last result
  *          NO_VOTE_CHECK   a holder that is not the opener closes the round as well
  */
 #ifndef NODES
@@ -159,7 +159,7 @@ proctype node(byte k) {
             :: true ->
                 held[k].votes = 0;
                 if
-                :: held[k].opener = NOBODY                          /* somebody found no room: another opens */
+                :: held[k].opener = NOBODY                          /* somebody found no capacity: another opens */
                 :: held[k].opener = k; voted = 0                    /* the lap of the result gathers the next votes */
                 fi;
                 deciding = 0;

@@ -76,7 +76,7 @@ class Step:
             # As ctest does: this is the python that apt-get gave zmq to.
             return [["/usr/bin/python3", os.path.join(source, "tests", "process", f"{rest}_test.py"), "--failfast"]]
         if self.name == PYTHON_SESSION:
-            # -B: a module that was broken and mended within a second looks unchanged to what is compiled ahead.
+            # -B: a module that was broken and fixed within a second looks unchanged to what is compiled ahead.
             return [["/usr/bin/python3", "-B", os.path.join(source, "tests", "interop", name)]
                     for name in ("python_session_test.py", "python_parts_test.py")]
         if kind == "chaos":

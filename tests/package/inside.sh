@@ -192,7 +192,7 @@ services() {
         fail "the journal does not say what is wrong"
     cp /tmp/aneld-2.env /etc/anel/aneld-2.env
     systemctl start aneld@2
-    wait_until "the mended service does not join" healthy
+    wait_until "the repaired service does not join" healthy
 
     before=$(main_process 0)
     quiet_dpkg -i "$package"

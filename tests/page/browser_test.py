@@ -203,7 +203,7 @@ class Page(unittest.TestCase):
                                one.textContent.trim())).map((one) => one.outerHTML)""")
         self.assertEqual(nameless, [])
         self.until("/now .*, at most/.test(document.querySelector('.chart svg').getAttribute('aria-label'))",
-                   "a chart says its figures")
+                   "a chart shows its metrics")
 
 
 def contrast(one, other):

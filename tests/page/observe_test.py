@@ -39,7 +39,7 @@ def dashboard_queries():
 
 
 class Prometheus:
-    """A real one, with the configuration of the compose profile, but other targets and less patience."""
+    """A real one, with the configuration of the compose profile, but other targets and shorter timeouts."""
 
     def __init__(self, ring):
         self.port = free_ports(1)[0]
@@ -187,7 +187,7 @@ class Observe(unittest.TestCase):
             'anel_reader_sequence{instance="a",reader="a little late"}': "0x9 0+1x390",
         }
         sounds = {"AnelRefusesClients": "80s", "AnelNodeGone": "130s", "AnelNotAnswering": "130s",
-                  "AnelCopyMissing": "130s", "AnelTrouble": "130s",
+                  "AnelCopyMissing": "130s", "AnelWarning": "130s",
                   "AnelNotDurable": "100s", "AnelDiskFull": "70s", "AnelViewsChange": "70s", "AnelRejects": "70s",
                   "AnelReaderBehind": "62m"}
         named = re.findall(r"alert: (\w+)", read("compose", "observe", "alarms.yml"))

@@ -104,7 +104,7 @@ class Admission(unittest.TestCase):
             client.disable_monitor()
             ended.close(0)
 
-    def test_rights_are_kept_and_can_be_taken_away(self):
+    def test_rights_are_stored_and_can_be_taken_away(self):
         reader = self.let_in("reader", rights="read")
         self.assertIsNone(self.ask(self.connect(0, reader), "hello", "reader", 7, 0, seconds=1))
         tried = []

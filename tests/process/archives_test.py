@@ -58,7 +58,7 @@ class Archives(ReadingTest):
         self.assertEqual(self.must("read", copy, "--raw"), lines(numbered(1, 20)))
         self.assertTrue(os.path.exists(os.path.join(copy, archive(ring, 1).name)))
 
-    def test_a_file_that_is_finished_while_the_ring_runs_becomes_an_archive(self):
+    def test_a_file_that_is_rotated_while_the_ring_runs_becomes_an_archive(self):
         ring = self.enterContext(KnownRing(ANEL_COMPRESS="zstd"))
         ring.write(numbered(1, 3))
         ring.rotate()
@@ -112,7 +112,7 @@ class Archives(ReadingTest):
         wait_for_archives(ring, 1)
         self.assertFalse(archive(ring, 2).exists())
 
-    def test_the_cure_for_an_archive_with_something_after_its_text_works(self):
+    def test_the_hint_for_an_archive_with_something_after_its_text_works(self):
         ring = self.filled(1)
         archive(ring, 1).write_bytes(zstd("-c", ring.file(1)) + b"more")
         ring.file(1).unlink()

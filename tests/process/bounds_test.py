@@ -58,7 +58,7 @@ class Bounds(unittest.TestCase):
                 self.assertEqual(self.closed(more), 0)
                 for client in crowd[:1000]:
                     client.close()
-                wait_until(lambda: ring.status(0)["connections"] < most - 500, "the node has room again")
+                wait_until(lambda: ring.status(0)["connections"] < most - 500, "the node has capacity again")
                 push_text(ring, 0, "when others went")
             finally:
                 for client in crowd:
@@ -174,7 +174,7 @@ class Bounds(unittest.TestCase):
         connections, clients, messages = 64, 80, 16
         with self.small_node(connections) as ring:
             crowd = [anel.Client(ring.addresses()) for _ in range(clients)]
-            wait_until(lambda: "too many connections" in ring.log_tail(0), "some find no room")
+            wait_until(lambda: "too many connections" in ring.log_tail(0), "some find no capacity")
 
             def send_all(number):
                 with crowd[number] as client:

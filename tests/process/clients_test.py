@@ -1,4 +1,4 @@
-"""Clients in trouble: nodes that go while a batch is under way, two processes with one client id, too many sessions."""
+"""Client failures: nodes that go while a batch is under way, two processes with one client id, too many sessions."""
 
 import json
 import os
@@ -203,7 +203,7 @@ class Clients(unittest.TestCase):
                 return "refused: message 1: 'e': too_many_sessions: " in sent.stderr and sent.stderr
             self.assertIn("what to do: wait, or raise ANEL_SESSIONS on all nodes", try_until(is_refused, "it is told why"))
             wait_until(lambda: all(ring.status(node)["connections"] == 1 for node in range(3)), "its hellos are over")
-            # The place of "a" goes to "d".
+            # The slot of "a" goes to "d".
             end_session(ring, "a")
             hello_until(ring, 1, "d", 7, 0, "welcome")
             hello_until(ring, 2, "a", 7, 1, "session_retired")

@@ -54,7 +54,7 @@ class Configuration(unittest.TestCase):
     def test_a_node_that_is_told_to_stop_while_it_waits_for_its_name_ends_well(self):
         def told_to_stop():
             signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
-            os.kill(os.getpid(), signal.SIGTERM)  # it stays pending until the node looks
+            os.kill(os.getpid(), signal.SIGTERM)  # it stays pending until the node checks
         result = subprocess.run([ANELD, "--data", self.folder.name, "--id", "0", "--advertise", "nobody.invalid"],
                                 preexec_fn=told_to_stop, capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual(result.returncode, 0, result.stderr)

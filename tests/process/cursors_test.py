@@ -15,7 +15,7 @@ sys.path.insert(0, os.path.join(REPOSITORY, "client", "python"))
 import anel  # noqa: E402
 
 
-class Places(unittest.TestCase):
+class Cursors(unittest.TestCase):
     def setUp(self):
         self.ring = self.enterContext(Ring(BINARIES, nodes=1))
         self.ring.wait_healthy()
@@ -70,7 +70,7 @@ class Places(unittest.TestCase):
             self.ring.start()
         return put_back
 
-    def test_a_producer_is_told_of_a_snapshot_although_the_ledger_has_grown_past_its_place(self):
+    def test_a_producer_is_told_of_a_snapshot_although_the_ledger_has_grown_past_its_cursor(self):
         self.assertEqual(self.send("kept"), 0)
         put_back = self.snapshot()
         self.assertEqual(self.send("gone"), 0)
@@ -80,7 +80,7 @@ class Places(unittest.TestCase):
         self.assertEqual(self.send("new 2"), 0)
         self.assertEqual(self.ring.output().messages, [b"kept", b"other", b"other", b"new 1", b"new 2"])
 
-    def test_a_producer_follows_adoptions_over_generations_and_to_a_second_child_of_one_backup(self):
+    def test_a_producer_accepts_adoptions_over_generations_and_to_a_second_child_of_one_backup(self):
         self.assertEqual(self.send("1"), 0)
         self.backup("monday")
         self.restore("monday")
@@ -184,7 +184,7 @@ class Places(unittest.TestCase):
                 client.flush()
         self.assertEqual((raised.exception.first, raised.exception.last, len(logs.output)), (None, 2, 1))
 
-    def test_the_hash_of_an_ack_survives_a_checkpoint_and_a_node_refuses_any_other_place(self):
+    def test_the_hash_of_an_ack_survives_a_checkpoint_and_a_node_refuses_any_other_cursor(self):
         with Dealer(self.ring, 0, "tea", 7) as client:
             session_epoch = client.hello()[4]["session_epoch"]
             client.push(1, [[1, "one"]])

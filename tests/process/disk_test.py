@@ -1,4 +1,4 @@
-"""System calls that find no room, that fail, that write short: nothing acked is lost, and a node that cannot go on says why."""
+"""System calls find no space, fail or write short: nothing acked is lost, and a node that cannot go on says why."""
 
 import os
 import shutil
@@ -13,7 +13,7 @@ SHORT_SEGMENTS = {"ANEL_SEGMENT_BYTES": "65536"}  # with a checkpoint after 9 ro
 class Disk(unittest.TestCase):
     # --- full ---------------------------------------------------------------------------------------
     def no_space_for(self, point, settings=None):
-        """All nodes without room, then one after the other with room again."""
+        """All nodes without free space, then one after the other with free space again."""
         with Ring(BINARIES, nodes=3, settings=settings) as ring, Load(ring) as load:
             ring.wait_healthy()
             for node in ring.nodes:
@@ -32,20 +32,20 @@ class Disk(unittest.TestCase):
             ring.wait_healthy()
             check(self, ring, load)
 
-    def test_clients_are_told_disk_full_until_there_is_room_for_a_record(self):
+    def test_clients_are_told_disk_full_until_there_is_space_for_a_record(self):
         self.no_space_for("record.reserve")
 
-    def test_clients_are_told_disk_full_until_there_is_room_for_the_output(self):
+    def test_clients_are_told_disk_full_until_there_is_space_for_the_output(self):
         self.no_space_for("output.reserve")
 
-    def test_a_decided_round_and_its_acks_wait_until_there_is_room_for_its_output(self):
+    def test_a_decided_round_and_its_acks_wait_until_there_is_space_for_its_output(self):
         """Although it was reserved: the round waits, and so do its acks."""
         self.no_space_for("output.write")
 
-    def test_clients_are_told_disk_full_until_there_is_room_for_a_segment(self):
+    def test_clients_are_told_disk_full_until_there_is_space_for_a_segment(self):
         self.no_space_for("segment.reserve")
 
-    def test_another_node_is_granted_the_epoch_when_one_node_has_no_room_for_a_segment(self):
+    def test_another_node_is_granted_the_epoch_when_one_node_has_no_space_for_a_segment(self):
         """The lowest, which calls first each time: another one has to be granted the epoch."""
         with Ring(BINARIES, nodes=3) as ring, Load(ring) as load:
             ring.wait_healthy()
@@ -61,7 +61,7 @@ class Disk(unittest.TestCase):
                 ring.wait_healthy()
                 load.wait_acks(1)
                 return "no epoch can be granted" in ring.log_tail(0, 1000)
-            wait_until(is_refused_an_epoch, "node 0 calls first, and finds no room")
+            wait_until(is_refused_an_epoch, "node 0 calls first, and finds no space")
             load.wait_acks()
             load.finish()
             check(self, ring, load)
@@ -88,10 +88,10 @@ class Disk(unittest.TestCase):
             ring.wait_healthy()
             check(self, ring, load)
 
-    def test_the_ring_goes_on_without_room_for_a_checkpoint_and_writes_one_later(self):
+    def test_the_ring_goes_on_without_space_for_a_checkpoint_and_writes_one_later(self):
         self.no_space_for_a_checkpoint("checkpoint.write")
 
-    def test_the_ring_goes_on_without_room_for_the_index_and_writes_a_checkpoint_later(self):
+    def test_the_ring_goes_on_without_space_for_the_index_and_writes_a_checkpoint_later(self):
         self.no_space_for_a_checkpoint("index.write")
 
     # --- failing ------------------------------------------------------------------------------------

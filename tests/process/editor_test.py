@@ -51,7 +51,7 @@ def packed(text):
 
 class Editor(SigningTest):
     def signed_ring(self, output_format="classic"):
-        """Stopped, with 14 messages. Heads are kept after 6 and 12."""
+        """Stopped, with 14 messages. Heads are stored after 6 and 12."""
         shutil.rmtree(self.heads, ignore_errors=True)
         ring = self.filled(2, output_format)
         self.sign(ring.data, "--unnamed")
@@ -63,7 +63,7 @@ class Editor(SigningTest):
         self.assertIn(b"clean", self.must("verify", ring.data))
         return self.assert_caught(ring.data, why)
 
-    def test_each_changed_message_of_a_finished_file_is_found_and_gets_no_proof(self):
+    def test_each_changed_message_of_a_rotated_file_is_found_and_gets_no_proof(self):
         for output_format in FORMATS:
             ring = self.signed_ring(output_format)
             true = ring.file(1).read_bytes()
@@ -124,7 +124,7 @@ class Editor(SigningTest):
         ring.file(1).write_bytes(true.replace(b"message 3", b"pay 900"))  # readers prefer the archive to a short file
         self.assert_only_heads_find(ring, "output.000001.txt has other text")
 
-    def test_a_series_that_leads_readers_around_a_file_is_found(self):
+    def test_a_manifest_that_leads_readers_around_a_file_is_found(self):
         ring = self.signed_ring()
         path = pathlib.Path(ring.data, ".anel", "manifest.2")
         series = bytearray(path.read_bytes())
@@ -216,7 +216,7 @@ class Editor(SigningTest):
         self.must("repair", "--adopt", ring.data)
         self.assertEqual(self.assert_only_heads_find(ring, "sequences 9 to 10 cannot be read")["differing"], [(7, 12)])
 
-    def test_old_files_that_are_removed_are_named_and_nothing_after_them_passes_without_its_edge(self):
+    def test_old_files_that_are_removed_are_named_and_nothing_after_them_passes_without_its_frontier(self):
         ring = self.signed_ring()
         ring.file(1).unlink()
         self.assert_passes(ring.data, vouched=[(7, 14)], unvouched=[(1, 6)])

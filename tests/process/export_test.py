@@ -1,4 +1,4 @@
-"""`anel export`: finished files of the output become rows, while it follows, however often it is killed."""
+"""`anel export`: rotated files of the output become rows, while it tails, however often it is killed."""
 
 import json
 import os
@@ -34,7 +34,7 @@ class Export(ReadingTest):
         self.assert_fails(run("export", ring.data, ring.rows), 0, r"left in output.txt.*anel rotate.*sequences 7 to 8",
                           [b"output.000001.jsonl: 6 rows"])
 
-    def test_export_follows_new_files_refuses_a_second_export_and_ends_on_sigterm(self):
+    def test_export_tails_new_files_refuses_a_second_export_and_ends_on_sigterm(self):
         ring = self.filled(1)
         export = self.start("export", ring.data, ring.rows, "--follow")
         self.assertEqual(export.stdout.readline(), b"output.000001.jsonl: 6 rows\n")

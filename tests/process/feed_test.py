@@ -190,7 +190,7 @@ class Feeds(unittest.TestCase):
                 reader.close()
             push_text(ring, 0, "still here")
 
-    def test_readers_of_one_address_that_do_not_read_leave_room_for_others(self):
+    def test_readers_of_one_address_that_do_not_read_leave_capacity_for_others(self):
         with FeedRing(1) as ring, contextlib.ExitStack() as sockets:
             ring.wait_healthy()
             for _ in range(30):

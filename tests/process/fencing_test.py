@@ -1,4 +1,4 @@
-"""A node is stopped at an exact place; the ring goes on without it; it wakes up later and does no harm.
+"""A node is stopped at an exact point; the ring goes on without it; it wakes up later and does no harm.
 
 The trap: the holder freezes after its last check and before its write.
 """
@@ -16,9 +16,9 @@ SHORT_SEGMENTS = {"ANEL_SEGMENT_BYTES": "65536"}  # with a checkpoint after 9 ro
 class Fencing(unittest.TestCase):
     def stop_at(self, point, victim, settings=None, provoke=None, quiet=False, at_stop=None, meanwhile=None,
                 **options):
-        """`provoke(ring, reached)`: what brings the victim to the place, again and again until it is there; else the
-        clients do. `quiet`: there is one round already, and no client pushes until it stands there. `at_stop(output)`,
-        `meanwhile(ring, load)`: while it stands there. Options are of the clients."""
+        """`provoke(ring, reached)`: what brings the victim to the fail point, again and again until it is there; else
+        the clients do. `quiet`: there is one round already, and no client pushes until it stands there.
+        `at_stop(output)`, `meanwhile(ring, load)`: while it stands there. Options are of the clients."""
         with Ring(BINARIES, settings=IMPATIENT | (settings or {})) as ring, Load(ring) as load:
             ring.wait_healthy()
             node = ring.nodes[victim]
@@ -179,8 +179,8 @@ class Fencing(unittest.TestCase):
         self.stop_at("trim.unlink", 4, settings=SHORT_SEGMENTS, meanwhile=self.wait_newer_checkpoint)
 
     # --- twice --------------------------------------------------------------------------------------
-    def test_a_node_frozen_in_turn_at_every_place_of_a_round_does_no_harm(self):
-        """It wakes up at one place and is stopped at the next, whole epochs later."""
+    def test_a_node_frozen_in_turn_at_every_point_of_a_round_does_no_harm(self):
+        """It wakes up at one point and is stopped at the next, whole epochs later."""
         points = ["record.write", "record.written", "decide.before", "decide.after", "output.write",
                   "output.middle", "output.written", "sync.requested", "segment.sync", "segment.synced"]
         with Ring(BINARIES, settings=IMPATIENT) as ring, Load(ring) as load:
@@ -194,7 +194,7 @@ class Fencing(unittest.TestCase):
             for _ in points:
                 # Stops that it meets on its way back into the ring count as well.
                 load.start(f"visitor-{len(copies)}", [1, 2, 3, 4, 0])
-                wait_until(lambda: load.look() or is_stopped(ring.nodes[1]), "node 1 comes to a place")
+                wait_until(lambda: load.look() or is_stopped(ring.nodes[1]), "node 1 comes to a fail point")
                 load.wait_acks()
                 copies.append(read_output(ring))
                 ring.nodes[1].resume()

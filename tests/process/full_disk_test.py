@@ -1,4 +1,4 @@
-"""Real file systems that fill up: nothing acked is lost, and all goes on when there is room. Only root can mount them."""
+"""Real file systems that fill up: nothing acked is lost, and all goes on when there is space. Needs root."""
 
 import glob
 import os
@@ -94,7 +94,7 @@ class FullDisk(unittest.TestCase):
             ring.wait_healthy()
             check(self, ring, load)
 
-    def test_an_archive_leaves_the_last_room_to_the_ring_and_is_made_when_there_is_more(self):
+    def test_an_archive_leaves_the_last_space_to_the_ring_and_is_made_when_there_is_more(self):
         with SmallDisk(16) as disk, Ring(BINARIES, nodes=1, folder=disk.folder) as ring:
             ring.wait_healthy()
             noise = "".join(os.urandom(2000).hex() + "\n" for _ in range(250))  # its archive has half a MiB
@@ -133,8 +133,8 @@ class FullDisk(unittest.TestCase):
                     load.finish()
                     check(self, ring, load)
 
-    def test_a_ring_on_a_full_disk_is_not_healthy_until_there_is_room(self):
-        """Nobody sends anything after the refusal: the nodes find out by themselves that there is room again."""
+    def test_a_ring_on_a_full_disk_is_not_healthy_until_there_is_space(self):
+        """Nobody sends anything after the refusal: the nodes find out by themselves that there is space again."""
         with SmallDisk(48) as disk, HttpRing(BINARIES, nodes=3, folder=disk.folder) as ring:
             ring.wait_healthy()
             with Load(ring, on_demand=True) as load:
@@ -144,20 +144,20 @@ class FullDisk(unittest.TestCase):
                 load.wait_reject("disk_full")
                 # A node may have reserved space before, and write another round there.
                 wait_until(lambda: all(ring.get("/readyz", node.id)[0] == 503 for node in ring.nodes),
-                           "no node has room")
+                           "no node has free space")
             for node in ring.nodes:
                 self.assertEqual(ring.get("/readyz", node.id)[0::2],
-                                 (503, "operational: the data folder has no room; the log says what is used up\n"))
+                                 (503, "operational: the data folder has no free space; the log says what is used up\n"))
                 self.assertEqual(ring.get("/healthz", node.id)[0], 200)
             healthy = ring.anel("status", "--healthy", "--timeout", str(TIMEOUT))
             self.assertEqual(healthy.returncode, 1)
-            self.assertEqual(healthy.stdout.count("the data folder has no room"), 3)
+            self.assertEqual(healthy.stdout.count("the data folder has no free space"), 3)
             disk.clear()
             ring.wait_healthy()
             self.assertEqual(ring.get("/readyz")[0], 200)
             self.assertEqual(ring.anel("status", "--healthy", "--timeout", str(TIMEOUT)).returncode, 0)
 
-    def test_a_full_disk_gives_no_new_epoch_and_all_goes_on_when_there_is_room(self):
+    def test_a_full_disk_gives_no_new_epoch_and_all_goes_on_when_there_is_space(self):
         with SmallDisk(48) as disk, Ring(BINARIES, folder=disk.folder) as ring, Load(ring, on_demand=True) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2, 3, 4], filler=2000)
@@ -174,8 +174,8 @@ class FullDisk(unittest.TestCase):
             load.finish()
             check(self, ring, load)
 
-    def test_clients_are_told_disk_full_when_a_new_segment_or_checkpoint_finds_no_room(self):
-        """Segments are so short that it is mostly a new one that finds no room: clients are told just the same."""
+    def test_clients_are_told_disk_full_when_a_new_segment_or_checkpoint_finds_no_space(self):
+        """Segments are so short that it is mostly a new one that finds no space: clients are told just the same."""
         with SmallDisk(48) as disk, Ring(BINARIES, nodes=3, folder=disk.folder, settings=SHORT_SEGMENTS) as ring, \
                 Load(ring, on_demand=True) as load:
             ring.wait_healthy()
@@ -205,7 +205,7 @@ class FullDisk(unittest.TestCase):
             load.finish()
             check(self, ring, load)
 
-    def test_removing_finished_files_gives_room(self):
+    def test_removing_rotated_files_frees_space(self):
         """Nobody keeps them open, although no checkpoint can be made."""
         settings = {"ANEL_OUTPUT_BYTES": "2MiB", "ANEL_OUTPUT_SECONDS_MIN": "0"}
         with SmallDisk(48) as disk, Ring(BINARIES, nodes=3, folder=disk.folder, settings=settings) as ring, \

@@ -38,7 +38,7 @@ class Gaps(ReadingTest):
             os.truncate(ring.file(2), 20)
             self.assert_gap(ring, 7, 12, 20, "output.000002.txt was changed or cut")
 
-    def test_damage_in_text_that_the_journal_still_has_is_named_and_repair_mends_it(self):
+    def test_damage_in_text_that_the_journal_still_has_is_named_and_repair_fixes_it(self):
         ring = self.filled(0)
         ring.write(numbered(3, 4))
         ring.write(numbered(5, 6))
@@ -71,7 +71,7 @@ class Gaps(ReadingTest):
         self.assert_fails(run("export", ring.data, ring.rows), 0, "left out: 11 bytes",
                           [b"output.000001.jsonl: 2 rows"])
 
-    def test_a_place_in_a_removed_file_is_an_error_but_the_oldest_message_is_not(self):
+    def test_a_position_in_a_removed_file_is_an_error_but_the_oldest_message_is_not(self):
         ring = self.filled(3)
         third = json_rows(self.must("read", ring.data, "--json", "--show-cursor"))[2]
         cursor = pathlib.Path(ring.folder, "cursor")
@@ -88,7 +88,7 @@ class Gaps(ReadingTest):
         self.assertIn("files were removed: sequences 1 to 12", run("export", ring.data, ring.rows)[2])
         self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(13, 18))
 
-    def test_something_else_in_the_place_of_a_finished_file_is_named_by_readers_and_stops_no_node(self):
+    def test_something_else_in_the_place_of_a_rotated_file_is_named_by_readers_and_stops_no_node(self):
         ring = self.filled(2)
         ring.file(2).unlink()
         os.mkfifo(ring.file(2))
@@ -225,7 +225,7 @@ class Index(ReadingTest):
             self.assert_reads(copy, ["--since", json_rows(rows)[8]["time"]], numbered(9, 16))
             self.must("verify", copy.data)
 
-    def test_a_lost_index_is_named_by_readers_verify_and_backup_and_the_one_of_a_backup_mends_it(self):
+    def test_a_lost_index_is_named_by_readers_verify_and_backup_and_the_one_of_a_backup_fixes_it(self):
         ring = self.filled(2)
         backup = pathlib.Path(ring.folder, "backup")
         self.must("backup", ring.data, backup)

@@ -141,7 +141,7 @@ class Hostile(unittest.TestCase):
             client.socket.send(b"")
         self.assert_goes_on()
 
-    def test_too_large_is_refused_and_what_has_no_room_is_cut_off(self):
+    def test_too_large_is_refused_and_what_exceeds_capacity_is_cut_off(self):
         with Dealer(self.ring, 1, "large", 5) as client:
             client.hello()
             client.push(1, [[1, b"x" * 16385]])
@@ -162,7 +162,7 @@ class Hostile(unittest.TestCase):
             client.receive_ack(1)
         self.assert_goes_on()
     # For this test alone: a sanitizer's own memory is more than such a node may use, so the node cuts innocent clients.
-    test_too_large_is_refused_and_what_has_no_room_is_cut_off.limits = {**LIMITS, "ANEL_MEMORY_BYTES": "200MiB"}
+    test_too_large_is_refused_and_what_exceeds_capacity_is_cut_off.limits = {**LIMITS, "ANEL_MEMORY_BYTES": "200MiB"}
 
     def test_a_client_that_never_reads_does_not_slow_the_others(self):
         with self.ring.context.socket(zmq.DEALER) as lazy:

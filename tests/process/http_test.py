@@ -44,7 +44,7 @@ class Http(unittest.TestCase):
     def test_a_node_without_a_ring_lives_and_is_not_ready(self):
         with HttpRing(3) as ring:
             ring.wait_healthy()
-            # The node is a ring of its own soon after the others have died, so somebody has to look all the time.
+            # The node is a ring of its own soon after the others have died, so somebody has to poll all the time.
             seen = set()
             ended = threading.Event()
 

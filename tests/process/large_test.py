@@ -1,4 +1,4 @@
-"""Megabytes that each need an escape do not keep the token, and stand in the output as they came."""
+"""Megabytes that each need an escape do not hold up the token, and stand in the output as they came."""
 
 import ctypes
 import mmap
@@ -41,7 +41,7 @@ class Large(unittest.TestCase):
             for number in range(1, 201):
                 client.push(number, [[1, b"x" * MIB]])
                 client.receive_ack(number)
-            # 64 MiB are kept, and up to 32 have come since the last checkpoint.
+            # 64 MiB are not yet trimmed, and up to 32 have come since the last checkpoint.
             wait_until(lambda: cached_bytes(os.path.join(ring.data, "output.txt")) < 128 * MIB, "the rest has left")
 
     def test_a_round_of_binary_megabytes_is_made_within_the_token_time_out(self):

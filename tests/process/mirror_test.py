@@ -45,7 +45,7 @@ class Mirror(ReadingTest):
         wait_until(lambda: catches_sigterm(mirror), "it has started")  # the copy may have been right before
         return self.stop(mirror)
 
-    def test_it_follows_text_new_files_and_retention_and_has_the_last_message_when_it_ends(self):
+    def test_it_tails_text_new_files_and_retention_and_has_the_last_message_when_it_ends(self):
         ring = self.filled(2)
         mirror = self.mirror(ring)
         self.wait_for_copy(ring)

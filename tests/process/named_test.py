@@ -1,4 +1,4 @@
-"""Named readers and `anel prune`: the folder keeps the place, retention waits for it, and people see how far it is."""
+"""Named readers and `anel prune`: the folder stores the committed cursor, retention waits for it, status shows it."""
 
 import json
 import os
@@ -42,7 +42,7 @@ class Named(ReadingTest):
             watch = self.start("watch", where, *billing)
             ring.write([b"one more"])
             end = ring.status(0)["sequence"]
-            wait_until(lambda: self.places(ring.data) == {"billing": end}, "the running reader has told its place")
+            wait_until(lambda: self.places(ring.data) == {"billing": end}, "the running reader commits its cursor")
             watch.send_signal(signal.SIGINT)
             self.assertEqual(watch.wait(TIMEOUT), 0)
         watch = self.start("watch", ring.feed(0), *billing)
@@ -75,7 +75,7 @@ class Named(ReadingTest):
                 self.assertEqual(self.places(ring.data)[name], 3)
                 third = opened()
                 self.assertEqual(third.read(TIMEOUT).sequence, 4)
-                wait_until(lambda: third.read(0.05) or self.places(ring.data)[name] == 4, "it tells its place by itself")
+                wait_until(lambda: third.read(0.05) or self.places(ring.data)[name] == 4, "it commits by itself")
                 self.must("reader", "remove", name, ring.data)
                 with self.assertRaises(anel.Unreadable) as raised:
                     first.done(TIMEOUT)

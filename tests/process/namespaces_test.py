@@ -16,7 +16,7 @@ from parts.reading import FORMATS, ReadingTest, exported, lines, numbered, paylo
 
 class Namespaces(unittest.TestCase):
     def test_a_node_that_cannot_reach_a_lone_one_leaves_the_ring_to_it(self):
-        # The lone node may be silent for two time-outs before the other one rightly takes the ring.
+        # The lone node may be silent for two timeouts before the other one rightly takes the ring.
         with Ring(BINARIES, nodes=2, settings={"ANEL_TOKEN_TIMEOUT_MS": "2000"}) as ring:
             ring.wait_healthy()
             ring.nodes[1].stop()

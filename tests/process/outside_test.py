@@ -142,7 +142,7 @@ class Outside(unittest.TestCase):
             self.goes_on(ring, 20)
 
     def test_an_edited_output_stops_a_node_and_repair_rewrites_it(self):
-        """The next checkpoint would vouch for it, so who makes that looks."""
+        """The next checkpoint would vouch for it, so the node that makes it checks the output."""
         with Ring(BINARIES, nodes=3, settings={"ANEL_SEGMENT_BYTES": "256KiB"}) as ring:  # 39 rounds
             ring.wait_healthy()
             self.push(ring, 20)
@@ -201,7 +201,7 @@ class Outside(unittest.TestCase):
             self.goes_on(ring, 20)
 
     # The trap: a file is shortened while it is mapped, and the process that reads it gets a signal (SIGBUS). A node that
-    # looks at the file first names it. One that comes upon it by its map can only say that there is such a file.
+    # checks the file first names it. One that comes upon it by its map can only say that there is such a file.
     def emptied(self, part, provoke):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()

@@ -9,7 +9,7 @@ from parts.keys import RingWithKeys
 
 
 def files(ring):
-    """The messages of each finished file, and last those of output.txt."""
+    """The messages of each rotated file, and last those of output.txt."""
     names = [*sorted(glob.glob(os.path.join(ring.data, "output.0*.txt"))), os.path.join(ring.data, "output.txt")]
     return [Output(open_bytes(name)).messages for name in names]
 
@@ -19,17 +19,17 @@ class Files(unittest.TestCase):
         done = ring.anel(*arguments)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def test_a_quiet_ring_finishes_each_file_by_itself_the_first_one_too(self):
+    def test_a_quiet_ring_rotates_each_file_by_itself_the_first_one_too(self):
         for nodes in 1, 3:
             with self.subTest(nodes=nodes), Ring(BINARIES, nodes=nodes, settings={"ANEL_OUTPUT_SECONDS": "1"}) as ring:
                 ring.wait_healthy()
                 self.must(ring, "send", "one")
-                wait_until(lambda: files(ring) == [[b"one"], []], "the first file is finished")
+                wait_until(lambda: files(ring) == [[b"one"], []], "the first file is rotated")
                 self.must(ring, "send", "two")
-                wait_until(lambda: files(ring) == [[b"one"], [b"two"], []], "the second file is finished")
+                wait_until(lambda: files(ring) == [[b"one"], [b"two"], []], "the second file is rotated")
                 self.must(ring, "verify", ring.data)
 
-    def test_rotate_finishes_a_file_that_has_text_and_the_ring_starts_again_with_the_empty_one(self):
+    def test_rotate_rotates_a_file_that_has_text_and_the_ring_starts_again_with_the_empty_one(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             self.must(ring, "rotate")
@@ -54,7 +54,7 @@ class Files(unittest.TestCase):
             ring.nodes[0].kill()
             done = ring.anel("rotate", "--timeout", "0.2")
             self.assertEqual(done.returncode, 1)
-            self.assertRegex(done.stderr, r"^anel rotate: .*may not be finished\n$")
+            self.assertRegex(done.stderr, r"^anel rotate: .*may not be rotated\n$")
 
     def test_where_clients_have_keys_rotate_needs_its_own_and_says_so(self):
         with RingWithKeys(nodes=1) as ring:

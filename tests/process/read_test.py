@@ -17,7 +17,7 @@ def time_of(row):
 
 
 class Options(ReadingTest):
-    """Sequences 1 to 12 are in two finished files, 13 and 14 in output.txt. No test changes that."""
+    """Sequences 1 to 12 are in two rotated files, 13 and 14 in output.txt. No test changes that."""
 
     @classmethod
     def setUpClass(cls):
@@ -124,7 +124,7 @@ class Options(ReadingTest):
             shown = self.must("read", other.feed(0), self.jsonl.feed(0), "--raw", "--cursor", rows[sequence - 1]["cursor"])
             self.assertEqual(shown.splitlines(), numbered(sequence + 1, 14))
 
-    def test_runs_with_a_cursor_file_give_each_message_once_from_any_place(self):
+    def test_runs_with_a_cursor_file_give_each_message_once_from_any_source(self):
         for ring in self.rings:
             options = ["--raw", "--count", 3, "--sequence", "2..", "--cursor-file", os.path.join(ring.folder, "cursor")]
             self.assertEqual(b"".join(self.must("read", where, *options) for where in ring.places() * 3),
@@ -175,7 +175,7 @@ class Scripts(ReadingTest):
         self.assert_reads(self.ring, ["--client", "mail", "--count", 3], [b"mail"] * 3)
         self.assert_reads(self.ring, ["--client", "orders"], [])
 
-    def test_watch_begins_at_the_end_follows_into_new_files_and_keeps_its_place_when_it_is_stopped(self):
+    def test_watch_begins_at_the_end_tails_new_files_and_saves_its_cursor_when_it_is_stopped(self):
         for where in self.ring.places():
             self.cursor.unlink(missing_ok=True)
             self.ring.write([b"before"])

@@ -1,4 +1,4 @@
-"""Busy clients of both libraries follow the holder, and only clients that listen for `nodes` are told of it."""
+"""Busy clients of both libraries redirect to the holder, and only clients that listen for `nodes` are told of it."""
 
 import collections
 import itertools
@@ -26,7 +26,7 @@ def send_in_python(address, end):
     return count
 
 
-class Following(unittest.TestCase):
+class Redirect(unittest.TestCase):
     def setUp(self):
         self.ring = self.enterContext(Ring(BINARIES, nodes=3))
         self.ring.wait_healthy()

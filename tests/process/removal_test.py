@@ -1,4 +1,4 @@
-"""A finished file that goes away is a removed file, whenever it goes and whoever is looking. One that is put back is
+"""A rotated file that goes away is a removed file, whenever it goes and whoever is reading. One that is put back is
 served again."""
 
 import os
@@ -25,7 +25,7 @@ class Removal(ReadingTest):
         return command.returncode, out, said.decode()
 
     def each_moment(self):
-        """Gives a ring with four finished files, the file to stop at, and the number of files to remove."""
+        """Gives a ring with four rotated files, the file to stop at, and the number of files to remove."""
         ring = self.filled(4)
         texts = {number: ring.file(number).read_bytes() for number in range(1, 5)}
         for at in texts:
@@ -76,7 +76,7 @@ class Removal(ReadingTest):
         self.assert_reads(ring, [], numbered(13, 22))
         self.must("verify", ring.data)
 
-    def test_a_node_starts_and_writes_whichever_finished_files_are_missing(self):
+    def test_a_node_starts_and_writes_whichever_rotated_files_are_missing(self):
         ring = self.filled(3)
         end = 20
         for number in 2, 4, 1, 3:  # one in the middle, the newest, the oldest
@@ -132,13 +132,13 @@ class Removal(ReadingTest):
         ring.file(1).unlink()
         self.assertIn(b"removed: the 2 oldest", self.must("verify", ring.data))
 
-    def test_a_busy_ring_and_all_who_look_at_it_go_on_while_each_file_is_removed_soon_after_its_end(self):
+    def test_a_busy_ring_and_all_who_read_it_go_on_while_each_file_is_removed_soon_after_its_end(self):
         ring = RingWithFeeds(3, settings={"ANEL_OUTPUT_BYTES": "5000", "ANEL_OUTPUT_SECONDS_MIN": "0"})
         with ring, Load(ring, on_demand=True) as load, ThreadPoolExecutor() as pool:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2], filler=200)
             ending = threading.Event()
-            kept = 0  # how many finished files stay
+            kept = 0  # how many rotated files stay
 
             def remove_oldest():
                 while not ending.wait(0.003):

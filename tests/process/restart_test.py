@@ -29,7 +29,7 @@ class Restart(unittest.TestCase):
             self.assertTrue(read_output(ring).startswith(copy), "bytes changed")
             check(self, ring, load)
 
-    def test_no_message_is_lost_when_all_nodes_crash_at_different_places(self):
+    def test_no_message_is_lost_when_all_nodes_crash_at_different_points(self):
         places = ["record.written", "decide.after", "output.middle", "segment.sync", "checkpoint.before_link"]
         with Ring(BINARIES, settings={"ANEL_SEGMENT_BYTES": "64KiB"}) as ring, Load(ring) as load:
             ring.wait_healthy()

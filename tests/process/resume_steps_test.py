@@ -44,11 +44,11 @@ class Steps(Sending):
                 sender.wait()
         self.assert_all()
 
-    def test_no_line_is_pushed_before_its_file_and_its_note_are_on_the_disk(self):
+    def test_no_line_is_pushed_before_its_file_and_its_state_are_on_the_disk(self):
         resume = ("--resume", "--file", "app.log")
         self.write(2)
         # The first save of a run replaces the state file, with fsync. The calls of fdatasync follow: the state with its
-        # birth, the state of a run that has begun, the source, the portion.
+        # session epoch, the state of a run that has begun, the source, the batch.
         for number, file in (3, "app.log"), (4, "tea.state"):
             sender = self.start_traced("-e", f"inject=fdatasync:error=EIO:when={number}", mode=resume)
             self.assertNotEqual(sender.wait(), 0)
@@ -57,7 +57,7 @@ class Steps(Sending):
         self.send(mode=resume)
         self.assert_all()
 
-    def test_an_idle_follower_does_not_touch_its_file(self):
+    def test_an_idle_tailing_sender_does_not_touch_its_file(self):
         self.write(1)
         sender = self.start_traced()
         wait_until(lambda: self.state().get("durable") == 1, "the sender is idle")

@@ -15,7 +15,7 @@ class Resume(Sending):
     MODE = ("--resume", "--file", "app.log")
 
     def restart_at(self, where, refusal):
-        """Follows the advice of a refusal."""
+        """Follows the hint of a refusal."""
         self.assertRegex(refusal, rf"--restart-at {where}\b")
         self.send("--restart-at", where)
         self.send()
@@ -202,7 +202,7 @@ class Resume(Sending):
         sender = self.start_welcomed(mode=STREAM)
         self.ring.nodes[0].kill()
         sender.stdin.write(text_of(self.write(2)))
-        wait_until(lambda: self.state()["portions"], "the lines are noted")
+        wait_until(lambda: self.state()["portions"], "the lines are recorded")
         self.assertIn("nothing was sent", self.send("--timeout", "0.1", "--state", "../other", code=1))
         sender.terminate()
         self.assertEqual(sender.wait(), 3)

@@ -39,7 +39,7 @@ class Retention(ReadingTest):
                 load.start_everywhere([0, 1, 2], filler=20_000)
                 for _ in range(30):
                     load.wait_acks(36)  # about 2 MiB
-                    wait_until(lambda: used_bytes(disk) <= LIMIT + FILE + JOURNAL, "the disk has its room back")
+                    wait_until(lambda: used_bytes(disk) <= LIMIT + FILE + JOURNAL, "the disk has its space back")
                 load.finish()
                 self.assertEqual([one.rejects.get("disk_full") for one in load.pushers], 3 * [None])
             self.assertIsNone(watch.poll(), "the reader was never told of a removed file")
@@ -77,7 +77,7 @@ class Retention(ReadingTest):
                     said = run("send", "--nodes", ring.addresses(), "--timeout", seconds, "-", input=b"x" * 900_000)[2]
                     return "disk_full" in said and "anel reader remove forgotten" in said
                 try_until(is_named, "the refusal names the reader", seconds=0.3)
-                self.must("read", ring.data, "--reader", "forgotten", "--count", 1)  # a place needs no room
+                self.must("read", ring.data, "--reader", "forgotten", "--count", 1)  # a committed cursor needs no space
                 self.must("reader", "remove", "forgotten", ring.data)
                 load.wait_acks()
                 load.finish()

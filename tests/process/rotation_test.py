@@ -1,4 +1,4 @@
-"""The output goes on in new files while nodes are killed, frozen at exact places, and come back: readers by name and by
+"""The output goes on in new files while nodes are killed, frozen at exact points, and come back: readers by name and by
 feed get each byte once."""
 
 import glob
@@ -28,7 +28,7 @@ class RotatingRing(RingWithFeeds):
 
 
 class Readers:
-    """Everybody who may follow the output, from its first byte on."""
+    """Everybody who may tail the output, from its first byte on."""
 
     def __init__(self, ring):
         # Debian's tail; a short interval, because it looks for another file only between two of them where it has no
@@ -67,7 +67,7 @@ def messages_of(path):
 
 
 class Makers:
-    """Who makes something else of each message: JSON lines, and rows of finished files."""
+    """Who makes something else of each message: JSON lines, and rows of rotated files."""
 
     keep_up = None  # they need not
 
@@ -96,7 +96,7 @@ class Makers:
 
 
 def check_rows(test, ring, rows):
-    """There is a file of rows for each finished one, with its messages once and in their order."""
+    """There is a file of rows for each rotated one, with its messages once and in their order."""
     newest = os.path.join(ring.data, "output.txt")
     for file in finished(ring):
         if os.path.samefile(file, newest):
@@ -140,12 +140,12 @@ class Rotation(unittest.TestCase):
                 self.assertLessEqual(os.path.getsize(file), 20000)
                 self.assertGreater(os.path.getsize(file), 10000)
 
-    def test_a_node_frozen_at_any_place_of_a_rotation_does_no_harm(self):
+    def test_a_node_frozen_at_any_point_of_a_rotation_does_no_harm(self):
         for place in PLACES:
             with self.subTest(place=place):
                 self.one_place(place, "stop")
 
-    def test_a_node_that_dies_at_any_place_of_a_rotation_does_no_harm(self):
+    def test_a_node_that_dies_at_any_point_of_a_rotation_does_no_harm(self):
         for place in PLACES:
             with self.subTest(place=place):
                 self.one_place(place, "exit")
@@ -157,7 +157,7 @@ class Rotation(unittest.TestCase):
                 load.start_everywhere([0, 1, 2], batch=5, filler=100, may_push=readers.keep_up)
                 load.wait_acks(10)
                 node = ring.nodes[0]
-                # The first pass of a grant's places is the grant; a later one is a rotation, or another's new file.
+                # The first pass of a grant's points is the grant; a later one is a rotation, or another's new file.
                 arm(ring, 0, f"{place}={action}@{2 if place.startswith('grant') else 1}")
                 def reached():
                     return is_stopped(node) if action == "stop" else not node.running
@@ -187,7 +187,7 @@ class Rotation(unittest.TestCase):
                 readers.check(self, read_output(ring))
             check(self, ring, load)
 
-    def test_finished_files_become_rows_while_the_ring_goes_on(self):
+    def test_rotated_files_become_rows_while_the_ring_goes_on(self):
         with RotatingRing(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
             ring.wait_healthy()
             rows = os.path.join(ring.folder, "rows")

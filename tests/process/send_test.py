@@ -95,7 +95,7 @@ class Command(unittest.TestCase):
             self.assertEqual(ring.anel("send", "-z", "--file", path, "-", stdin=file).returncode, 0)
         self.assertEqual([codecs.escape_decode(one)[0] for one in ring.output().messages], texts * 2)
 
-    def test_a_refused_message_of_any_bytes_is_reported_in_one_line_and_keeps_its_place(self):
+    def test_a_refused_message_of_any_bytes_is_reported_in_one_line_and_keeps_its_position(self):
         text = b"first\0" + b"\xff\n\xe2\x82" * 300_000 + b"\0last"
         with tempfile.NamedTemporaryFile() as file:
             file.write(text)

@@ -72,7 +72,7 @@ class Heads(SigningTest):
         ring.file(1).unlink()
         self.assertEqual(json.loads(self.sign(ring.feed(0), "--json", heads=self.desk / "late"))["first_sequence"], 7)
 
-    def test_a_signer_follows_across_kills_and_its_name_holds_what_it_has_not_signed(self):
+    def test_a_signer_tails_across_kills_and_its_name_holds_what_it_has_not_signed(self):
         ring = self.filled(0)
         copies = self.desk / "copies"
         copies.mkdir()
@@ -86,7 +86,7 @@ class Heads(SigningTest):
         self.assert_passes(ring.data, copies, vouched=[(1, 10)])
         signer = self.start(*self.signing(ring.feed(0)), "--reader", "slow", "--interval-ms", 3_600_000)
         ring.write(numbered(11, 11))
-        wait_until(lambda: self.place_of(ring, "slow") == 11, "the first head is written, and its place is told")
+        wait_until(lambda: self.place_of(ring, "slow") == 11, "the first head is written, and its cursor is committed")
         self.assert_fails(run(*self.signing(ring.data)), 2, "another anel sign is using it")
         ring.write(numbered(12, 12))
         self.assertEqual((self.signed(), self.place_of(ring, "slow")), (11, 11))

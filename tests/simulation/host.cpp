@@ -87,7 +87,7 @@ void Host::ended() {
 
 void Host::end(const Error& error) {
     kernel_.check_alive();
-    // A ring on a shared disk waits for room. A node that starts, or has a disk of its own, steps aside.
+    // A ring on a shared disk waits for free space. A node that starts, or has a disk of its own, steps aside.
     const bool lacks_space = program_->met_full_disk && (!alive() || site_.has_log());
     if (!program_->met_error && !lacks_space) site_.complain(*station_, error);
     kernel_.exit(error.message());

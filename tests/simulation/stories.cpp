@@ -89,7 +89,7 @@ public:
         awaited_ = text;
         until([this] { return awaited_.empty(); }, text);
     }
-    /// Until the nodes that run are in one view of their own, and one of them keeps the token.
+    /// Until the nodes that run are in one view of their own, and one of them holds the token.
     void ring_rests() {
         until([this] { return is_ring_at_rest(); }, "the ring rests");
     }

@@ -14,7 +14,7 @@ namespace anel::simulation {
 struct WorkerResult {
     int exit_code = 0;       ///< 128 and more: a signal has ended it
     std::string text;        ///< what it wrote for its parent
-    std::uint64_t seed = 0;  ///< the last one that it has noted
+    std::uint64_t seed = 0;  ///< the last one that it has recorded
 };
 
 /// Each worker has an empty working directory on tmpfs, which is removed afterwards, however the worker ends.

@@ -1,7 +1,7 @@
 // trace_runner: drives one node through a trace and compares what it does, action by action, with what is written.
 //
 // A trace is made of blocks between blank lines. Comments begin with '#'. The first block names the node, and who lives
-// whenever it looks:
+// whenever it reads the register:
 //   node self=0 nodes=[0, 1, 2] incarnation=10 seed=1 linger_us=0
 // The others have lines of input, `----`, and the actions that must follow, one a line:
 //   tick | control from=1 incarnation=11 message={...} | ...   as the simulator prints them

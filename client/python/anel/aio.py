@@ -27,7 +27,7 @@ class Client(Shell):
             await future                           # a Durable, or raises Refused, Closed or Unknown
 
     The ledger has the messages in the order of their pushes. The client tries all nodes in turn, for ever; to give up,
-    use `asyncio.timeout` or the time-out of `close`. A message that was accepted goes out even if its future is
+    use `asyncio.timeout` or the timeout of `close`. A message that was accepted goes out even if its future is
     cancelled.
     """
 
@@ -118,7 +118,7 @@ class Client(Shell):
                     self._cycle_soon()
                     await self._wait_for(lambda: self._ended)
         except TimeoutError:
-            self._has_timed_out = True  # the outcomes say so below
+            self._has_timed_out = True  # the outcomes report it below
         finally:
             self._abandon()
             self._set_timer()

@@ -123,7 +123,7 @@ class Backlog:
         self.number_next()
         self.sent_next()
 
-    # --- places ---------------------------------------------------------------------------------------
+    # --- indexes --------------------------------------------------------------------------------------
     def oldest_token(self) -> Any:
         """The token of the first message without an outcome. There must be one."""
         return (self.batches[0] if self.batches else self.open).tokens[0]

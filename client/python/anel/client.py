@@ -16,7 +16,7 @@ from .outcome import Durable, Error
 from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Text, packed
 from .threaded import Threaded
 
-# To ask the kernel would be a fifth of the cost of a `post`. A fork that Python is not told of is seen by `flush`.
+# A call to getpid would be a fifth of the cost of a `post`. `flush` detects a fork that bypasses Python's hooks.
 _this_process: set[int] = set()
 os.register_at_fork(after_in_child=_this_process.clear)
 
@@ -41,7 +41,7 @@ class Client(Threaded):
             client.post("hello")                # much cheaper; if it fails, `flush` or the end of the block raises
 
     The ledger has the messages in the order of their pushes. The client tries all nodes in turn, for ever; to give up,
-    use the time-outs of `flush` or `close`. After a fork, the new process needs a client of its own.
+    use the timeouts of `flush` or `close`. After a fork, the new process needs a client of its own.
 
     It stores nothing. A program whose messages must be written exactly once across its own restarts uses a Producer.
     """

@@ -7,16 +7,16 @@ from typing import Any, NamedTuple, Union
 
 from . import wire
 from .backlog import Settled
-from .redirect import HolderRedirect
 from .options import Address
 from .outcome import Error, Lost
+from .redirect import HolderRedirect
 
 
 class Claim(NamedTuple):
     """What a Producer asks of a session (docs/decisions/0051).
 
-    Such a session has one instance and one birth for all its life. Where another one would skip a message, or would
-    continue as a new instance, it ends.
+    Such a session has one instance and one session epoch for all its life. Where another one would skip a message, or
+    would continue as a new instance, it ends.
     """
 
     is_probe: bool  # it only finds out whether the session has this instance, and ends. Otherwise it takes it over
@@ -29,7 +29,7 @@ class Claim(NamedTuple):
 class SessionState(NamedTuple):
     """What a Producer learns from its session."""
 
-    welcomed: bool  # until then, `birth` and `durable` are not those of the ledger
+    welcomed: bool  # until then, `session_epoch` and `durable` are not those of the ledger
     session_epoch: int
     durable: int  # the `last` of the first welcome, or of the last ack
     cursor: wire.ClientCursor
@@ -39,9 +39,9 @@ class SessionState(NamedTuple):
 
 # --- events ---------------------------------------------------------------------------------------
 class Opening(NamedTuple):
-    """The link of the last OpenLink has made progress, so the connect time-out starts again."""
+    """The link of the last OpenLink has made progress, so the connect timeout starts again."""
 
-    late: str  # the error text for when that time-out expires
+    late: str  # the error text for when that timeout expires
 
 
 class Connected(NamedTuple):
@@ -89,7 +89,7 @@ class Returned(NamedTuple):
 
 
 class Relink(NamedTuple):
-    """The link is of no more use, and its node is not to blame."""
+    """The link cannot be used any more, but its node has not failed."""
 
     why: str
 

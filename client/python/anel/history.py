@@ -20,7 +20,8 @@ class History:
         self._ledger = known.ledger  # the ledger of the last node of this ring; 0 until a node has reported it
         self._living: Sequence[str] = ()  # the nodes that the last node of this ring has reported
         self.former_ledgers = former_ledgers  # it has left these for another one, and never goes back
-        self._suspected_loss: tuple[float, int] | None = None  # the time and `failures_in_row` when a node first lacked `known`
+        # The time and `failures_in_row` when a node first lacked `known`.
+        self._suspected_loss: tuple[float, int] | None = None
         self._lacking: set[Address] = set()  # the nodes that have said that they lack it, or are of another ring
 
     def why_foreign(self, ring: wire.Nodes) -> str:
@@ -56,7 +57,7 @@ class History:
         self._lacking.add(self._route.node)
 
     def forget_suspected_loss(self) -> None:
-        """A node has the place, or may have it. So what the others have said before counts no longer."""
+        """A node has the cursor, or may have it. So the earlier answers of other nodes no longer count."""
         self._suspected_loss = None
         self._lacking.clear()
 
@@ -64,7 +65,7 @@ class History:
         """The present node lacks acked messages. It may be an old copy beside the true ring, so all are asked first.
 
         Silence is no answer: the true ring may be restarting. But a machine may also be dead for good, so the client
-        waits for a named node only up to the loss time-out.
+        waits for a named node only up to the loss timeout.
         """
         route = self._route
         since, at = self._suspected_loss = self._suspected_loss or (now, route.failures_in_row)
@@ -75,6 +76,6 @@ class History:
     def accept_loss(self, first: int | None) -> None:
         """first: the ledger sequence from which on all is gone, if the node knows it."""
         self.switch_ledger()
-        # What is left of its messages is still shown, if only without a hash, because an older backup may come next.
+        # Later hellos still carry a cursor, without a hash, because an even older backup may be restored next.
         self.known = wire.ClientCursor(self._ledger, first - 1 if first else 0)
         self.forget_suspected_loss()

@@ -83,14 +83,14 @@ class Link:
     def send(self, frame: bytes) -> None:
         if self._socket is not None:
             try:
-                # If it cannot be queued, the connection is about to close. An event or a time-out tells the session.
+                # If it cannot be queued, the connection is about to close. An event or a timeout tells the session.
                 self._socket.send(frame, zmq.NOBLOCK)
             except zmq.ZMQError:
                 return
 
     def next_answer(self, seconds: float) -> wire.Reply | Disconnected | None:
         """None: the link is closed, or no answer came within so many seconds."""
-        # A socket's own time-out would begin again after each signal.
+        # A socket's own timeout would begin again after each signal.
         if self._socket is None or not zmq_poll([(self._socket, _READABLE)], round(seconds * 1000)):
             return None
         try:
@@ -141,8 +141,8 @@ def why_gone(event: list[bytes], key: Key | None) -> Disconnected:
 def _greets_with_curve(endpoint: str) -> bool | None:
     """Connects once more, and reads ZeroMQ's greeting (RFC 23). None: there is none.
 
-    libzmq cannot say which mechanism a node has. The end that first sees the other's closes at once, and mostly that is
-    the node, before it has sent its own. But a node tells its mechanism to anybody who waits for it.
+    libzmq does not report a node's mechanism. The side that first sees the other's closes at once. Usually that is
+    the node, before it has sent its own. But a node does send its mechanism to a peer that waits for it.
     """
     host, _, port = endpoint.removeprefix("tcp://").rpartition(":")
     until = monotonic() + _GREETING_TIMEOUT

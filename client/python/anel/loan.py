@@ -62,8 +62,8 @@ class Loan:
             raise
 
     def record_call(self) -> None:
-        """Somebody needs the client's thread. If that is a signal handler which has interrupted the caller, the link
-        cannot come back before it has its answer, so a recall must not wait.
+        """Records that a call needs the client's thread. If a signal handler has interrupted the caller to make it,
+        the link cannot come back until the handler returns, so a recall must not wait.
         """
         if self.sent is not None and self._caller == threading.get_ident():
             self._handed_back.put(None)
@@ -71,7 +71,7 @@ class Loan:
     def recall(self, timeout: float) -> tuple[Returned, Answer]:
         """For the client's thread. @return what the session must be told, in this order.
 
-        A caller gets `patience` seconds to hand the link back. It may be unable to: a signal handler that has
+        A caller gets `timeout` seconds to hand the link back. It may be unable to: a signal handler that has
         interrupted it may run for long.
         """
         with self._lock:

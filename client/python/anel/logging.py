@@ -43,10 +43,10 @@ class _Forwarder(Client):
         self._waits_since = inf  # records have been without any ack since then
         self.is_dismissed = False
         self._dropped = 0  # records that were not accepted
-        self._why = ""  # the last record was lost
+        self._why = ""  # why the last lost record was lost
         self._codes_said: set[str] = set()
         super().__init__(nodes, key=key, options=options)
-        self._end_warning.detach()  # it would come before `dismiss` has had its turn
+        self._end_warning.detach()  # it would warn before `dismiss` has run
 
     @property
     def can_serve(self) -> bool:
@@ -86,7 +86,7 @@ class _Forwarder(Client):
             _say(f"could not deliver {_records(lost)}; the last reason was {self._why}")
 
     def _pump(self) -> None:
-        """Notices that the ring is away also if no call has a time-out: nobody waits, or all wait without a limit."""
+        """Notices that the ring is away also if no call has a timeout: nobody waits, or all wait without a limit."""
         super()._pump()
         now = monotonic()
         self._waits_since = min(self._waits_since, now) if self.unsettled else inf
@@ -115,7 +115,7 @@ class _Forwarder(Client):
         super()._settle(tokens, outcomes)
 
     def _post_failed(self, error: Error) -> None:
-        """`_report_loss` has said it."""
+        """`_report_loss` has already reported it."""
 
     def _warn(self, text: str) -> None:
         _say(text)
@@ -126,8 +126,8 @@ class Handler(logging.Handler):
 
         logging.getLogger().addHandler(anel.logging.Handler("127.0.0.1:5000..5004"))
 
-    A record is written at most once, and those of a thread are in order. The handler tells its own troubles on standard
-    error. At exit it delivers what is left, or says there how many records it could not.
+    A record is written at most once, and those of a thread are in order. The handler writes its own warnings to
+    standard error. At exit it delivers what is left, or reports there how many records it could not.
     """
 
     def __init__(

@@ -1,4 +1,4 @@
-"""Decides what a reader with a name tells the folder that keeps its place (docs/RETENTION.md). No socket, no clock."""
+"""Decides how a named reader fetches and commits its cursor (docs/RETENTION.md). No socket, no clock."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,39}")
 
 
 class Name(Asker):
-    """First asks for the place of the name. After that, each question tells `done`."""
+    """First fetches the committed cursor of the name. After that, each request commits `done`."""
 
     def __init__(self, feeds: list[Address], name: str) -> None:
         """@raise ValueError: this is no name."""
@@ -22,7 +22,7 @@ class Name(Asker):
                              "beginning with a letter or a digit")
         super().__init__(feeds, self)
         self.has_fetched = False
-        self.committed: Cursor | None = None  # as the folder has told it last; None: it has no such name
+        self.committed: Cursor | None = None  # as the folder last reported it; None: it has no such name
         self.done: Cursor | None = None  # all up to here is handled
         self.told: Cursor | None = None  # the last `done` that was answered
         self._name = name
@@ -30,8 +30,9 @@ class Name(Asker):
 
     @property
     def has_news(self) -> bool:
-        """Whether an answer is owed, or the folder has an older place."""
-        return self._asked_at is not None or bool(self.done and self.committed and self.committed.sequence < self.done.sequence)
+        """Whether an answer is owed, or the committed cursor is before `done`."""
+        is_behind = bool(self.done and self.committed and self.committed.sequence < self.done.sequence)
+        return self._asked_at is not None or is_behind
 
     def request(self) -> list[Any]:
         self._asked = self.done
@@ -42,8 +43,8 @@ class Name(Asker):
             case [1, "committed", str(committed), int(is_copy)]:
                 found = Cursor.parse(committed) if committed else None
                 if is_copy and len(self._feeds) > 1:
-                    # On several machines the first feed keeps the name. One that was made at each machine that the
-                    # reader ever came to would hold back their retention for good.
+                    # On several machines the first feed stores the name. On every machine that the reader visits it
+                    # would block retention for good.
                     self._feeds = self._feeds[:1]
                     self.visit += 1
                 else:

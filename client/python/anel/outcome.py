@@ -13,7 +13,7 @@ class Durable(NamedTuple):
     sequence of a client's last message. It is never a wrong number.
     """
 
-    sequence: int | None  # the ledger sequence of this very message
+    sequence: int | None  # the ledger sequence of this message
     acked_round: int  # the round that the ack named; this message's own round may be an earlier one
 
 

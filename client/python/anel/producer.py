@@ -15,13 +15,14 @@ from .producer_state import ProducerState, parse_state
 from .shell import Text, new_instance
 from .threaded import Threaded
 
-TRIED_MAX = 8  # so many runs that were killed around their hello are remembered; it may still wait in a frozen node
+# The state remembers this many runs that were killed around their hello, which may still wait in a frozen node.
+TRIED_MAX = 8
 
 
 class Progress(NamedTuple):
     """How far a Producer has come. The three fields belong to the same moment.
 
-    Store `state` now and then, so that the next run notices a restore that has taken these messages. A program that
+    Store `state` now and then, so that the next run notices a restore that has lost these messages. A program that
     deletes its own copy of a message must store a state that counts it, first or in the same transaction.
     """
 
@@ -31,7 +32,7 @@ class Progress(NamedTuple):
 
 
 class Producer:
-    """Sends messages that a program numbers 1, 2, 3, ... and can read again after a restart, such as the rows of a table.
+    """Sends messages that a program numbers 1, 2, 3, ... and can read again after a restart, such as rows of a table.
 
         with Producer(nodes, "orders", state=load(), save_state=save) as producer:
             count = producer.resume()                 # how many of them the ring has
@@ -41,7 +42,7 @@ class Producer:
             save(producer.progress().state)
 
     A number must stand for the same message in every run. It never skips a message, and never begins a new session by
-    itself. Where a Client would, it ends. For one thread at a time.
+    itself. It ends where a Client would do either. For one thread at a time.
     """
 
     def __init__(
@@ -101,7 +102,9 @@ class Producer:
             try:
                 self._step()
             except BaseException as error:  # a step that was cut short, by Ctrl-C for example, cannot be continued
-                self._failure = error if isinstance(error, ResumeError) else Closed("closed", f"resume failed: {error!r}")
+                self._failure = (
+                    error if isinstance(error, ResumeError) else Closed("closed", f"resume failed: {error!r}")
+                )
                 self.close()
                 raise
         if self._failure is not None:
@@ -113,11 +116,12 @@ class Producer:
 
         number: one more than that of the last message, or than the count of `resume`.
         time: orders the messages of a round; microseconds since 1970, unless you mean something else; None: now.
-        @raise Refused: `out_of_order`, `too_large`, `would_block`, or why the producer has ended. The number is not used.
+        @raise Refused: `out_of_order`, `too_large`, `would_block`, or why the producer has ended. `number` stays due.
         """
         client = self._resumed_client()
         if number != self._next:
-            due = "a post was interrupted: make a new producer" if self._next is None else f"message {self._next} is due"
+            interrupted = "a post was interrupted: make a new producer"
+            due = interrupted if self._next is None else f"message {self._next} is due"
             raise Refused("out_of_order", f"{due}, not {number}")
         self._next = None  # after the exception of a signal handler nobody knows whether the message was added
         try:
@@ -147,7 +151,7 @@ class Producer:
 
     @property
     def last_error(self) -> Error | None:
-        """Why it makes no progress, for example `other_ledger` if the nodes are of another ring; None if all is well."""
+        """Why it makes no progress, for example `other_ledger` if the nodes are of another ring; else None."""
         return self._failure or (self._client.last_error if self._client else None)
 
     def close(self) -> None:
@@ -189,7 +193,8 @@ class Producer:
             session = self._client.snapshot
             self._advance_to(session)  # what the last run has pushed may have been written since the probe
             *tried, instance = self._state.tried
-            self._save(self._state._replace(instance=instance, session_epoch=session.session_epoch, is_reset=False, tried=tuple(tried)))
+            self._save(self._state._replace(instance=instance, session_epoch=session.session_epoch, is_reset=False,
+                                            tried=tuple(tried)))
             self._next, self._is_resumed = self._state.durable + 1, True
 
     def _next_claim(self, probes: list[int]) -> Claim:
@@ -212,7 +217,8 @@ class Producer:
             raise ResumeError("conflict", "another process has pushed under this client id")
         self._state = _advanced(self._state, session)
         if self._max_count is not None and self._state.durable > self._max_count:
-            raise ResumeError("state_stale", f"the ring has {self._state.durable} messages, not {self._max_count} at most")
+            why = f"the ring has {self._state.durable} messages, not {self._max_count} at most"
+            raise ResumeError("state_stale", why)
 
     def _save(self, state: ProducerState) -> None:
         self._state, self._text = state, str(state)

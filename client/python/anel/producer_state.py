@@ -20,7 +20,7 @@ class ProducerState(NamedTuple):
     length), and the CRC-32 of all text before it. Every later version must begin and end in the same way.
     """
 
-    durable: int = 0  # so many messages of the program are durable at least
+    durable: int = 0  # at least this many of the program's messages are durable
     last: int = 0  # the client sequence of the last of them
     instance: int = 0  # the last one that was welcomed; 0: none, so nothing was pushed
     session_epoch: int = 0
@@ -31,8 +31,8 @@ class ProducerState(NamedTuple):
 
     def __str__(self) -> str:
         ledger, sequence, digest = self.cursor
-        numbers = [VERSION, self.durable, self.last, self.instance, self.session_epoch, int(self.is_reset), ledger, sequence,
-                   int(digest or "0", 16), len(self.tried), *self.tried, *sorted(self.former_ledgers)]
+        numbers = [VERSION, self.durable, self.last, self.instance, self.session_epoch, int(self.is_reset), ledger,
+                   sequence, int(digest or "0", 16), len(self.tried), *self.tried, *sorted(self.former_ledgers)]
         return _with_crc(" ".join(map(str, numbers)))
 
 

@@ -1,4 +1,4 @@
-"""Reads the durable messages of a ring, in order, from the feeds of its nodes. The Tailer decides, and this does it."""
+"""Reads the durable messages of a ring, in order, from the feeds of its nodes. The Tailer decides; this does I/O."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from .resolver import Resolver
 from .tailer import Asker, Start, Tailer
 
 LOOK_UP_PAUSE = 0.01  # s, between two checks whether a name has been looked up
-PASS_EVERY = 0.2  # s, between two times that a reader with a name tells its place
+PASS_EVERY = 0.2  # s, between two commits of a named reader
 
 
 class _Line:
@@ -112,8 +112,8 @@ class ReaderShell:
         start: "oldest", the oldest message that was not removed; "end", after the last one that is durable when the
             first node answers; a sequence; a datetime, by the ring's clock; or the cursor of a message, to go on after.
         key: the file that `anel key new` made for this client, if any.
-        name: the data folder keeps the place under this name, and removes nothing after it. `start` then counts only
-            for a new name, unless it is a cursor. A message is taken as handled when the next one is asked for.
+        name: the reader commits its cursor under this name, and retention removes nothing after it. `start` then counts
+            only for a new name, unless it is a cursor. A message is taken as handled when the next one is asked for.
         """
         addresses = parse_nodes(feeds)
         self._tailer = Tailer(addresses, start)
@@ -132,7 +132,7 @@ class ReaderShell:
         return Error("unreachable", text) if text else None
 
     def close(self) -> None:
-        """Ends the connection. The place is kept, and a later read continues from it."""
+        """Ends the connection. A later read continues from the same cursor."""
         self._reading.close()
         self._naming.close()
 
@@ -157,7 +157,7 @@ class ReaderShell:
         yield message
 
     def _steps_of_done(self, timeout: float | None) -> Iterator[float | None]:
-        """The same for done(). None: the folder has the place."""
+        """The same for done(). None: the cursor is committed."""
         check_process(self._process)
         until = math.inf if timeout is None else monotonic() + timeout
         if (name := self._name) and name.told:
@@ -170,7 +170,7 @@ class ReaderShell:
         yield None
 
     def _take_name(self, name: Name) -> float:
-        """One step of the start: it asks for the place of the name, finds where to begin, and then keeps that."""
+        """One step of the start: fetches the committed cursor, finds where to begin, and then commits that."""
         if not name.has_fetched:
             wait = self._cycle(self._naming)
             if name.committed:
@@ -180,7 +180,7 @@ class ReaderShell:
         return self._cycle(self._naming if name.done else self._reading)
 
     def _pass(self, name: Name) -> None:
-        """Now and then it takes the last answer, and tells the present place. It never waits."""
+        """Now and then, reads the last answer and commits the present cursor. It never waits."""
         if monotonic() < self._pass_at:
             return
         self._pass_at = monotonic() + PASS_EVERY

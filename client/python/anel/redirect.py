@@ -10,8 +10,8 @@ from typing import Sequence
 
 from .options import Address
 
-BUSY_MIN = 0.1  # s; a client follows when it has been busy for this long,
-HINTS_MIN = 16  # and so many acks have named the same holder
+BUSY_MIN = 0.1  # s; a client redirects when it has been busy for this long,
+HINTS_MIN = 16  # and this many acks have named the same holder
 PAUSE_MAX = 0.01  # s; a client that has no message for longer than this is not busy
 REST_MIN, REST_MAX = 0.2, 60.0  # s; the time between two moves doubles, from the first of these to the second
 
@@ -37,7 +37,7 @@ class HolderRedirect:
         self._rests_until = -inf
 
     def nodes_are(self, living: dict[str, Address]) -> None:
-        """living: the nodes that acks may name, by their words for them."""
+        """living: the nodes that acks may name, keyed by the text that an ack uses."""
         if living != self._living:
             self._living, self._unreachable, self.target = living, set(), None
 
@@ -86,7 +86,7 @@ class HolderRedirect:
     def _address_of(self, holder: str) -> Address | None:
         """The user may know a node by a name, or by a port that is published on another host.
 
-        If its port tells the holder from all other nodes, that finds it. For example, 172.18.0.5:5002 is host:5002.
+        If no other node has the holder's port, we match by port. For example, 172.18.0.5:5002 is host:5002.
         """
         address = self._living.get(holder)
         if address is None:

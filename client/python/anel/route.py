@@ -5,8 +5,8 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import Iterator, Sequence
 
-from .redirect import HolderRedirect
 from .options import Address, Options, parse_address
+from .redirect import HolderRedirect
 
 
 def _readable(nodes: Sequence[str]) -> Iterator[tuple[str, Address]]:
@@ -47,7 +47,7 @@ class Route:
         self.nodes, self._index = nodes, self._index if is_unmoved else nodes.index(present)
 
     def fail_over(self) -> int:
-        """Takes the next node. A client that could not follow the holder returns to the node that it came from.
+        """Takes the next node. A client that could not reach the holder returns to the node that it came from.
 
         @return how often all nodes have failed.
         """
@@ -57,7 +57,7 @@ class Route:
         return self.failures_in_row // len(self.nodes)
 
     def redirect_to_holder(self, now: float) -> bool:
-        """Takes the holder, if a move is due. @return whether it did."""
+        """Moves to the holder, if a redirect is due. @return whether it did."""
         target = self.redirect.target
         if target is None or target not in self.nodes:
             return False

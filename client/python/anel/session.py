@@ -1,4 +1,4 @@
-"""What a client does with its user's messages and with each answer of a node. The sending is in sender.py.
+"""What a client does with its user's messages and with each answer of a node. The sending is in session_link.py.
 
 Pure: no socket, clock, thread or randomness. A shell (shell.py) gives it events, and does what the actions say.
 """
@@ -15,8 +15,8 @@ from .session_link import SessionLink
 
 HELLOS_IN_ROW_MAX = 3
 BUSY = "the node takes no more messages for now"
-ADVICE = {  # what people can do about refusals that are not final
-    "disk_full": "make room on the disk of the data folder",
+HINTS = {  # what people can do about refusals that are not final
+    "disk_full": "free some space on the disk of the data folder",
     "ledger_away": "check the servers that ANEL_LEDGER names on the nodes",
     "no_ring": "anel status and anel doctor say why the node cannot reach the others",
     "other_ledger": "check the addresses, and that your ring runs; only a new client goes to another ring",
@@ -31,7 +31,7 @@ class Session(SessionLink):
 
     # --- for the shell ----------------------------------------------------------------------------------
     def push(self, messages: Sequence[bytes], tokens: Sequence[Any]) -> None:
-        """Adds messages that have passed `check`, packed by `wire.message`. There must be room for them.
+        """Adds messages that have passed `check`, packed by `wire.message`. The window must have capacity.
 
         The outcome of each comes in a Settled with its token. If `wants_step()` is true after it, step with Tick.
         @raise Refused: why the session ended.
@@ -113,8 +113,9 @@ class Session(SessionLink):
                 if self.state not in (State.WAITING, State.CONNECTING):
                     self._on_reply(event, now)
         if self._claim:
-            self.snapshot = SessionState(self._was_welcomed, self._session_epoch, self.backlog.acked, self._history.known,
-                                         self._history.former_ledgers, self.refusal if self.has_ended else None)
+            self.snapshot = SessionState(self._was_welcomed, self._session_epoch, self.backlog.acked,
+                                         self._history.known, self._history.former_ledgers,
+                                         self.refusal if self.has_ended else None)
         actions, self._actions = self._actions, []
         return actions
 
@@ -156,15 +157,15 @@ class Session(SessionLink):
             text = f"the session has messages up to {welcome.last}, this client sent no more than {backlog.assigned}"
             self._end(Unknown("conflict", text), Refused("conflict", text))
             return
-        elif welcome.last < backlog.acked:  # the node could not check the place, because its index is damaged there
+        elif welcome.last < backlog.acked:  # the node could not check the cursor, because its index is damaged there
             gone = backlog.acked - welcome.last
             self._lose_history(f"the last {gone} messages that were acked are no longer in the ledger", None, now)
             return
         self._history.switch_ledger()
         self._history.forget_suspected_loss()
         if self._claim and not self._was_welcomed:
-            # Every later hello names the birth, even if nothing was pushed. Otherwise the client could take the session
-            # back from a stranger, and its numbers would begin elsewhere.
+            # Every later hello names the session epoch, even if nothing was pushed. Otherwise the client could take the
+            # session back from a stranger, and its numbers would begin elsewhere.
             self._was_welcomed, backlog.sent = True, max(welcome.last, 1)
             self._actions.append(Welcomed())
         if self._claim and self._claim.is_probe:
@@ -257,12 +258,12 @@ class Session(SessionLink):
                 self._greet(now)
         else:  # a code that is not known here is not final, either
             self._history.forget_suspected_loss()
-            self._fail_over("; ".join(filter(None, [text, ADVICE.get(code)])), now, code)
+            self._fail_over("; ".join(filter(None, [text, HINTS.get(code)])), now, code)
 
     def _pass_over(self, text: str, now: float) -> None:
         """Leaves a node at which the client cannot continue, however long it waits."""
         self._history.record_lacking()
-        self._fail_over(f"{text}; {ADVICE['other_ledger']}", now, "other_ledger")
+        self._fail_over(f"{text}; {HINTS['other_ledger']}", now, "other_ledger")
 
     def _lose_session(self, reject: wire.Reject, now: float) -> None:
         """After a retired session a new one begins, unless a message of the old one may have been written."""

@@ -1,6 +1,6 @@
-"""The half of a session that speaks: its link, time-outs and fail-over, the hello, and the window of pushes.
+"""The sending half of a session: its link, timeouts and fail-over, the hello, and the window of pushes.
 
-Pure: no socket, clock, thread or randomness. The other half, in session.py, listens.
+Pure: no socket, clock, thread or randomness. The other half, in session.py, handles the answers.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ SLOW_LINK_BYTES = 16 * 1024  # even a slow link carries this much in the usual t
 
 
 class SessionLink:
-    """Keeps the state of a session, and collects its actions. Times are seconds of a monotonic clock."""
+    """Holds the state of a session, and collects its actions. Times are seconds of a monotonic clock."""
 
     def __init__(
         self,
@@ -52,7 +52,7 @@ class SessionLink:
         if claim and claim.is_probe:
             self.backlog.sent = 1  # no node creates a session, or takes one over, for a hello that has pushed something
         self.limits = wire.Limits()  # those of the present node
-        self._session_epoch = claim.session_epoch if claim else 0  # of the session, as its welcome reported it; 0 if unknown
+        self._session_epoch = claim.session_epoch if claim else 0  # as the welcome reported it; 0 if unknown
         self._late = ""  # the error text for when the link does not come up in time
         self.reason = ""  # why there is no progress, for people
         self.reason_code = "closed"  # the code that a node gave with it
@@ -61,7 +61,7 @@ class SessionLink:
         self._batch_bytes = options.batch_bytes
         self._said_hello = False
         self._leave_requested = False
-        self.has_ended = False  # the state is ENDED; each push asks, and to look up a State is slow
+        self.has_ended = False  # the state is ENDED; each push checks this, and an enum lookup is slow
         self._hellos_in_row = 0  # hellos on this link since the last ack
         self._final_refusals = 0  # of messages that another node may have, since the last ack
         self._pause_until = 0.0
@@ -192,7 +192,7 @@ class SessionLink:
         self._redirect.works(now)
         if self.backlog.numbered > 0 or not self._route.redirect_to_holder(now):
             return False
-        self._relink("the client follows the holder", now)
+        self._relink("the client redirects to the holder", now)
         return True
 
     def _expect_answer(self, now: float) -> None:
@@ -252,7 +252,7 @@ class SessionLink:
         backlog = self.backlog
         if self.state is not State.PUSHING or self._redirect_to_holder(now):
             return
-        # Resending is not progress, so the progress time-out restarts here only if no message was sent before.
+        # Resending is not progress, so the progress timeout restarts here only if no message was sent before.
         if backlog.numbered == 0:
             self._expect_progress(now)
         if backlog.next == 0:

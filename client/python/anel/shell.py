@@ -59,7 +59,7 @@ def _warn_at_end(process: int, fresh: Fresh, session: Session) -> None:
     count = len(fresh) + session.backlog.messages
     if count and os.getpid() == process:
         text = f"client '{session.client_id}' was not closed: {count} of its messages had no ack and may be lost"
-        warnings.warn(text, RuntimeWarning, stacklevel=99)  # the warning names no line, because none is to blame
+        warnings.warn(text, RuntimeWarning, stacklevel=99)  # the warning names no line, because no line causes it
 
 
 class Shell:
@@ -83,7 +83,7 @@ class Shell:
         self._errors: list[Error] = []  # the first error since the last flush; at most one
         self._losses: list[Lost] = []
         self._failed = 0
-        self._warned = ""  # why a posted message has failed, as the last warning since the last flush told it
+        self._warned = ""  # why a posted message has failed, as last logged since the last flush
         self._link = self._new_link()
         self._watched: list[int] = []  # descriptors of the link
         self._resolver = Resolver(self._wake)
@@ -137,7 +137,7 @@ class Shell:
         raise NotImplementedError
 
     def _changed_now(self) -> None:
-        """Wakes the callers that wait for room, for an outcome, or for the end of the client."""
+        """Wakes the callers that wait for capacity, for an outcome, or for the end of the client."""
         raise NotImplementedError
 
     def _watch(self, descriptor: int) -> None:
@@ -172,7 +172,7 @@ class Shell:
         """Does everything that can be done now without waiting."""
         try:
             self._connect()
-            # Answers come before time-outs: if this program was busy, the node may have answered long ago.
+            # Answers come before timeouts: if this program was busy, the node may have answered long ago.
             for event in self._link.receive():
                 self._step(event)
             self._step(Tick())

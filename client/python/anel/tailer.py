@@ -29,7 +29,7 @@ _CURSOR = re.compile(r"([0-9a-f]{16}|):([0-9]{1,18}):([0-9a-f]{16}|)")
 
 
 class Cursor(NamedTuple):
-    """The place after a message, in one history of one ledger. An empty ledger or hash stands for any."""
+    """The position after a message, in one history of one ledger. An empty ledger or hash stands for any."""
 
     ledger: str
     sequence: int
@@ -55,12 +55,12 @@ class Position:
         self._since: datetime | None = None
         self._cursor: Cursor | None = None  # None: the start is not found yet
         self.begun: Cursor | None = None  # the start, once a node has checked it
-        self._last: Message | None = None  # that next() has given
+        self._last: Message | None = None  # the last one that next() has given
         self._empty_answers = 0  # in a row
-        self._wants_oldest = start == "oldest"  # whichever that is, and it has not come yet
+        self._wants_oldest = start == "oldest"  # the start is the oldest message, and none has come yet
         self._removed: Unreadable | None = None  # to be raised, unless the oldest message is a later one by now
         self._received: deque[Message] = deque()
-        self._broken: Unreadable | None = None  # the text after `_received` is no messages
+        self._broken: Unreadable | None = None  # the text after `_received` cannot be parsed
         if isinstance(start, datetime):
             self._since = max(start.astimezone(timezone.utc), _EPOCH + _MICROSECOND)
         elif isinstance(start, str):
@@ -86,7 +86,7 @@ class Position:
 
     @property
     def given(self) -> Cursor | None:
-        """The place after the messages that next() has given; None: the start is not checked yet."""
+        """The cursor after the messages that next() has given; None: the start is not checked yet."""
         return Cursor.parse(self._last.cursor) if self._last else self.begun
 
     def request(self) -> list[Any]:
@@ -159,7 +159,7 @@ def _round_text(fields: Any) -> RoundText:
 
 
 class Questions(Protocol):
-    """What is asked of the feeds, and takes their answers. Place says what each call means."""
+    """What is asked of the feeds, and takes their answers. Position says what each call means."""
 
     def request(self) -> list[Any]: ...
     def take(self, answer: Any) -> bool: ...

@@ -31,7 +31,7 @@ class Limits(NamedTuple):
 
 
 class ClientCursor(NamedTuple):
-    """The cursor after the last message that was acked to a client. Each hello shows it, once it has a ledger."""
+    """The cursor after the last message that was acked to a client. Each hello carries it, once it has a ledger."""
 
     ledger: int = 0
     sequence: int = 0
@@ -50,7 +50,7 @@ class Welcome(NamedTuple):
     last: int
     node: int
     limits: Limits
-    session_epoch: int  # of the session: a client that has pushed anything names it in each later hello
+    session_epoch: int  # a client that has pushed anything names it in each later hello
 
 
 class Ack(NamedTuple):
@@ -105,8 +105,10 @@ class Unreadable(ValueError):
     """A frame that no node of this version sends."""
 
 
-def hello(client_id: str, instance: int, sent: int, session_epoch: int = 0, cursor: ClientCursor = ClientCursor()) -> bytes:
-    """birth: of the session to continue; 0 if the client has pushed nothing, and may begin in any session."""
+def hello(
+    client_id: str, instance: int, sent: int, session_epoch: int = 0, cursor: ClientCursor = ClientCursor()
+) -> bytes:
+    """session_epoch: of the session to continue; 0 if the client has pushed nothing, and may begin in any session."""
     more = [session_epoch, str(cursor)] if cursor.ledger else [session_epoch] if session_epoch else []
     return _pack([VERSION, "hello", client_id, instance, sent, *more])
 
@@ -182,7 +184,7 @@ def _limits(told: dict[Any, Any]) -> Limits:
 def _session_epoch(told: dict[Any, Any]) -> int:
     session_epoch: Any = told.get("session_epoch")
     if not _is_integer(session_epoch):
-        raise Unreadable("the node sent a birth that cannot be read")
+        raise Unreadable("the node sent a session epoch that cannot be read")
     return int(session_epoch)
 
 

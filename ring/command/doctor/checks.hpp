@@ -28,18 +28,18 @@ using Findings = std::vector<Finding>;
 /// file there and removes it at once.
 [[nodiscard]] Findings check_volume(const Settings& settings);
 
-/// Checks only that a ledger could be kept in this folder, whatever it has now.
+/// Checks only that this folder could hold a ledger, whatever is in it now.
 [[nodiscard]] Finding check_file_system(const std::string& folder);
 
 /// Checks that this machine has the ring's secret key, if it needs one, and that others cannot read it.
 [[nodiscard]] Findings check_secret_key(const std::string& data);
 
-/// Binds each of this node's ports for a moment, unless a node of this folder has it. Asks all nodes that live on the
+/// Binds each of this node's ports for a moment, unless a node of this folder has it. Asks all nodes that run on the
 /// folder, connects to their cluster ports, and asks the nodes at `clients` (host:port) with `access`.
 [[nodiscard]] Findings check_network(const Settings& settings, const std::vector<std::string>& clients,
                                      const StatusAccess& access, int timeout_ms);
 
-/// Checks that the servers which keep the ledger of a ring on several machines can keep Anel's promises, and that
+/// Checks that the servers which store the ledger of a ring on several machines can keep Anel's promises, and that
 /// the data folder belongs to that ledger.
 /// @param address  the value of ANEL_LEDGER
 [[nodiscard]] Finding check_ledger(const std::string& address, const std::string& data);

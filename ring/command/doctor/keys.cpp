@@ -23,7 +23,7 @@ void check_who_reads(const std::filesystem::path& path, Findings& findings) {
 void check_shared_keys(const Folders& folders, const SharedKeys& keys, Findings& findings) {
     const auto data = folders.path.string();
     const auto pair = keys.set.is_closed() ? read_ring_pair(folders, keys.set.server()) : KeyPair{};
-    // What other nodes lack is told by the node that runs here, which knows who lives.
+    // The local node reports what other nodes lack, because it knows which of them are alive.
     if (!pair) {
         findings.push_back(
             {Level::fail, "secret key", data, "a node that starts here would serve nobody: " + pair.error().message()});

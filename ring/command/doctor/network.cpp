@@ -46,7 +46,7 @@ std::string connecting_problem(const std::string& numeric_address, int timeout_m
     return problem;
 }
 
-/// @param is_elsewhere  it has another folder, so the key for the status in this one may not open it
+/// @param is_elsewhere  the node has another folder, so it may not accept this folder's status key
 Finding judge_living(const std::string& what, const Registration& at, const NodeAnswer& answer, bool is_elsewhere,
                      int timeout_ms) {
     if (const auto problem = connecting_problem(at.nodes, timeout_ms); !problem.empty()) {
@@ -102,7 +102,7 @@ Finding judge_client_port(const NodeAnswer& answer) {
                            : fmt::format("takes no messages now: {}", field_of(*answer.status, "refuses_because")))};
 }
 
-/// The nodes that run each version. That of this program is always there.
+/// The nodes that run each version. This program's version always has an entry.
 using Versions = std::map<std::string, std::vector<std::uint64_t>>;
 
 /// Checks that the nodes and this program have the same version.
@@ -191,13 +191,14 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
 }
 
 /// None also if the folder cannot be read, which another check reports.
-std::optional<Mismatch> mismatch_in(const std::string& data, const std::string& name, std::optional<LedgerId> kept) {
+std::optional<Mismatch> mismatch_in(const std::string& data, const std::string& name,
+                                    std::optional<LedgerId> on_servers) {
     FileSystem files;
     auto folders = open_folder_to_read(data);
     if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
     const auto file = LedgerFile::open(files, *folders, false);
     if (!file || !*file) return std::nullopt;
-    return mismatch_of(*folders, (*file)->identity().id, name, kept).value_or(std::nullopt);
+    return mismatch_of(*folders, (*file)->identity().id, name, on_servers).value_or(std::nullopt);
 }
 
 }  // namespace

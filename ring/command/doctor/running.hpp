@@ -10,14 +10,14 @@ struct RunningNodes {
     Registrations living;
     std::vector<NodeAnswer> answers;  ///< of each of them, in the order of their ids
     std::optional<NodeId> own;        ///< the one that has the ports of these settings
-    /// On several machines: the node of this folder has said who lives. The folder itself knows only that node.
+    /// On several machines: this folder's node has listed the living nodes. The folder's register has only that node.
     bool told_by_own = false;
 };
 
 /// Finds the living nodes of the ring, and asks each for its status.
 [[nodiscard]] RunningNodes ask_running(const Settings& settings, int timeout_ms);
 
-/// Adds what a node says is wrong with it, whatever that is. What another finding has said already is left out.
+/// Adds a finding for each warning of a node, unless another finding has the same text.
 void repeat_warnings(const NodeAnswer& answer, Findings& findings);
 
 }  // namespace anel::command::doctor

@@ -23,8 +23,8 @@ constexpr std::uint64_t mib = 1024 * 1024;
 /// With less free space than this a node may refuse to start: an epoch needs a few KiB, and a checkpoint a few files.
 constexpr std::uint64_t free_bytes_min = 1 * mib;
 constexpr std::uint64_t free_files_min = 16;
-/// With room for fewer segments, space soon runs out: a node reserves some ahead, and keeps segments until a checkpoint
-/// covers them.
+/// With free space for fewer segments, the disk soon fills: a node reserves some ahead, and trims a segment only when a
+/// checkpoint covers it.
 constexpr std::uint64_t free_segments_min = 4;
 
 /// From linux/magic.h. File systems that a ledger cannot use are named by the ledger's own check.
@@ -64,16 +64,16 @@ Finding free_space_of(const std::string& folder, FileSystem& files, const Folder
     const std::uint64_t bytes = mount.f_bavail * mount.f_frsize;
     const auto free = fmt::format("{} MiB free", bytes / mib);
     if (bytes < free_bytes_min) {
-        return {Level::fail, "space", folder, free + ": make room; a node may refuse to start"};
+        return {Level::fail, "space", folder, free + ": free some space; a node may refuse to start"};
     }
-    // Some file systems (btrfs) make files as long as there is room, and report 0.
+    // Some file systems (btrfs) make files as long as there is free space, and report 0.
     if (mount.f_files != 0 && mount.f_favail < free_files_min) {
         return {Level::fail, "space", folder,
                 fmt::format("only {} more files can be made: remove some", mount.f_favail)};
     }
     if (bytes < free_segments_min * settings.node.segment_bytes) {
         return {Level::warn, "space", folder,
-                fmt::format("{}, less than {} segments of the journal (ANEL_SEGMENT_BYTES): make room soon", free,
+                fmt::format("{}, less than {} segments of the journal (ANEL_SEGMENT_BYTES): free some space soon", free,
                             free_segments_min)};
     }
     return {Level::ok, "space", folder, free};

@@ -1,4 +1,4 @@
-// `anel export`: turns finished files of the output into files for other programs.
+// `anel export`: turns rotated files of the output into files for other programs.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/inotify.h>
@@ -38,11 +38,11 @@ public:
     Exporter(const ExportFlags& flags, const ExportFolder& target)
         : flags_{flags}, target_{target}, reader_{flags.folder} {}
 
-    /// Exports all files that are finished and were not exported yet, in order, up to the first that cannot be.
+    /// Exports the rotated files that were not exported yet, in order. It stops at the first failure.
     ReadResult<void> export_rotated() {
         bounds_ = ANEL_TRY(reader_.find({}));
         manifest_ = reader_.manifest();
-        while (manifest_.back().base_round > reader_.last_round().value) manifest_.pop_back();  // begun since the look
+        while (manifest_.back().base_round > reader_.last_round().value) manifest_.pop_back();  // begun since find()
         const std::uint64_t exported = ANEL_TRY(target_.newest());
         if (exported != checked_) ANEL_TRY(check_target(exported));
         checked_ = exported;
@@ -50,12 +50,12 @@ public:
         ANEL_TRY(commit_cursor());
         for (std::uint64_t file = 1; file < manifest_.back().number && !(signalled() && flags_.follow); ++file) {
             if (target_.has(file)) continue;
-            // Files that were removed before the first export, or after their own, are not missed.
+            // A removed file is no error if it was removed before the first export, or after its own export.
             const bool is_due = checked_ > 0 && file > checked_;
             if (!is_due && is_away(file)) continue;
             const auto added = target_.add(file, rows_of(file));
             progress_.clear();
-            if (!added && !is_due && is_away(file)) continue;  // it went meanwhile
+            if (!added && !is_due && is_away(file)) continue;  // it was removed meanwhile
             if (!added) return with_way_on(added.error(), file);
             checked_ = std::max(checked_, file);
             ANEL_TRY(commit_cursor());
@@ -75,7 +75,7 @@ public:
         }
         const Sequence first = manifest_.back().base_sequence.next();
         if (first <= bounds_.end) {
-            fmt::print(stderr, "anel export: left in output.txt until that is finished (anel rotate): {}\n",
+            fmt::print(stderr, "anel export: left in output.txt until that is rotated (anel rotate): {}\n",
                        sequences_text(first, bounds_.end));
         }
         if (bounds_.unnumbered_bytes > 0) {
@@ -85,7 +85,7 @@ public:
     }
 
 private:
-    /// With a name, lets retention go as far as the newest exported file, and no further.
+    /// With --reader, commits the cursor after the newest exported file, so retention removes no later one.
     ReadResult<void> commit_cursor() {
         if (flags_.reader.empty()) return {};
         const Sequence last = manifest_.file(std::min(checked_ + 1, manifest_.back().number)).base_sequence;
@@ -178,7 +178,7 @@ private:
     const ExportFolder& target_;
     FolderReader reader_;
     Bounds bounds_;
-    Manifest manifest_;          ///< the last one is not finished
+    Manifest manifest_;          ///< the last file is not rotated yet
     std::uint64_t checked_ = 0;  ///< the newest exported file, which is known to fit the output
     std::set<std::uint64_t> seen_removed_;
     bool is_new_target_ = false;
@@ -200,7 +200,7 @@ int run(const ExportFlags& flags) {
     for (Exporter exporter{flags, *target};; arrivals.wait(check_interval)) {
         const auto done = exporter.export_rotated();
         const auto fault = done ? std::nullopt : std::optional{done.error().fault};
-        // The ring may start later than an export that follows it.
+        // The ring may start later than an export with --follow.
         if (flags.follow && (done || fault == ReadFault::no_ledger || fault == ReadFault::shutting_down)) {
             if (signalled()) return exit_success;
             continue;
@@ -216,7 +216,7 @@ int run(const ExportFlags& flags) {
 
 Command export_command() {
     auto flags = std::make_shared<ExportFlags>();
-    Command command{"export", "Turn finished files of the output into JSON lines or CSV",
+    Command command{"export", "Turn rotated files of the output into JSON lines or CSV",
                     [flags] { return run(*flags); }};
     command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
     command.add("target", &flags->target, "Folder for the new files; it is made if it is missing", "TARGET").required =
@@ -224,11 +224,11 @@ Command export_command() {
     auto& format = command.add("--format", &flags->format, "Format of the new files");
     format.show_default = true;
     format.one_of = {"jsonl", "csv"};
-    command.add("--follow", &flags->follow, "Keep exporting files as they are finished, until stopped");
+    command.add("--follow", &flags->follow, "Keep exporting files as they are rotated, until stopped");
     command.add("--reader", &flags->reader, "Be a named reader, so that retention waits; it writes to FOLDER", "NAME");
     command.add("--json", &flags->json, "Print one JSON object for each exported file");
     command.footer =
-        "The finished files are output.NNNNNN.txt, or their archives. Each becomes one file in TARGET, with the rows\n"
+        "The rotated files are output.NNNNNN.txt, or their archives. Each becomes one file in TARGET, with the rows\n"
         "of anel read --json, which gets its name only when it is complete and durable. Files that TARGET has are\n"
         "left alone.\n"
         "Exit code: 0 exported, 1 messages are removed or damaged, TARGET has rows of another history, or it was\n"

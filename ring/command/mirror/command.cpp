@@ -8,7 +8,7 @@ namespace anel::command {
 namespace {
 
 constexpr std::chrono::milliseconds mirror_interval{100};
-/// The ring may start a little later than its mirror. That is not worth a line.
+/// The ring may start a little later than its mirror. We do not warn about that at first.
 constexpr int quiet_updates_max = 100;
 
 struct MirrorFlags {

@@ -136,7 +136,7 @@ Result<void> Mirror::set_aside(std::string_view why) {
 }
 
 Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
-    // Somebody may have removed a finished file while no mirror ran.
+    // Somebody may have removed a rotated file while no mirror ran.
     for (complete_ = std::max(complete_, oldest_ - 1); complete_ + 1 < state_->file; ++complete_) {
         std::uint64_t right = UINT64_MAX;
         const auto copied = ANEL_TRY(copy_file(complete_ + 1, rotated_name(complete_ + 1), end, right));
@@ -144,13 +144,13 @@ Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
     }
     while (true) {
         const bool is_rotated = reader_.output().end_of(state_->file) <= end;
-        // The last mirror may have been killed between the rename and its state.
+        // The last mirror may have been killed after the rename and before saving its state.
         if (!is_rotated || !ANEL_TRY(is_named(target_.get(), rotated_name(state_->file)))) {
             const auto copied = ANEL_TRY(copy_file(state_->file, output_name, end, state_->bytes));
             if (copied != Copied::all || !is_rotated) return copied;
             ANEL_TRY(rotate());
         }
-        // A finished file may be removed at any time, so the state is what tells which file output.txt is.
+        // A rotated file may be removed at any time, so only the state records which file output.txt is.
         const auto before = *state_;
         state_ = {before.cursor, std::max(before.file + 1, oldest_), 0};
         ANEL_TRY(save().map_error([&](Error error) { return state_ = before, error; }));
@@ -170,8 +170,8 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
     const std::uint64_t size = ANEL_TRY(status_of(copy.get(), path)).bytes;
     if (size > wanted) return Copied::differs;
     if (size < std::min(right, wanted)) {
-        right = 0;                               // somebody has been at the file, perhaps not only at its end
-        if (name == output_name) complete_ = 0;  // and perhaps at the others
+        right = 0;                               // somebody has changed the file, perhaps not only at its end
+        if (name == output_name) complete_ = 0;  // and perhaps the other files
     }
     Bytes text;
     Bytes there;

@@ -31,7 +31,7 @@ private:
     struct State {
         Cursor cursor;            ///< the history that the copy belongs to
         std::uint64_t file = 0;   ///< the number of the file whose text the copy's output.txt has
-        std::uint64_t bytes = 0;  ///< so many bytes of it are known to be right
+        std::uint64_t bytes = 0;  ///< this many bytes of it are known to be right
     };
     enum class Copied {
         all,
@@ -64,7 +64,7 @@ private:
     std::optional<State> state_;  ///< none: nothing in the target is known to be ours
     std::uint64_t saved_bytes_ = 0;
     std::uint64_t oldest_ = 0;    ///< the copy has no file before this one
-    std::uint64_t complete_ = 0;  ///< finished files up to this one were seen to be complete since the start
+    std::uint64_t complete_ = 0;  ///< rotated files up to this one were seen to be complete since the start
     std::uint64_t budget_ = 0;    ///< bytes that this update may still copy
 };
 

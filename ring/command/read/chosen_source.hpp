@@ -14,7 +14,7 @@ namespace anel::command {
 
 struct ChosenSource {
     std::unique_ptr<MessageSource> source;
-    std::optional<std::filesystem::path> folder;  ///< none: it is feeds
+    std::optional<std::filesystem::path> folder;  ///< none: it reads from feeds
 };
 
 /// Adds the positional arguments that name a folder or feeds.

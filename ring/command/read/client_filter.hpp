@@ -1,4 +1,4 @@
-// Chooses messages by their senders.
+// Chooses messages by their client ids.
 #pragma once
 
 #include <string>
@@ -10,14 +10,14 @@ namespace anel::command {
 
 class ClientFilter {
 public:
-    /// @param pattern  as a shell has it for names of files, but `*` also matches `/`; empty: every message passes
+    /// @param pattern  a shell glob, but `*` also matches `/`; empty: every message passes
     explicit ClientFilter(std::string pattern) : pattern_{std::move(pattern)} {}
     [[nodiscard]] bool passes_all() const { return pattern_.empty(); }
     [[nodiscard]] bool passes(const ParsedMessage& message);
 
 private:
     std::string pattern_;
-    std::string last_id_;  ///< most messages have the sender of the one before
+    std::string last_id_;  ///< most messages come from the same client as the one before
     bool last_passed_ = false;
 };
 

@@ -1,4 +1,4 @@
-// A file that keeps a reader's place from one run to the next. It has one line: the cursor.
+// A file that stores a reader's cursor from one run to the next, as a single line.
 #pragma once
 
 #include <filesystem>

@@ -64,7 +64,8 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
     selection.search = {ANEL_TRY(choose_time("--since", flags.since)), ANEL_TRY(choose_time("--until", flags.until)),
                         flags.offset.value_or(0)};
     if (selection.search.is_late(selection.search.since)) return misuse("--since is later than --until");
-    // A name that was lost with its folder must repeat messages, and not leave them out. So it begins with the oldest.
+    // A named reader whose cursor was lost with its folder must repeat messages, not skip them. So it begins with the
+    // oldest.
     const bool names_start = flags.since || flags.offset || options.last_messages || flags.reader;
     if (flags.from == "end" || (flags.from.empty() && selection.follow && !names_start))
         selection.start = Selection::End{};
@@ -127,10 +128,10 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     command.add("--cursor", into(flags->cursor), "Begin after this cursor, whatever the other options say", "CURSOR");
     command
         .add("--cursor-file", into(flags->cursor_file),
-             "Keep the place in this file. If it is there, go on where the last run ended", "FILE")
+             "Store the cursor in this file. If it exists, continue where the last run ended", "FILE")
         .excludes = {"--cursor"};
     command.add("--reader", into(flags->reader),
-                "Go on at the place that the data folder keeps under this name, and which retention does not pass. A "
+                "Continue at the cursor committed under this name in the data folder, which retention does not pass. A "
                 "new name begins with the oldest message, or where the other options say",
                 "NAME");
     command.add("--count", &options.messages_max, "Stop after this many messages", "N");
@@ -140,7 +141,7 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     command.add("-z", &flags->nul, "Print the payloads, each followed by NUL; anel send -z reads that");
     command
         .add("--json", &flags->json,
-             "Print an object for each message: sequence, round, time, container, and message "
+             "Print an object for each message: sequence, round, time, node, and message "
              "or, where that is not UTF-8, message_base64")
         .excludes = {"--raw", "-z"};
     command.add("--show-cursor", &options.show_cursor, "Add to each object the cursor after its message").needs =
@@ -160,7 +161,7 @@ Command reading_command(const char* name, const char* summary, bool follow) {
 }  // namespace
 
 Command read_command() {
-    auto command = reading_command("read", "Print messages by sequence, time or sender, and end", false);
+    auto command = reading_command("read", "Print messages by sequence, time or client, and exit", false);
     command.footer +=
         "Examples: one message; the last ten minutes from two nodes; all that is new since the last run\n"
         "  anel read shared_data --sequence 42 --raw\n"

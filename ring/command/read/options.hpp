@@ -14,9 +14,9 @@ namespace anel::command {
 struct ReadOptions {
     const char* command = "read";
     std::unique_ptr<MessageSource> source;
-    std::optional<std::filesystem::path> folder;  ///< of the source; none: it is feeds
+    std::optional<std::filesystem::path> folder;  ///< of the source; none: it reads from feeds
     Selection selection;
-    std::optional<std::uint64_t> last_messages;  ///< begin with so many before the end of the selection
+    std::optional<std::uint64_t> last_messages;  ///< begin this many messages before the end of the selection
     std::optional<std::uint64_t> messages_max;
     std::optional<std::uint64_t> rounds_max;
     std::string client;  ///< a pattern; empty: all
@@ -24,7 +24,7 @@ struct ReadOptions {
     bool show_cursor = false;
     bool position = false;  ///< only print which messages there are
     std::optional<CursorFile> cursor_file;
-    std::string reader;  ///< the name under which the folder keeps the place; empty: none
+    std::string reader;  ///< the name under which the cursor is committed; empty: none
 };
 
 /// @return the exit code

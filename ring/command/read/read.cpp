@@ -21,11 +21,11 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr int exit_no_answer = 4;
-/// After this time of waiting, the program looks whether it has been told to end, or has lost its reader.
+/// After waiting this long, the program checks for a signal and for a closed standard output.
 constexpr auto read_slice = 200ms;
 /// One machine's copy of a replicated ledger has a message a little after its ack.
 constexpr auto copy_timeout = 3s;
-/// A sync for each portion would be slow. So after a crash the messages of this much time may be shown again.
+/// A sync for each batch would be slow. So after a crash the messages of this much time may be shown again.
 constexpr auto save_cursor_every = 200ms;
 
 class Reading {
@@ -120,7 +120,7 @@ private:
         if (!bounds) return {};
         if (!filter_.passes_all() && bounds->format == OutputFormat::classic) {
             return read_failure(ReadFault::malformed,
-                                "--client: this output has the format classic, whose lines do not name their senders; "
+                                "--client: this output has the format classic, whose lines do not name their clients; "
                                 "the format jsonl does");
         }
         if (named_ && !ANEL_TRY(insist([&] { return named_->fetch(read_slice); }))) return {};
@@ -132,7 +132,7 @@ private:
         if (named_ && !ANEL_TRY(take_name(tailer.cursor(), tailer.bounds()))) return {};
         shown_ = tailer.cursor();
         const auto& found = tailer.bounds();
-        if (shown_->sequence > found.end) saved_ = shown_;  // a place that does not exist is not worth keeping
+        if (shown_->sequence > found.end) saved_ = shown_;  // do not save a cursor that is past the end
         ANEL_TRY(save_cursor());
         if (found.unnumbered_bytes > 0 && shown_->sequence < found.oldest) {
             warn(
@@ -154,7 +154,7 @@ private:
     }
 
     /// Lets the selection begin with the last `count` of its messages. If some messages do not pass, it reads ever
-    /// larger stretches before the end, until those have enough.
+    /// larger ranges before the end, until those have enough.
     ReadResult<void> go_back(std::uint64_t count) {
         const auto bounds = ANEL_TRY(find(selection_.search));
         if (!bounds) return {};
@@ -219,7 +219,7 @@ private:
                 progress_.show("reading", shown_->sequence.value - begin, tailer.bounds().last.value - begin);
             if (is_over && tailer.has_caught_up()) break;
             if (!selection_.follow || !options_.folder || !rounds->empty() || !tailer.has_caught_up()) continue;
-            // The last messages may have come just before the note, so it counts only after one more look.
+            // The last messages may have come just before the marker, so we read once more before we stop.
             if (std::exchange(is_moved, was_moved(*options_.folder))) {
                 exit_code_ = exit_incomplete;
                 break;
@@ -249,7 +249,7 @@ private:
         return took_all;
     }
 
-    /// Adds the messages of a round that pass, as many as may be shown. @return the last one that was looked at
+    /// Adds the messages of a round that pass, as many as may be shown. @return the last one that was examined
     ReadResult<Sequence> append(RowWriter& writer, const RoundText& whole) {
         if (filter_.passes_all()) {
             const auto round = whole.front(options_.messages_max.value_or(UINT64_MAX) - messages_);
@@ -280,7 +280,7 @@ private:
         if ((options_.cursor_file || named_) && shown_ != saved_) {
             saved_ = shown_;
             save_at_ = steady_now() + save_cursor_every;
-            // A power cut must not keep the cursor and lose the messages before it.
+            // A power cut must not persist the cursor and lose the messages before it.
             if (!sync_out()) {
                 is_cut_ = true;
                 named_.reset();
@@ -295,7 +295,8 @@ private:
         return {};
     }
 
-    /// Makes the name if it is new, and finds out whether its place can be kept. @return false: the program has to stop
+    /// Creates the named reader if it is new, and checks that it can commit its cursor.
+    /// @return false: the program has to stop
     ReadResult<bool> take_name(const Cursor& start, const Bounds& bounds) {
         const bool is_new = !named_->committed();
         // The folder would store its own end instead. Only a reader that comes from another replica may be ahead.
@@ -312,20 +313,20 @@ private:
         return true;
     }
 
-    /// Waits until the folder has the last place, also after Ctrl-C. A feed that is silent ends that wait with an error.
+    /// Waits until the last cursor is committed, also after Ctrl-C. A silent feed ends that wait with an error.
     ReadResult<void> leave_name() {
         while (named_ && shown_) {
             auto committed = named_->commit_cursor(*shown_, read_slice);
             if (committed && *committed) break;
             if (committed) continue;
             if (!is_final(committed.error().fault))
-                committed.error().text += "; the last place is not kept, so the next run repeats some messages";
+                committed.error().text += "; the last cursor is not committed, so the next run repeats some messages";
             return tl::unexpected{std::move(committed.error())};
         }
         return {};
     }
 
-    /// Prints the error with the way to go on. @return the exit code
+    /// Prints the error with a hint on how to continue. @return the exit code
     int report(const ReadError& error) const {
         auto forget = options_.cursor_file ? fmt::format("remove {} and ", options_.cursor_file->name()) : "";
         if (!options_.reader.empty()) forget += fmt::format("run anel reader remove {} and ", options_.reader);
@@ -346,7 +347,7 @@ private:
             case ReadFault::other_history:
                 return fail(
                     options_.command,
-                    fmt::format("{}. To go on, {}choose a place with --sequence or --since", error.text, forget),
+                    fmt::format("{}. To go on, {}choose a position with --sequence or --since", error.text, forget),
                     exit_incomplete);
             case ReadFault::malformed: return fail(options_.command, error.text, exit_usage);
             case ReadFault::no_ledger: return fail(options_.command, error.text, shown_ ? exit_incomplete : exit_usage);
@@ -365,14 +366,14 @@ private:
     std::optional<NamedReader> named_;
     ProgressLine progress_{options_.command};
     std::string rows_;             ///< not written yet
-    std::optional<Cursor> shown_;  ///< all before it has left this program; none: it has not begun
+    std::optional<Cursor> shown_;  ///< everything before it was printed; none: reading has not begun
     std::optional<Cursor> saved_;
     Instant save_at_{};
     std::uint64_t messages_ = 0;  ///< that were shown
     std::uint64_t rounds_ = 0;
     Round last_round_;
     bool is_inside_round_ = false;  ///< messages of `last_round_` were shown, and a feed may have more of them
-    bool has_warned_ = false;       ///< of the present trouble
+    bool has_warned_ = false;       ///< about the current error
     bool is_cut_ = false;           ///< standard output has not taken all that was written
     bool is_complete_ = false;
     int exit_code_ = exit_success;

@@ -36,8 +36,8 @@ void append_cells(std::string& rows, std::string_view bytes) {
 }  // namespace
 
 std::string_view csv_head(OutputFormat format) {
-    if (format == OutputFormat::classic) return "sequence,round,time,container,message,message_base64\n";
-    return "sequence,round,time,container,client,client_base64,client_sequence,timestamp,message,message_base64\n";
+    if (format == OutputFormat::classic) return "sequence,round,time,node,message,message_base64\n";
+    return "sequence,round,time,node,client,client_base64,client_sequence,timestamp,message,message_base64\n";
 }
 
 std::string row_begin(RowFormat format, Sequence sequence, Round round, WallTime wall_us) {

@@ -1,4 +1,4 @@
-// Standard output as a reader needs it. Unlike stdio, it lets a signal end a write that nobody takes.
+// Standard output as a reader needs it. Unlike stdio, it lets a signal end a write that is blocked.
 #pragma once
 
 #include <poll.h>

@@ -66,7 +66,7 @@ Command prove_command() {
     command.add("sequence", &flags->sequence, "The message's number", "N").required = true;
     add_where_option(command, flags->where);
     command.add("--heads", &flags->heads, "The folder that anel sign writes, or a copy of it", "DIR").required = true;
-    add_timeout_option(command, flags->timeout_s, "Wait so long for a head that covers the message");
+    add_timeout_option(command, flags->timeout_s, "How long to wait for a head that covers the message");
     command.add("--json", &flags->json, "Print the proof in a JSON object");
     add_key_option(command, flags->key_file);
     command.footer =

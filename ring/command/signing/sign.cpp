@@ -1,4 +1,4 @@
-// `anel sign`: follows a ring as a named reader, and writes signed heads. It also makes the key for that.
+// `anel sign`: tails a ring's output as a named reader, and writes signed heads. It also makes the key for that.
 #include <fcntl.h>
 #include <fmt/format.h>
 
@@ -83,10 +83,11 @@ public:
 
     int run() {
         catch_signals();
-        const auto followed = follow();
-        // What was read was durable. It is signed even if the ledger has lost it since, so that the heads show the loss.
+        const auto tailed = tail();
+        // What was read was durable. It is signed even if the ledger has lost it since, so that the heads show the
+        // loss.
         if (const auto written = signer_.sign(); !written) return fail("sign", written.error());
-        if (!followed) return report(followed.error());
+        if (!tailed) return report(tailed.error());
         if (end_) commit_cursor();
         print_newest();
         if (is_moved_) return fail("sign", moved_text(*chosen_.folder), exit_incomplete);
@@ -94,7 +95,7 @@ public:
     }
 
 private:
-    /// After this time of waiting, the program looks whether it has been told to end.
+    /// After waiting this long, the program checks for a signal.
     static constexpr std::chrono::milliseconds slice{200};
     static constexpr std::size_t batch_bytes = 256 * 1024;
 
@@ -102,7 +103,7 @@ private:
         return is_moved_ || (flags_.until_end && end_ && signer_.cursor().sequence >= *end_);
     }
 
-    ReadResult<void> follow() {
+    ReadResult<void> tail() {
         while (!signalled() && !is_done()) {
             auto stepped = end_ ? read_on() : start();
             ANEL_TRY(sign_if_due());
@@ -117,7 +118,8 @@ private:
         return {};
     }
 
-    /// Checks that the ledger has all that was signed, and keeps retention from the rest. Sets `end_` if that is done.
+    /// Checks that the ledger has all that was signed, and commits the cursor so that retention spares the rest. Sets
+    /// `end_` when that is done.
     ReadResult<void> start() {
         if (!has_found_) {
             const auto bounds = ANEL_TRY(chosen_.source->find({}, slice));
@@ -133,7 +135,7 @@ private:
         ReadResult<bool> committed = flags_.unnamed;
         while (committed && !*committed && !signalled())
             committed = named_.commit_cursor(signer_.signed_cursor(), slice);
-        // The machine that keeps the name may be down. Messages must not stay unsigned for that; read_on() asks again.
+        // The machine that stores the cursor may be down. That must not delay signing; read_on() tries again.
         if (!committed && is_final(committed.error().fault)) return forward_error(committed);
         end_ = end;
         has_found_ = false;
@@ -143,7 +145,7 @@ private:
     ReadResult<void> read_on() {
         const auto due_in = std::chrono::ceil<std::chrono::milliseconds>(sign_at_ - steady_now());
         const auto wait = has_unsigned() ? std::clamp(due_in, std::chrono::milliseconds{1}, slice) : slice;
-        // The last messages may have come just before the folder was closed, so that is asked first.
+        // The last messages may have come just before the folder was closed, so we check that before we read.
         const bool is_closed = is_idle_ && chosen_.folder && was_moved(*chosen_.folder);
         const auto batch = ANEL_TRY(chosen_.source->read(signer_.cursor(), batch_bytes, wait));
         if (batch) ANEL_TRY(signer_.take(*batch));
@@ -167,14 +169,14 @@ private:
         if (flags_.unnamed) return;
         const auto told = named_.commit_cursor(signer_.signed_cursor(), 10 * slice);
         if (told && *told) return;
-        fmt::print(stderr, "anel sign: the reader {} keeps its earlier place: {}\n", flags_.reader,
+        fmt::print(stderr, "anel sign: the reader {} could not commit its cursor: {}\n", flags_.reader,
                    told ? "no node answers" : told.error().text);
     }
 
-    /// Says once that a trouble has begun. An empty text ends it.
-    void warn(const std::string& warning) {
-        const bool had_error = std::exchange(has_error_, !warning.empty());
-        if (has_error_ && !had_error) fmt::print(stderr, "anel sign: {}; still trying\n", warning);
+    /// Prints an error once, when it begins. An empty text means that it is over.
+    void warn(const std::string& error) {
+        const bool had_error = std::exchange(has_error_, !error.empty());
+        if (has_error_ && !had_error) fmt::print(stderr, "anel sign: {}; still trying\n", error);
     }
 
     void print_newest() const {
@@ -190,7 +192,7 @@ private:
         }
     }
 
-    /// Prints the error with the way to go on. @return the exit code
+    /// Prints the error with a hint on how to continue. @return the exit code
     [[nodiscard]] int report(const ReadError& error) const {
         const auto anew =
             signer_.newest()
@@ -236,7 +238,7 @@ int run(const SignFlags& flags) {
 
 Command sign_command() {
     auto flags = std::make_shared<SignFlags>();
-    Command command{"sign", "Follow a ring and sign its messages, so that later changes can be found",
+    Command command{"sign", "Tail a ring's output and sign its messages, so that later changes can be found",
                     [flags] { return run(*flags); }};
     add_where_option(command, flags->where);
     command.add("--signing-key", &flags->signing_key, "The secret key", "FILE").required = true;

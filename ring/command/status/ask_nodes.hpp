@@ -10,7 +10,7 @@
 
 namespace anel::command {
 
-/// What opens a ring that has keys.
+/// The credentials for a ring that has keys.
 struct StatusAccess {
     std::filesystem::path data{};      ///< its data folder, which has a key for this; empty: none
     std::optional<client::Key> key{};  ///< the key of a client, which is used instead

@@ -152,7 +152,8 @@ int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& ans
                 std::max(exit_usage, exit_code_of(health_of(answers))));
 }
 
-/// A node without the ring's secret key cannot answer, and the others say why. If none answers, the folder does.
+/// A node without the ring's secret key cannot answer, and the others report why. If no node answers, we read the
+/// warnings from the folder.
 std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::string& data) {
     auto lines = warning_of(answers);
     if (std::ranges::any_of(answers, [](const NodeAnswer& one) { return one.status.has_value(); })) return lines;

@@ -117,7 +117,7 @@ std::string name_of(Health health) {
     return {};
 }
 
-/// What several nodes say alike is told once.
+/// A warning that several nodes report is listed once.
 static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& answers) {
     std::set<std::string> said;
     std::vector<std::string> lines;
@@ -129,7 +129,7 @@ static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& ans
     return lines;
 }
 
-/// The nodes of one folder have the same readers, which are told once. On several machines each has its own.
+/// The nodes of one folder have the same readers, which are listed once. On several machines each has its own.
 static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answers) {
     std::set<std::string> said;
     std::vector<std::string> lines;

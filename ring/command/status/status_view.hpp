@@ -21,7 +21,7 @@ struct NodeAnswer {
 
 enum class Health {
     healthy,    ///< every asked node takes pushes, and its view has as many members as it expects
-    degraded,   ///< the ring works, but a node is missing, is of another ring, or has a trouble
+    degraded,   ///< the ring works, but a node is missing, is of another ring, or has a warning
     no_ring,    ///< nodes answer, but none is in a view
     no_answer,  ///< no node answers
 };
@@ -30,14 +30,14 @@ enum class Health {
 [[nodiscard]] std::string field_of(const nlohmann::json& status, const char* key);
 /// Whether the node is in a view and takes pushes.
 [[nodiscard]] bool is_serving(const NodeAnswer& answer);
-/// What the node says is wrong, each with its cure. It may take messages all the same.
+/// The node's warnings, each with its hint. It may take messages all the same.
 [[nodiscard]] std::vector<std::string> warnings_of(const NodeAnswer& answer);
 /// A line that names two nodes which are not of one ring, and says what to do; empty if there are none.
 [[nodiscard]] std::string two_rings_of(const std::vector<NodeAnswer>& answers);
 [[nodiscard]] Health health_of(const std::vector<NodeAnswer>& answers);
 [[nodiscard]] int exit_code_of(Health health);
 [[nodiscard]] std::string name_of(Health health);
-/// The lines of the table: its heading, one for each answer, one for each named reader and each trouble.
+/// The lines of the table: its heading, one for each answer, one for each named reader and each warning.
 [[nodiscard]] std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers);
 /// A line if some node listens beyond its own machine and asks for no key; otherwise empty.
 [[nodiscard]] std::string warning_of(const std::vector<NodeAnswer>& answers);

@@ -43,8 +43,8 @@ std::optional<client::Outcome> wait_for(std::future<client::Outcome>& outcome) {
     return outcome.get();
 }
 
-/// The addresses as numbers, as far as their names are known now. With Podman, a client that looked the names up for each
-/// question of wait_for_others() was held up for seconds, and missed the common start.
+/// The addresses as numbers, as far as their names are known now. With Podman, a client that looked the names up for
+/// each question of wait_for_others() was held up for seconds, and missed the common start.
 std::vector<std::string> as_numbers(std::vector<std::string> nodes) {
     for (auto& node : nodes) {
         const auto address = *client::parse_address(node);
@@ -53,7 +53,7 @@ std::vector<std::string> as_numbers(std::vector<std::string> nodes) {
     return nodes;
 }
 
-/// Waits until the nodes know so many clients and have decided all their hellos.
+/// Waits until the nodes know `wanted` clients and have decided all their hellos.
 /// @return the last round then; none: they did not come within 15 seconds.
 std::optional<Round> wait_for_others(const std::vector<std::string>& nodes, const StatusAccess& access,
                                      std::uint64_t wanted) {
@@ -84,7 +84,7 @@ int run(const DemoOptions& options) {
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     else if (options.id.empty()) wanted.client_id = fmt::format("client-{}", options.client);
     wanted.first_node = options.first_node;
-    wanted.stay = true;         // so that the output shows each client in a container of its own
+    wanted.stay = true;         // so that the output shows each client at a node of its own
     wanted.batch_messages = 1;  // or the second of two messages would wait for the ack of the first
     catch_signals();
     const auto asked =

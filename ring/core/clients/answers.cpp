@@ -30,7 +30,7 @@ void Answers::reject(NodeClient& client, ClientSequence sequence, RejectCode cod
     reply(client.connection, Reject{client.client_id, sequence, code, std::move(text)});
 }
 
-/// Sends the answer when `round` is durable, at once if it is so already.
+/// Sends the answer when `round` is durable, or at once if it already is.
 void Answers::owe(NodeClient& client, Round round, ClientReply answer) {
     if (round <= context_.durable) {
         reply(client.connection, answer);
@@ -45,7 +45,7 @@ void Answers::owe(NodeClient& client, Round round, ClientReply answer) {
 /// Owes the client an ack for all that its session has written, once for each round that changed the session.
 ///
 /// Messages that an earlier instance wrote are never acked to this one. For example, instance A wrote 1 to 5, and
-/// instance B took the session over. B is owed nothing before it has written 6.
+/// instance B took the session over. B gets no ack until it has written 6.
 /// @param runs  of the messages that the round wrote; none if this node did not see that round
 void Answers::owe_ack(NodeClient& client, const SessionEntry& session, SequenceRuns runs) {
     if (session.last <= session.inherited || client.ack_owed_for >= session.round) return;

@@ -40,7 +40,8 @@ void Clients::handle_request(const ClientArrived& arrived) {
 
 void Clients::add_copies(Wake& wake) const {
     queue_.add_copies(wake);
-    // A waiting hello needs the token, too: while the holder keeps it and decides more rounds, this table lags behind.
+    // A waiting hello needs the token, too: while another node holds it and decides more rounds, this table lags
+    // behind.
     if (hellos_.any_waits()) wake.all = false;
 }
 
@@ -62,7 +63,7 @@ void Clients::bid_again() {
     ANEL_ASSERT(!queue_.has_bid());
     queue_.drop_waiting([this](const Pending& pending) { return answer_if_decided(pending); });
     hellos_.poll_again();
-    answers_.recheck_after({});  // no DurableNotice may come for rounds of the last epoch, so this node looks
+    answers_.recheck_after({});  // no DurableNotice may come for rounds of the last epoch, so this node polls
     serve_own_client();
 }
 

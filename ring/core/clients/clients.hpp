@@ -26,9 +26,9 @@ namespace anel {
 /// 5. The holder's sync returns, it sends node 1 a DurableNotice for round 9, and durable_raised() sends the ack.
 ///
 /// If the token rests when the push comes, steps 2 to 4 are different: add_copies() sends a copy with the wake, the
-/// holder puts the copy into its round and tells the result with the notice that the round is durable, and
-/// apply_round() takes the batch out of the queue. If "tea" sends 4 and 5 again later, they are covered by the table,
-/// and arrived() acks them once more. The table has the ledger sequence of 5 only, so that ack has no runs.
+/// holder puts the copy into its round and sends the result with the DurableNotice, and apply_round() takes the batch
+/// out of the queue. If "tea" sends 4 and 5 again later, they are covered by the table, and arrived() acks them once
+/// more. The table has the ledger sequence of 5 only, so that ack has no runs.
 ///
 /// This class only connects its parts. Each of them uses only parts that are above it here:
 ///
@@ -54,7 +54,7 @@ public:
     [[nodiscard]] bool has_bid() const { return queue_.has_bid(); }
 
     /// Makes a bid of waiting frames: at least one, and more up to `bid_bytes`. If not all fit, senders take turns.
-    /// @param room  bytes that are left on the token. An empty token takes a first frame of any size.
+    /// @param capacity  bytes that are left on the token. An empty token takes a first frame of any size.
     /// @param is_opener  the limit is opener_bid_bytes() instead
     /// @return none if there is no work or nothing fits: the vote is "none".
     [[nodiscard]] std::optional<Bid> make_bid(std::size_t capacity, bool token_is_empty, bool is_opener = false) {
@@ -66,7 +66,7 @@ public:
 
     /// The round that has this node's bid is closed and applied. @param disk_full  nothing of it was written.
     void bid_round_closed(bool disk_full);
-    /// The epoch is over, and its bids with it. The ledger will tell whether the last one was decided.
+    /// The epoch is over, so its bids are void. The ledger will show whether the last one was decided.
     void epoch_left() {
         queue_.give_up_bid();
         hellos_.forget_poll();
@@ -77,27 +77,27 @@ public:
     /// Applies the next decided round to the session table, and owes acks to the clients whose messages it wrote.
     /// @param result  the runs of clients that pushed here move from it into their acks. No other node needs them
     void apply_round(RoundResult& result);
-    /// Does the same where the journal does not reach back that far, and a checkpoint takes the place of many rounds.
+    /// Does the same where the journal does not reach back that far, and a checkpoint replaces many rounds.
     void apply_snapshot(const Snapshot& snapshot);
     /// `context.durable` was raised: sends the answers that waited for it.
     void durable_raised();
 
-    /// Whether this node should read from the segment how many rounds are decided and durable (a "look"). A hello needs
+    /// Whether this node should read from the segment how many rounds are decided and durable (a "poll"). A hello needs
     /// that to know that the session table is up to date. An ack needs it if no DurableNotice has come in time.
     [[nodiscard]] bool wants_segment_state() const;
-    /// Plans a look although no client may wait for one. A look that a client does wait for is not put off.
+    /// Schedules a poll even if no client waits for one. It never delays a poll that a client does wait for.
     void poll_soon() {
         if (any_client_waits() && answers_.recheck_at()) return;
         answers_.recheck_after(context_.config.timing.durable_recheck);
     }
-    /// This node looks now. A hello that comes later has to wait for the next look.
+    /// A poll begins. A hello that comes later has to wait for the next one.
     void segment_state_asked();
-    /// Judges the hellos that came before the look, if the session table has every round that was decided by then.
-    /// @param decided  the last such round; none: the look cannot tell, because the ledger continues in another segment
+    /// Judges the hellos that came before the poll, if the session table has every round that was decided by then.
+    /// @param decided  the last such round; none: unknown, because the ledger continues in another segment
     void segment_state_read(std::optional<Round> decided);
-    /// Judges those hellos now, if the session table was behind at the look and has caught up since.
+    /// Judges those hellos now, if the session table was behind at the poll and has caught up since.
     void judge_if_caught_up();
-    /// Answers have waited for a whole token time-out, and nothing became durable. The writer may have been frozen
+    /// Answers have waited for a whole token timeout, and nothing became durable. The writer may have been frozen
     /// before its sync. Then any member may sync instead (docs/decisions/0010).
     [[nodiscard]] bool wants_sync() const { return answers_.stalled_for(context_.config.timing.token_timeout); }
     /// Answers have waited long enough that this node reads the segment's state itself, and nothing became durable.

@@ -35,8 +35,8 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
         answers_.reply(connection, Busy{hello.client_id, {}, 1000});
         return;
     }
-    // A hello that is repeated on a welcomed connection continues the same session, even if it names no
-    // birth: pushes that the client sent after that welcome may come right after it.
+    // A hello that is repeated on a welcomed connection continues the same session, even if it names no session epoch:
+    // pushes that the client sent after that welcome may come right after it.
     const bool said_again = !own && client->connection.same_socket(connection);
     client->continues = hello.session_epoch.value == 0 && said_again ? client->session_epoch : hello.session_epoch;
     client->connection = connection;
@@ -126,8 +126,8 @@ bool Hellos::welcome(NodeClient& client, const SessionEntry& session) {
     return true;
 }
 
-/// Puts the hello into the next bid. The round that decides it makes a session, or gives the one that is there to the
-/// new instance.
+/// Puts the hello into the next bid. The round that decides it makes a session, or gives the existing one to the new
+/// instance.
 void Hellos::propose_hello(NodeClient& client) {
     client.greeting = NodeClient::Greeting::proposed;
     const auto* session = context_.sessions.find(client.client_id);

@@ -11,13 +11,13 @@
 namespace anel {
 
 /// A hello is judged only by a session table that has every decided round. To know that, this node reads the segment's
-/// state: a "look".
+/// state: a "poll".
 ///
 /// For example, "tea" is new and says hello:
-/// 1. arrived() lets it wait for the next look.
-/// 2. looked() finds the table up to date, and no session of "tea" in it. So the hello goes into the queue.
-/// 3. A round makes the session. answer_if_decided() lets the hello wait for a look once more.
-/// 4. When that round is durable, looked() sends the welcome.
+/// 1. arrived() lets it wait for the next poll.
+/// 2. polled() finds the table up to date, and no session of "tea" in it. So the hello goes into the queue.
+/// 3. A round makes the session. answer_if_decided() lets the hello wait for a poll once more.
+/// 4. When that round is durable, polled() sends the welcome.
 ///
 /// A client whose session exists gets its welcome at step 2.
 class Hellos {
@@ -30,13 +30,13 @@ public:
     /// Whether a hello waits to be judged.
     [[nodiscard]] bool any_waits() const { return !to_judge_.empty(); }
     [[nodiscard]] bool want_poll() const;
-    /// Something has happened after which a waiting hello may be welcome.
+    /// Asks for another poll, because a waiting hello may be acceptable now.
     void poll_again() { poll_due_ = true; }
-    /// This node looks now. A hello that comes later has to wait for the next look.
+    /// A poll begins. A hello that comes later has to wait for the next one.
     void poll_begins();
     /// See Clients::segment_state_read().
     void polled(std::optional<Round> decided);
-    /// The round that the last look found decided, if the session table lacked it then and has it now.
+    /// The round that the last poll found decided, if the session table lacked it then and has it now.
     [[nodiscard]] std::optional<Round> caught_up_to() const {
         return fresh_at_ && *fresh_at_ <= context_.tip.round ? fresh_at_ : std::nullopt;
     }
@@ -44,7 +44,7 @@ public:
 
     /// @return whether a round has decided this queued hello. If so, its answer is on its way.
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
-    /// Says why the round that had this hello in a bid did not take it.
+    /// Tells the client why the round that had this hello in a bid did not take it.
     void refuse_untaken(const Pending& pending, bool disk_full);
     /// The session table was changed by this round, or by a checkpoint.
     void round_applied(const RoundResult& result);
@@ -68,8 +68,8 @@ private:
     std::vector<NodeClient*> to_judge_;  ///< their hellos wait for a table that is known to be fresh
     bool poll_due_ = false;
     std::uint64_t polls_ = 0;  ///< how often this node has read the segment's state
-    /// The last look found this round decided, and the session table did not have it yet. This node waits for that
-    /// round instead of looking again: under a busy holder, every new look would find still more rounds.
+    /// The last poll found this round decided, and the session table did not have it yet. This node waits for that
+    /// round instead of polling again: under a busy holder, every new poll would find still more rounds.
     std::optional<Round> fresh_at_;
 };
 

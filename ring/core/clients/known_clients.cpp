@@ -19,7 +19,7 @@ NodeClient* KnownClients::find_or_make(const HelloRequest& hello) {
         // Forgets the client that was silent for longest and waits for nothing. Nearly all clients wait for nothing, so
         // only the first few are checked.
         auto idlest = clients_.begin();
-        for (int polls = 0; polls < 64 && idlest != clients_.end() && idlest->references > 0; ++polls) ++idlest;
+        for (int checked = 0; checked < 64 && idlest != clients_.end() && idlest->references > 0; ++checked) ++idlest;
         if (idlest == clients_.end() || idlest->references > 0) return nullptr;
         by_name_.erase({idlest->client_id, idlest->instance});
         leave_share(*idlest);

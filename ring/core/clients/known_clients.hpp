@@ -26,7 +26,7 @@ struct NodeClient {
         none,      ///< has to say hello (again)
         asking,    ///< in Hellos: its session is looked up when the table is known to be fresh
         proposed,  ///< its hello is in the queue or in a bid
-        decided,   ///< in Hellos: the hello's round is closed, and the next look says whether it is welcome
+        decided,   ///< in Hellos: the hello's round is closed, and the next poll shows whether it is welcome
         welcomed,  ///< may push
     };
 
@@ -34,24 +34,24 @@ struct NodeClient {
     Instance instance;
     Connection connection;  ///< the one that said the last hello, with the envelope of the last request
     Greeting greeting = Greeting::none;
-    ClientSequence sent;  ///< the highest one it ever pushed, as its hello said
-    Round continues;      ///< the birth of the session that its hello continues; 0: it may start a new one
-    Round session_epoch;  ///< of the session under which its batches are accepted
+    ClientSequence sent;                ///< the highest one it ever pushed, as its hello said
+    Round continues;                    ///< the session epoch that its hello continues; 0: it may start a new one
+    Round session_epoch;                ///< of the session under which its batches are accepted
     std::optional<SessionEntry> ended;  ///< if that session is over: as it was at its end
     ClientSequence accepted;            ///< the last one that was taken or written
     bool dropping = false;              ///< after a refusal: batches are dropped until the expected one comes
     bool bye_waits = false;             ///< its bye is in the queue or in a bid
     bool has_moved = false;             ///< it has written messages through another node since it was last heard here
-    std::uint64_t poll = 0;             ///< for a client in Hellos: the first look that can judge its hello
+    std::uint64_t poll = 0;             ///< for a client in Hellos: the first poll that can judge its hello
     Round ack_owed_for;                 ///< the last round for which it was owed an ack
     Round end_owed_for;                 ///< the last round after which it was to be told that its session is over
     std::size_t pending_bytes = 0;
     SenderShare* share = nullptr;          ///< under which `pending_bytes` are counted
     std::size_t references = 0;            ///< from RequestQueue, Answers and Hellos
-    std::list<NodeClient>::iterator self;  ///< its place in KnownClients
+    std::list<NodeClient>::iterator self;  ///< its position in KnownClients
 
     /// The session under which its batches are accepted: as it is now, or as it was at its end. None: it ended in
-    /// rounds that this node did not read one by one, because a checkpoint took their place.
+    /// rounds that this node did not read one by one, because a checkpoint replaced them.
     [[nodiscard]] const SessionEntry* session(const SessionTable& sessions) const {
         if (ended) return &*ended;
         const auto* found = sessions.find(client_id);

@@ -55,7 +55,7 @@ std::vector<Blob> OwnClient::replied(const ClientReply& reply) {
                    [&](const Welcome& welcome) {
                        if (greeting_ == Greeting::welcomed) return;
                        greeting_ = Greeting::welcomed;
-                       // What waits was not pushed in this session. The welcome says where its numbers begin.
+                       // The waiting texts were not pushed in this session. The welcome says where its numbers begin.
                        last_ = welcome.last;
                        for (auto& waiting : waiting_) {
                            if (waiting.written.value != 0) continue;
@@ -67,8 +67,8 @@ std::vector<Blob> OwnClient::replied(const ClientReply& reply) {
                        while (!waiting_.empty() && waiting_.front().sequence.value != 0 &&
                               waiting_.front().sequence <= ack.last) {
                            auto& done = waiting_.front();
-                           // If a checkpoint took the place of the rounds, only the ledger sequence of the last message
-                           // is known.
+                           // If a checkpoint replaced the rounds, only the ledger sequence of the last message is
+                           // known.
                            if (done.sequence == ack.last) done.written = ack.sequence;
                            if (done.written.value != 0) {
                                context_.act(ReplyClient{done.connection, TextOk{done.written}});

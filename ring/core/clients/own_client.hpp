@@ -32,7 +32,7 @@ public:
     /// One frame of plain text. @return the frames that this client now sends to its node.
     [[nodiscard]] std::vector<Blob> text_arrived(const ClientArrived& arrived);
     [[nodiscard]] std::vector<Blob> replied(const ClientReply& reply);
-    /// A round was applied. Notes which ledger sequences it gave to the messages of this client.
+    /// A round was applied. Records which ledger sequences it gave to the messages of this client.
     void record_sequences(const RoundResult& result);
 
 private:
@@ -61,7 +61,7 @@ private:
     Greeting greeting_ = Greeting::none;
     ClientSequence last_;  ///< the last one that was given to a message
     std::deque<Waiting> waiting_;
-    std::size_t waiting_bytes_ = 0;           ///< of the texts, and of what it costs to keep them
+    std::size_t waiting_bytes_ = 0;           ///< of the texts, including their overhead
     std::map<Sender, std::size_t> bytes_of_;  ///< the same for each sender that has a text here
 };
 

@@ -54,7 +54,7 @@ void Pushes::arrived(const ClientArrived& arrived, const PushRequest& push, cons
 
 void Pushes::arrived(const Connection& connection, const ByeRequest& bye) {
     auto* client = find_welcomed(connection, bye.client_id, bye.instance, {});
-    if (!client || client->bye_waits) return;  // it was said before, and the answer will come
+    if (!client || client->bye_waits) return;  // a repeated bye; the answer will come
     queue_.add({client, Pending::Kind::bye, client->session_epoch, {}, {}, Blob::of(encode(bye))});
 }
 
@@ -94,12 +94,12 @@ bool Pushes::refuse_by_session(NodeClient& client, ClientSequence first) {
     return true;
 }
 
-/// The session has ended, and this node knows how far it came. What comes after that was not written, and never will
-/// be, because no node takes it under this birth any more. So the client is acked what the session wrote, and then the
-/// rest is refused. Both are said when the end of the session is durable.
+/// The session has ended, and this node knows its last message. What comes after that was not written, and never will
+/// be, because no node takes it under this session epoch any more. So the client is acked what the session wrote, and
+/// then the rest is refused. Both answers are sent when the end of the session is durable.
 ///
 /// For example, a session had written up to 5 when its client was idle for a day and it was retired. Now the client
-/// pushes 6. It hears `ack 5` and `reject 6, session_retired`, and can send that message again as another instance.
+/// pushes 6. It gets `ack 5` and `reject 6, session_retired`, and can send that message again as another instance.
 void Pushes::refuse_after_end(NodeClient& client, const SessionEntry& ended) {
     const auto* session = context_.sessions.find(client.client_id);
     client.dropping = true;
@@ -115,7 +115,7 @@ void Pushes::refuse_after_end(NodeClient& client, const SessionEntry& ended) {
                session ? refusal_text::another_instance(*session) : refusal_text::no_session});
 }
 
-/// Tells the client to wait if its window is full, this node has no room, or its sender has used up its rate.
+/// Tells the client to wait if its window is full, this node's queue is full, or its sender has used up its rate.
 /// @return whether it did.
 bool Pushes::refuse_as_busy(NodeClient& client, const PushRequest& push, const ClientArrived& arrived) {
     const std::size_t size = push.messages.size();
@@ -152,8 +152,8 @@ void Pushes::snapshot_applied() {
     }
 }
 
-/// Remembers how far a session came that this round has ended. Its client is acked what the session wrote, even in the
-/// very round that ended it.
+/// Records the final state of each session that this round has ended. Its client is acked what the session wrote, even
+/// in the very round that ended it.
 void Pushes::record_ended_sessions(const RoundResult& result) {
     for (const auto& [client_id, session] : context_.sessions.ended()) {
         auto* client = known_.find(client_id, session.instance);
@@ -163,7 +163,7 @@ void Pushes::record_ended_sessions(const RoundResult& result) {
     }
 }
 
-/// A push needs no answer here: round_applied() has owed its ack.
+/// A push needs no answer here: round_applied() has queued its ack.
 bool Pushes::answer_if_decided(const Pending& pending) {
     auto& client = *pending.client;
     if (pending.kind == Pending::Kind::push) {

@@ -25,8 +25,8 @@ public:
     void snapshot_applied();
     /// @return whether a round has decided this queued push or bye. If so, its answer is on its way.
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
-    /// Says why the round that had this push or bye in a bid did not take it. The refusal stands for all that the
-    /// client sent after it, too.
+    /// Tells the client why the round that had this push or bye in a bid did not take it. The refusal also covers all
+    /// that the client sent after it.
     void refuse_untaken(const Pending& pending, bool disk_full);
     void start_over(NodeClient& client);
 

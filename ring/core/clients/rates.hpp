@@ -10,8 +10,8 @@
 
 namespace anel {
 
-/// A leaky bucket for each sender, kept as the time when it will be empty (the generic cell rate algorithm, ITU-T I.371).
-/// A batch of any size is taken while the bucket holds less than a second's worth.
+/// A leaky bucket for each sender, stored as the time when it will be empty (the generic cell rate algorithm, ITU-T
+/// I.371). A batch of any size is taken while the bucket holds less than a second's worth.
 ///
 /// For example, alice may push 100,000 bytes a second, and pushes three batches of 60,000 at once. The first two are
 /// taken. Then her bucket needs 1.2 s to get empty, and the third is told to wait that long.

@@ -149,7 +149,7 @@ void RequestQueue::take_front(std::size_t count, std::vector<Pending>& taken) {
 }
 
 void RequestQueue::drop_waiting_of(const NodeClient& client) {
-    if (client.pending_bytes == 0) return;  // as for every new client, which should not cost a walk through the queue
+    if (client.pending_bytes == 0) return;  // a new client should not cost a scan of the queue
     drop_waiting([&](const Pending& pending) { return pending.client == &client; });
 }
 

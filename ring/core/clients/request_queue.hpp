@@ -35,7 +35,7 @@ class RequestQueue {
 public:
     explicit RequestQueue(const NodeConfig& config) : config_{config} {}
 
-    /// Whether the node has room for `bytes` more of this client.
+    /// Whether the node has capacity for `bytes` more of this client.
     [[nodiscard]] bool has_capacity(const NodeClient& client, std::size_t bytes) const;
     void add(Pending pending);
 

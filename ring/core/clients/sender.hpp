@@ -6,8 +6,9 @@
 
 namespace anel {
 
-/// All that come with one key are one sender, whatever their connections and client ids. Without a key, a connection of
-/// the client port is one sender. At the feed an address is, because a reader's connection has only one request.
+/// All requests with the same key have one sender, whatever their connections and client ids. Without a key, a
+/// connection of the client port is one sender. At the feed the sender is the address, because a reader's connection
+/// has only one request.
 struct Sender {
     std::string name;
     bool is_key = false;

@@ -28,14 +28,14 @@ void Calling::again(Duration wait) {
     not_before_ = poll_at_ = context_.now.steady + wait;
 }
 
-void Calling::refresh() {
+void Calling::read_register() {
     context_.act(ReadRegister{});
     reads_register_ = true;
     poll_at_ = answers_until_ = context_.now.steady + context_.config.timing.call_again;  // if no LivingNodes comes
 }
 
 void Calling::ticked() {
-    if (phase_ != Phase::granting && context_.now.steady >= next_wakeup()) refresh();
+    if (phase_ != Phase::granting && context_.now.steady >= next_wakeup()) read_register();
 }
 
 void Calling::living_nodes(const LivingNodes& found) {
@@ -57,7 +57,7 @@ void Calling::go_on() {
     }
 }
 
-/// When this node calls. For example, with a token time-out of 300 ms, node 0 of five was killed: node 1 calls at once,
+/// When this node calls. For example, with a token timeout of 300 ms, node 0 of five was killed: node 1 calls at once,
 /// node 2 after 20 ms unless it was called, node 3 after 40 ms.
 ///
 /// A node that found no space for an epoch calls after all others, because one of them may find some. If it called

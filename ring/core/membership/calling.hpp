@@ -21,13 +21,13 @@ namespace anel {
 /// 1. The living nodes call in the order of their ids, 20 ms apart, so that as a rule one calls and the others answer.
 /// 2. When all living nodes have answered, the candidate asks the ledger for an epoch.
 /// 3. When more than half have answered, the others get 20 ms more. Nodes that are still silent then are left out.
-/// 4. With half or fewer, the silent ones may have a ring themselves. Such a ring says so in the ledger, every 100 ms.
-///    Only if nothing was said there for 600 ms, the candidate asks for an epoch.
+/// 4. With half or fewer, the silent ones may have a ring themselves. Such a ring writes a beat to the register every
+///    100 ms. The candidate asks for an epoch only after 600 ms without a beat.
 ///
 /// For example, nodes 0 to 4 have a ring, and 0, 3 and 4 are killed at once. Nodes 1 and 2 see links drop, and find
 /// only themselves in the register. Node 1 calls, node 2 answers, and that is everyone. Had the same three nodes been
 /// frozen, nodes 1 and 2 would be two of five, and would continue after 600 ms. Had a network cut them off, the three
-/// would have a ring at once and say so, and nodes 1 and 2 would send their clients there.
+/// would have a ring at once and write beats, and nodes 1 and 2 would send their clients there.
 ///
 /// None of this is needed for safety: the ledger grants each epoch once, and nobody can write under an older one.
 class Calling {
@@ -40,7 +40,7 @@ public:
     void again(Duration wait);
     /// As begin(), but this node calls before all others.
     void begin_first();
-    /// A node has said something, so it lives.
+    /// A message came from this node, so it is alive.
     void heard_of(NodeId node) { living_.insert(node); }
     /// Another ring has given a sign of life.
     void ring_lives() { silent_since_ = context_.now.steady; }
@@ -54,7 +54,7 @@ public:
     void answer_arrived(NodeId from, Incarnation incarnation, const Answer& answer);
     void link_bound(LinkId link, const std::string& address);
     void grant_refused(const GrantRefused& refused);
-    /// The predecessor of the next view knows that view earlier than this node, and greets over the new link.
+    /// The predecessor of the next view learned of that view before this node, and has sent its link hello.
     void keep_early_hello(LinkId link, const LinkHello& hello);
 
     /// The ledger has answered ask_for_epoch(). @return whether this node still waits for that answer: meanwhile it may
@@ -89,7 +89,7 @@ private:
         std::optional<LinkHello> early_hello;
         Instant until;  ///< the candidate gets this time before this node calls itself
     };
-    void refresh();
+    void read_register();
     void call();
     void answer(const Offer& offer);
     void offer_link(NodeId candidate, CallId call);
@@ -106,7 +106,7 @@ private:
     Exclusions& excluded_;
     Phase phase_ = Phase::seeking;
     std::set<NodeId> living_;      ///< as last read from the register, plus the nodes heard from since
-    std::uint64_t beats_ = 0;      ///< LivingNodes::beats at that look; a change means that some ring works
+    std::uint64_t beats_ = 0;      ///< LivingNodes::beats at that read; a change means that some ring works
     Instant silent_since_;         ///< no other ring has given a sign of life since then
     Instant not_before_;           ///< when the turns begin
     Instant poll_at_;              ///< seeking: when to read the register next

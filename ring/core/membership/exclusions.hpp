@@ -13,15 +13,15 @@ namespace anel {
 /// What one node remembers of links that failed. Other nodes may know something else. It only limits how often a ring
 /// tries what does not work.
 ///
-/// For example, with a time-out of 300 ms: node 3 answers calls, but a firewall keeps its predecessor from its link
-/// port. Each view with node 3 fails. After the first failure node 3 is left out for 300 ms, after the next for 600 ms,
-/// and so on up to 19 s. Once it has been in a working ring, it begins at 300 ms again.
+/// For example, with a timeout of 300 ms: node 3 answers calls, but a firewall blocks its link port for its
+/// predecessor. Each view with node 3 fails. After the first failure node 3 is left out for 300 ms, after the next for
+/// 600 ms, and so on up to 19 s. Once it has been in a working ring, it begins at 300 ms again.
 class Exclusions {
 public:
     explicit Exclusions(NodeId self) : self_{self} {}
 
-    /// Leaves the node out for one token time-out. Each time it fails again before it was in a ring, for twice as long,
-    /// up to 64 time-outs.
+    /// Leaves the node out for one token timeout. Each time it fails again before it was in a ring, for twice as long,
+    /// up to 64 timeouts.
     void add(NodeId node, Instant now, Duration token_timeout) {
         auto& one = nodes_[node];
         one.delay = std::clamp(one.delay * 2, token_timeout, token_timeout * 64);

@@ -43,9 +43,9 @@ void Membership::leave_epoch() {
 
 /// Leaves the epoch, if there is one, and seeks the next one.
 ///
-/// The links stay open until the next view is entered: to a neighbour, a link that closes is the news that this node
-/// died. For example, node 1 suspects the token and leaves the epoch. If it closed its links now, node 2 might see that
-/// before it hears node 1's `suspect`, and would name node 1 to all members as the cause.
+/// The links stay open until the next view is entered: a neighbour takes a closed link to mean that this node died. For
+/// example, node 1 suspects the token and leaves the epoch. If it closed its links now, node 2 might see that before it
+/// hears node 1's `suspect`, and would name node 1 to all members as the cause.
 void Membership::seek() {
     if (in_epoch()) leave_epoch();
     go(Stage::searching);
@@ -102,8 +102,8 @@ void Membership::ring_works_arrived(const RingWorks& works) {
     calling_.ring_lives();
     calling_.again(context_.config.timing.call_again);
     if (view_ && works.epoch == view_->epoch) {
-        // This node has left that very epoch, and the members have not heard so. To them it is in the ring, so they
-        // would answer a `join` with the same message for ever. It tells them that the epoch has to end.
+        // This node has left that very epoch, and the members have not heard so. They still count it as a member, so
+        // they would answer a `join` with the same message for ever. It tells them that the epoch has to end.
         tell_members(Suspect{view_->epoch, SuspectReason::join, context_.config.self});
     } else if (!excluded(works.coordinator)) {  // this node would not answer the call of an excluded coordinator
         // After a `join` the ring is stopped until this node has read what was decided without it. So it reads
@@ -130,8 +130,8 @@ void Membership::view_arrived(NodeId from, const View& view) {
     context_.act(CatchUp{context_.tip.round});
 }
 
-/// The epoch that follows directly has all members of the last one, in the same incarnations. Then nobody was dead,
-/// only slow. A node that comes back an epoch later does not count, because it was the silent one.
+/// Whether the very next epoch has all members of the last one, in the same incarnations. Then nobody was dead, only
+/// slow. A node that comes back an epoch later does not count, because it was the silent one.
 bool Membership::nobody_is_gone(const View& before, const View& now) {
     if (now.epoch != before.epoch.next()) return false;
     return std::ranges::all_of(before.members,
@@ -248,10 +248,10 @@ void Membership::token_came() {
     if (coordinates()) check_missing();
 }
 
-/// Living nodes that are not in this ring may be unable to reach it. The coordinator says in the ledger that it works,
-/// again and again, so that they leave it alone.
+/// Living nodes that are not in this ring may be unable to reach it. The coordinator writes regular beats to the
+/// register, so that they do not form a ring of their own.
 ///
-/// Or they rest in a ring of an older epoch, and have not noticed that it is over. So now and then they are told.
+/// They may also be idle in an older epoch, unaware that it is over. So the coordinator sends them RingWorks regularly.
 void Membership::check_missing() {
     const auto now = context_.now.steady;
     const bool tell = now >= tell_missing_at_;
@@ -274,8 +274,8 @@ Duration Membership::start_timeout() const {
 }
 
 /// The link to the successor never worked, so the successor is left out of the next views for a while (Exclusions). A
-/// node says so only if its own predecessor has reached it. A node with no working link at all is more likely the cause
-/// itself, and would take a good member out of the ring. @return whether it was said, which ends the epoch.
+/// node reports that only if its own predecessor has reached it. A node with no working link at all is more likely the
+/// cause itself, and would take a good member out of the ring. @return whether it was reported, which ends the epoch.
 bool Membership::accuse_successor() {
     if (!inbound_works_ || outbound_works_) return false;
     const auto cause = excluded_.cause_of_dead_link(successor().id);
@@ -323,10 +323,10 @@ void Membership::suspect_arrived(NodeId from, Incarnation incarnation, const Sus
     }
 }
 
-/// Remembers what a suspicion says about the next epoch.
+/// Records what a suspicion implies for the next epoch.
 void Membership::record(const Suspect& suspect) {
     if (suspect.reason == SuspectReason::bid_lost) context_.bid_was_lost();
-    // A link that does not work in time is a silence, too.
+    // A link that does not come up in time also counts as a silence.
     ended_silent_ = ended_silent_ || suspect.reason == SuspectReason::token_overdue ||
                     suspect.reason == SuspectReason::start_overdue || suspect.reason == SuspectReason::link_failed;
     const bool link_failed = suspect.reason == SuspectReason::link_failed;

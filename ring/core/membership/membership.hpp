@@ -149,7 +149,7 @@ private:
     NodeId joiner_;                    ///< the first that asked. Others may have done so since
     Instant tell_missing_at_;          ///< when to send RingWorks again to living nodes outside this ring
     bool may_be_over_ = false;
-    std::optional<Instant> beat_at_;  ///< some living nodes are not in this ring: when to say again that it works
+    std::optional<Instant> beat_at_;  ///< some living nodes are not in this ring: when to write the next beat
     std::set<NodeId> callers_;        ///< nodes that called while it was not clear whether the token is alive
 };
 

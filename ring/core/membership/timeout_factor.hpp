@@ -8,12 +8,12 @@
 
 namespace anel {
 
-/// Normally one token time-out. But a machine may be so busy that nodes are silent for longer although they live. This
-/// shows when an epoch ended for a silence, and all its members are there again in the next one. Then a silence may
-/// last twice as long, and eight times at most. After each 64 time-outs without a new mistake the factor is halved.
+/// Normally one token timeout. But a machine may be so busy that nodes are silent for longer although they are alive.
+/// This shows when an epoch ended for a silence, and all its members are there again in the next one. Then a silence
+/// may last twice as long, and eight times at most. After each 64 timeouts without a new mistake the factor is halved.
 ///
-/// For example, with a time-out of 300 ms: a compiler holds node 2 up for 400 ms, and nodes 0 and 1 end the epoch. Node
-/// 2 is in the next view, so from now on a silence may last 600 ms. After 19 s (64 time-outs) it is 300 ms again. A
+/// For example, with a timeout of 300 ms: a compiler holds node 2 up for 400 ms, and nodes 0 and 1 end the epoch. Node
+/// 2 is in the next view, so from now on a silence may last 600 ms. After 19 s (64 timeouts) it is 300 ms again. A
 /// node that is dead or frozen is not in the next view, so its end changes nothing.
 ///
 /// Safety does not depend on this. It is a failure detector that learns from its mistakes (Chandra and Toueg,
@@ -21,14 +21,14 @@ namespace anel {
 class TimeoutFactor {
 public:
     static constexpr std::int64_t times_max = 8;
-    static constexpr std::int64_t forgotten_after = 64;  ///< token time-outs
+    static constexpr std::int64_t forgotten_after = 64;  ///< token timeouts
 
     /// An epoch ended for a silence, and all its members were alive.
     void was_mistaken(Instant now, Duration token_timeout) {
         times_ = std::min(times(now, token_timeout) * 2, times_max);
         since_ = now;
     }
-    /// How many token time-outs a silence may last, from 1 to `times_max`.
+    /// How many token timeouts a silence may last, from 1 to `times_max`.
     [[nodiscard]] std::int64_t times(Instant now, Duration token_timeout) const {
         const auto halvings = (now - since_) / (token_timeout * forgotten_after);
         return halvings < 3 ? std::max<std::int64_t>(times_ >> halvings, 1) : 1;

@@ -1,8 +1,8 @@
-// Which member this node names to its busy clients as the holder (docs/decisions/0041). It is only advice.
+// Which member this node names to its busy clients as the holder (docs/decisions/0041). It is only a hint.
 //
 // For example, node 0 is the coordinator, and busy clients are at nodes 1, 2 and 3, which write in turn. All three name
-// node 0, so their clients meet there, and the token follows. If node 2 keeps the token instead, then after 50 ms
-// nodes 1 and 3 name node 2.
+// node 0, so their clients meet there, and the token follows. If node 2 holds the token instead, then after 50 ms nodes
+// 1 and 3 name node 2.
 #pragma once
 
 #include <chrono>

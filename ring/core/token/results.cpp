@@ -8,8 +8,8 @@
 namespace anel {
 namespace {
 
-/// Whether a later change of each session can take the place of this result's changes. It cannot if the session begins
-/// or ends here.
+/// Whether a later change of each session can replace this result's changes. It cannot if the session begins or ends
+/// here.
 bool only_advances_sessions(const RoundResult& result) {
     return std::ranges::all_of(result.changes, [](const SessionChange& change) {
         return change.session && change.session->session_epoch < change.session->round;

@@ -1,4 +1,4 @@
-// One result for several rounds, so that a token stays small however long its holder keeps it.
+// One result for several rounds, so that a token stays small however long one node holds it.
 //
 // For example, "tea" writes its message 4 in round 7 and 5 in round 9, and "milk" its message 2 in round 8. The merged
 // result says: after the three rounds up to 9, "milk" is at 2 and "tea" at 5. That brings a member to round 9 from

@@ -15,10 +15,10 @@
 namespace anel {
 namespace {
 
-/// A message that may be written in this round, and the time and container by which it is ordered.
+/// A message that may be written in this round, and the time and node by which it is ordered.
 struct Item {
     Timestamp time = 0;  ///< the message's own, or a later one (choose_messages)
-    NodeId rank;         ///< the same for the container
+    NodeId rank;         ///< the same for the node
     NodeId node;         ///< the node that took it
     ClientSequence sequence;
     Message message;
@@ -150,8 +150,8 @@ private:
         }
     }
 
-    /// Leaves out repeats, so that the copy of the lowest container stays, and everything after a missing number. Then
-    /// raises time and container where a message would otherwise come before the client's last one.
+    /// Leaves out repeats, so that the copy of the lowest node id stays, and everything after a missing number. Then
+    /// raises time and node where a message would otherwise come before the client's last one.
     static void choose_messages(ClientShare& share) {
         list(share);
         auto& items = share.items;
@@ -183,7 +183,7 @@ private:
     }
 
     /// Writes the messages of all clients. Those of one client are in order already, so this merges the clients by
-    /// (time, container, client id).
+    /// (time, node, client id).
     void write_in_order() {
         std::vector<Run> runs;
         std::size_t bytes = 0;
@@ -235,8 +235,8 @@ private:
                 change.session->round = record_.round;
                 change.session->wall_us = record_.wall_us;
             }
-            // If a session wrote messages in the round that ends it, the round has two changes of it: how far it came,
-            // and that it is over. By the first, its client learns which of its messages are written.
+            // If a session wrote messages in the round that ends it, the round has two changes of it: its last message,
+            // and its end. From the first, its client learns which of its messages are written.
             if (!ends || !share.items.empty()) record_.changes.push_back(std::move(change));
             if (!ends) continue;
             record_.changes.push_back({client_id, std::nullopt, {}});
@@ -244,7 +244,7 @@ private:
         }
     }
 
-    /// A hello of a client that has pushed nothing makes a session, or gives the one that is there to the new instance.
+    /// A hello of a client that has pushed nothing makes a session, or gives the existing one to the new instance.
     /// @return whether anything changed.
     bool greet(const ClientShare& share, SessionChange& change) {
         if (change.session) {
@@ -276,7 +276,7 @@ private:
         return known == end ? record_.wall_us : known->second.wall_us;
     }
 
-    /// Ends the session that was idle for longest, to make room for a new one. A client that has something in this
+    /// Ends the session that was idle for longest, to free a slot for a new one. A client that has something in this
     /// round is not idle.
     /// @param family  only a session of this family; empty: any
     bool retire_idlest(const std::string& family) {

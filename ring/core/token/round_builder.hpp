@@ -12,10 +12,10 @@ namespace anel {
 /// Chooses the messages of a round and puts them in order (docs/DESIGN.md, section 4). It is a pure function, so the
 /// result does not depend on the node that calls it.
 ///
-/// A message is taken only if its session still has the birth under which it was accepted, and only if its client
-/// sequence follows the last one of that session. If several members bid the same message, the copy of the member with
-/// the lowest id stays. The order is by (timestamp, container, client id, client sequence). But the messages of one
-/// client always stay in their own order: a message whose (timestamp, container) is below that of the client's message
+/// A message is taken only if its session still has the session epoch under which it was accepted, and only if its
+/// client sequence follows the last one of that session. If several members bid the same message, the copy of the
+/// member with the lowest id stays. The order is by (timestamp, node, client id, client sequence). But the messages of
+/// one client always stay in their own order: a message whose (timestamp, node) is below that of the client's message
 /// before it gets the latter.
 ///
 /// For example, "tea" has messages 4 (time 100) and 5 (time 90), and "rum" has message 1 (time 95), all bid by node 0.

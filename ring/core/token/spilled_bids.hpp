@@ -1,5 +1,5 @@
-// Bids on the volume. The frames of a large bid need not travel with the token. The bidder writes them to a file that
-// every member can read, and the token carries their length and hash.
+// Spilled bids. The frames of a large bid need not travel with the token. The bidder writes them to a file that every
+// member can read, and the token carries their length and hash.
 //
 // A node has one bid in the ring at a time, so it has one file for them and overwrites it with its next bid. Nothing
 // depends on what is in it: the member that closes a round takes the bytes only if they match the hash on the token. If

@@ -13,7 +13,7 @@ constexpr unsigned hand_over_after = 3;
 /// beside its client id.
 constexpr std::size_t notice_weight_max = 256;
 static_assert(notice_weight_max * (limits::client_id_bytes_max + 189) < limits::control_bytes_max);
-/// A token that is kept goes round when its results have this weight.
+/// A held token goes round when its results have this weight.
 constexpr std::size_t held_weight_max = 4096;
 /// It also goes round after this many rounds, so that no member's status is far behind. One message waits for that lap.
 constexpr std::uint64_t held_rounds_max = 1024;
@@ -140,7 +140,7 @@ void TokenHandler::serve(bool handed_over) {
 }
 
 /// A busy holder may have all clients, and then no other member would miss the token if it froze. So after a lap with
-/// results its successor looks at the segment. If that has further rounds, it asks for the token, and looks again later.
+/// results its successor polls the segment. If that has further rounds, it asks for the token, and polls again later.
 void TokenHandler::watch_holder() {
     if (context_.config.remote_ledger || held_->closed.empty()) return;
     if (view_.predecessor(context_.config.self).id == held_->open->opener) clients_.poll_soon();
@@ -180,7 +180,7 @@ std::size_t TokenHandler::bid_bytes() const {
     return bytes;
 }
 
-/// Adds this node's vote to the open round, with a bid if its clients have work. If the bid finds no room on the token,
+/// Adds this node's vote to the open round, with a bid if its clients have work. If the bid does not fit on the token,
 /// the vote is "none", and `full` lets another member open the next round.
 void TokenHandler::vote(std::size_t capacity, bool token_is_empty) {
     auto& open = *held_->open;
@@ -208,7 +208,7 @@ void TokenHandler::open_round() {
 
 void TokenHandler::close_round() {
     gathering_.end();
-    vote(context_.config.opener_bid_bytes(), true);  // this node's bid does not travel, so there is always room for it
+    vote(context_.config.opener_bid_bytes(), true);  // this node's bid does not travel, so it always fits
     if (!elected()) {
         // A member sent the token on without its vote, which no correct node does. The epoch ends, and all bids are
         // made again in the next one.
@@ -273,7 +273,7 @@ void TokenHandler::decide(RoundRecord record) {
     context_.act(DecideRound{segment_, std::move(record)});
 }
 
-/// Also answers a rotation. If that found no room for a new segment, the old one stays in use.
+/// Also answers a rotation. If that found no space for a new segment, the old one stays in use.
 void TokenHandler::round_refused(DecideRefusal why) {
     if (!takes_answer()) return;
     result_.reset();
@@ -300,7 +300,7 @@ void TokenHandler::round_written(std::uint64_t hash) {
     finish_round(std::move(closed));
 }
 
-/// A checkpoint is due after many rounds, bytes or segments, and when a file of the output is finished: until a
+/// A checkpoint is due after many rounds, bytes or segments, and when a file of the output is rotated: until a
 /// checkpoint covers that file, all nodes keep it open and the journal keeps its rounds.
 bool TokenHandler::checkpoint_if_due() {
     const auto& config = context_.config;
@@ -320,7 +320,7 @@ ClosedRound TokenHandler::closed_round() const {
     return {held_->open->opened, context_.config.self, segment_, false, std::nullopt};
 }
 
-/// Rounds that were decided while the token was kept share one `opened`. Most of them merge into one entry.
+/// Rounds that were decided while the token was held share one `opened`. Most of them merge into one entry.
 void TokenHandler::add_to_token(ClosedRound closed) {
     if (!held_->closed.empty()) {
         auto& last = held_->closed.back();
@@ -349,8 +349,8 @@ void TokenHandler::finish_round(ClosedRound closed) {
     //   client pushes one message after the other at node 2, and each comes to node 0 as a copy with a wake. After the
     //   third such round node 0 opens none, node 2 does, and the fourth message needs no wake.
     // - Else the round stays open here for what comes next, if the token may stay.
-    // - Else this node opens, even if nobody is known to have work. The lap that tells the result then gathers the next
-    //   votes.
+    // - Else this node opens, even if nobody is known to have work. The lap that delivers the result then gathers the
+    //   next votes.
     const bool hand_over = lone_rounds_ >= hand_over_after && !reported_.by_others_than(*lone_bidder_);
     if (hand_over) {
         reported_.forget_members();
@@ -377,11 +377,11 @@ bool TokenHandler::may_hold(const OpenRound& open) const {
     return weight < held_weight_max && rounds < held_rounds_max;
 }
 
-/// Keeps the token here after a round, and leaves the round open: the others' votes count for the next one, too.
+/// Holds the token here after a round, and leaves the round open: the others' votes count for the next one, too.
 ///
 /// For example, a client at node 0 pushes one message after the other, each when the last one is acked. Node 0 decides
 /// each in a round of its own, and the token does not leave. When the client pauses for 3 ms, or after 1024 rounds, one
-/// lap tells all results and asks for new votes.
+/// lap delivers all results and asks for new votes.
 void TokenHandler::hold_here(OpenRound open) {
     open.bids.clear();
     open.votes &= ~bit_of(context_.config.self);
@@ -497,8 +497,8 @@ void TokenHandler::became_durable(Round round) {
     }
 }
 
-/// What the token has of rounds that the member has not been told. If that does not fit into a control message, the
-/// token goes round with it.
+/// The results on the token that this member has not been sent yet. If they do not fit into a control message, the
+/// token goes round with them.
 std::vector<RoundResult> TokenHandler::results_for(NodeId member) {
     std::vector<RoundResult> results;
     if (!held_) return results;
@@ -558,13 +558,13 @@ std::optional<Instant> TokenHandler::next_wakeup() const {
 }
 
 void TokenHandler::check_invariants() const {
-    // Without a token nothing is done with it.
+    // The hold state is `none` while the token is elsewhere.
     ANEL_ASSERT(held_.has_value() || hold_ == Hold::none);
     // A token that is held is not on its way to the successor as well.
     ANEL_ASSERT(!held_ || !sent_);
     // Only a token that rests here lingers.
     ANEL_ASSERT(!linger_until_ || hold_ == Hold::parked || hold_ == Hold::held);
-    // Nor does any other wait for more requests.
+    // Only a token that rests here waits for more requests.
     ANEL_ASSERT(!gathering_.until() || hold_ == Hold::parked || hold_ == Hold::held);
     // A parked token carries no results, and no bids: at most an open round of this node in which the others voted
     // "none".

@@ -26,8 +26,8 @@ struct Suspicion {
 /// and only at a hop above every hop that it has seen. Safety depends on all three (docs/DESIGN.md, section 3).
 ///
 /// For example, node 0 sends the token to node 1 at hop 7, and node 1 sends it on at hop 8. Node 1 does not ack hop 7,
-/// because the token comes round soon, and that says more. If it does not come round within 50 ms (a sixth of the
-/// time-out), node 0 sends hop 7 again. Node 1 has seen hop 7: it acks it and drops it.
+/// because the token comes round soon, which proves the same and more. If it does not come round within 50 ms (a sixth
+/// of the timeout), node 0 sends hop 7 again. Node 1 has seen hop 7: it acks it and drops it.
 ///
 /// How a round passes through the functions below, with nodes 0, 1 and 2, and a push at node 1:
 /// 1. Node 0 holds the token and opens a round: open_round(), forward().
@@ -35,14 +35,15 @@ struct Suspicion {
 /// 3. The token is back at node 0 with all votes: close_round() puts the messages in order and decide() asks the ledger
 ///    for the next slot (build_round(), FileLedger::commit()). The answer is round_written(), or round_refused().
 /// 4. finish_round() puts the round's result on the token and forwards it. Node 1, which was waiting with more work,
-///    opens the next round. So one lap tells the result and gathers the next bids.
-/// 5. If no other member had a bid on the token, node 0 keeps it: keep(). The others have voted "none", and those votes
-///    count for its next rounds, too. A member that gets work sends a copy to node 0, and is told the result there:
-///    wake_arrived(), became_durable(), results_told().
+///    opens the next round. So one lap delivers the result and gathers the next bids.
+/// 5. If no other member had a bid on the token, node 0 holds it: hold_here(). The others have voted "none", and those
+///    votes count for its next rounds, too. A member that gets work sends a copy to node 0, and gets the result from
+///    it: wake_arrived(), became_durable(), results_told().
 ///
 /// With `linger`, a token that rests stays for that long when work comes, and then one lap gathers all work.
 ///
-/// If the token is overdue or a step is fenced, this class only notes it: take_suspicion(). Membership ends the epoch.
+/// If the token is overdue or a step is fenced, this class only records it: take_suspicion(). Membership ends the
+/// epoch.
 class TokenHandler {
 public:
     TokenHandler(Context& context, Clients& clients)
@@ -64,7 +65,7 @@ public:
     /// Called after every step that brought no new work itself (see `work_waits_` in node.cpp).
     void act_on_work();
     void ticked();
-    /// There is a reason to doubt that the token's holder still runs: asks it for a sign of life.
+    /// Asks the holder for a sign of life, because it may have stopped.
     void probe();
     /// The segment is sealed. Either the holder did it, and continues in another segment, or the epoch is over.
     void found_sealed();
@@ -78,12 +79,12 @@ public:
     void rotated(SegmentNumber segment);
     /// This node's own sync has reached `round`: tells the members that have messages in the rounds up to there.
     void became_durable(Round round);
-    /// The holder keeps the token, and tells what it has decided meanwhile.
+    /// The holder has sent the results of rounds that it decided while it held the token.
     void results_told(NodeId holder, std::vector<RoundResult> results);
 
     /// The reason why the epoch has to end, if one was found since the last call.
     [[nodiscard]] std::optional<Suspicion> take_suspicion() { return std::exchange(suspicion_, std::nullopt); }
-    /// The token is here, or passed here or gave a sign of life within the last token time-out.
+    /// The token is here, or passed here or gave a sign of life within the last token timeout.
     [[nodiscard]] bool token_is_alive() const { return held_ || wait_.token_is_alive(); }
     /// Since when this node waits for the token; none: it does not.
     [[nodiscard]] std::optional<Instant> waits_since() const { return wait_.since(); }
@@ -105,7 +106,7 @@ public:
     /// See Node::holder_hint().
     [[nodiscard]] std::optional<NodeId> holder_hint() const;
     [[nodiscard]] SegmentNumber segment() const { return segment_; }
-    /// This process did not run for a while: what looks overdue may be its own fault.
+    /// This process did not run for a while: restarts the timeouts, so that it blames no other node.
     void forgive() {
         wait_.forgive();
         sent_at_ = context_.now.steady;
@@ -129,7 +130,7 @@ private:
     void serve_own_round();
     void park();
     void apply_closed_rounds();
-    /// @param room  bytes that are left for bids on the token
+    /// @param capacity  bytes that are left for bids on the token
     void vote(std::size_t capacity, bool token_is_empty);
     [[nodiscard]] std::size_t bid_bytes() const;
     void open_round();
@@ -145,7 +146,7 @@ private:
     void forward();
     void go_solo();
     void send();
-    /// The token that is sent has a bid of this node that is large enough to be left on the volume.
+    /// The token that is sent has a bid of this node that is large enough to be spilled to the volume.
     [[nodiscard]] bool spills_bid() const;
     void enter(SegmentNumber segment);
     void apply_round(RoundResult& result, NodeId writer);
@@ -197,7 +198,7 @@ private:
     std::uint64_t segment_bytes_ = 0;
     std::uint64_t checkpoint_bytes_ = 0;
     std::uint64_t checkpoint_rounds_ = 0;
-    bool file_rotated_ = false;   ///< this node began a new output.txt, and no checkpoint covers the finished file yet
+    bool file_rotated_ = false;   ///< this node began a new output.txt, and no checkpoint covers the rotated file yet
     std::map<NodeId, Tip> told_;  ///< how far a member was told results without the token
     std::optional<Suspicion> suspicion_;
 };

@@ -15,7 +15,7 @@ namespace anel {
 /// What a member does while the token is elsewhere and its clients have work: it wakes the holder, and notices when the
 /// token is overdue.
 ///
-/// For example, with a token time-out of 300 ms, a client pushes at node 2 while the token rests at node 0. Node 2
+/// For example, with a token timeout of 300 ms, a client pushes at node 2 while the token rests at node 0. Node 2
 /// sends a `wake` to node 0 at once. If neither the token nor an answer comes within 20 ms, node 2 sends the wake to
 /// all members, and again every 20 ms. After 300 ms without any sign of the token it is overdue, and node 2 ends the
 /// epoch.
@@ -39,9 +39,9 @@ public:
 
     /// Called while the token is elsewhere: begins to wait if the clients here need the token and no wait has begun.
     void wait_if_needed();
-    /// Begins to wait although no client needs the token: there is a reason to doubt that its holder still runs.
+    /// Begins to wait although no client needs the token, because its holder may have stopped.
     void probe();
-    /// The holder lives and will send the token on.
+    /// The holder is alive and will send the token on.
     void wake_acked();
     /// The holder has done this node's work, and the token stays there.
     void served();
@@ -50,7 +50,7 @@ public:
 
     /// When the present wait began; none: this node does not wait.
     [[nodiscard]] std::optional<Instant> since() const { return since_; }
-    /// The token was here, or its holder gave a sign of life, within the last token time-out.
+    /// The token was here, or its holder gave a sign of life, within the last token timeout.
     [[nodiscard]] bool token_is_alive() const;
     /// This process did not run for a while, so the silence may be its own fault: the wait restarts.
     void forgive() { sign_of_life_at_ = context_.now.steady; }

@@ -20,7 +20,7 @@ std::string hidden_beginning(std::string_view kind) {
     return fmt::format(".{}.", kind.substr(0, kind_bytes_max));
 }
 
-/// Locks a byte that no file has, so that this lock is in nobody else's way. @return false: another one has it
+/// Locks a byte beyond the end of any file, so that no other lock conflicts. @return false: it is already locked
 bool lock_new_file(int fd, short type) {
     struct flock lock {};
     lock.l_type = type;

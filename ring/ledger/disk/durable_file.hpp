@@ -1,7 +1,7 @@
 // The one way to make a file that appears whole or not at all, whatever crashes (docs/decisions/0049).
 //
-// The file is written under a hidden name and synced. Then it gets its real name, and the folder is synced. It has a name
-// from its first byte on, because btrfs forgets a sync of a file that has none.
+// The file is written under a hidden name and synced. Then it gets its real name, and the folder is synced. It has a
+// name from its first byte on, because btrfs forgets a sync of a file that has none.
 #pragma once
 
 #include <filesystem>
@@ -12,8 +12,9 @@ namespace anel {
 
 /// A file that does not have its real name yet. It is removed with this object, unless it has got that name.
 ///
-/// Its hidden name is `.KIND.<random>.new`. If its process dies, the next new file of that kind in the folder removes it.
-/// A lock tells that from the file of a process that is only frozen.
+/// Its hidden name is `.KIND.<random>.new`. If its process dies, the next new file of that kind in the folder removes
+/// it.
+/// A lock protects the file of a process that is only frozen.
 ///
 /// All calls fail with `disk_full`, `io_failed` or `sync_failed`.
 class NewFile {
@@ -33,9 +34,9 @@ public:
     /// Open for reading and writing.
     [[nodiscard]] int fd() const { return fd_.get(); }
     [[nodiscard]] Result<void> append(std::initializer_list<BytesView> pieces);
-    /// Makes the file durable under this name, unless the name is taken. @return false: it is, and that is durable, too
+    /// Makes the file durable under this name, unless the name is taken. @return false: it is taken, durably
     [[nodiscard]] Result<bool> publish(const std::string& name);
-    /// The same, but a file that has the name loses it. After a power cut the name has that file or this one.
+    /// The same, but replaces any file of that name. After a power cut the name has that file or this one.
     [[nodiscard]] Result<void> replace(const std::string& name);
     /// Gives up the descriptor. Whatever names the caller has given the file stay.
     [[nodiscard]] Descriptor release();
@@ -81,7 +82,7 @@ void remove_abandoned(FileSystem& files, int folder, std::string_view kind);
 /// Makes a folder whose name survives a power cut, or does nothing if it is there. Its parent has to exist.
 [[nodiscard]] std::error_code make_durable_folder(const std::filesystem::path& path);
 
-/// Whether the disk of this folder has room for a new file of so many bytes. @return 0, or the errno of the refusal
+/// Whether the disk of this folder has free space for a new file of this size. @return 0, or the errno of the refusal
 [[nodiscard]] int try_free_space(FileSystem& files, int folder, std::uint64_t bytes);
 
 }  // namespace anel

@@ -1,5 +1,5 @@
 // Everything that the ledger needs from outside passes through here: calls on files, mapped words, threads, waiting,
-// time and chance. So the simulator can run the ledger that is shipped, and stop it anywhere (docs/decisions/0039).
+// time and randomness. So the simulator can run the ledger that is shipped, and stop it anywhere (docs/decisions/0039).
 // leveldb has an Env for the same purpose.
 #pragma once
 
@@ -67,7 +67,7 @@ public:
     /// 36 characters that change whenever the machine starts. None: errno says why.
     [[nodiscard]] virtual std::optional<std::string> boot();
 
-    /// Starts a thread. @return what waits for its end
+    /// Starts a thread. @return a function that joins it
     [[nodiscard]] virtual std::function<void()> start(std::function<void()> body);
     virtual void lock(std::mutex& mutex);
     /// Releases the mutex meanwhile, and may return early.

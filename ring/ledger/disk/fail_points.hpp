@@ -1,5 +1,5 @@
-// Named places where a test may stop, end or fail this process. They do nothing in the shipped programs.
-// tests/fail_points lists the places and has the code that triggers them.
+// Named points where a test may stop, end or fail this process. They do nothing in the shipped programs.
+// tests/fail_points lists the points and has the code that triggers them.
 #pragma once
 
 #include <atomic>
@@ -12,10 +12,10 @@ struct Effect {
     bool shorten = false;  ///< make the write a short one
 };
 
-/// What a test does at each place; null: there is no test.
+/// What a test does at each point; null: there is no test.
 inline std::atomic<Effect (*)(std::string_view name)> hook{nullptr};
 
-/// Passes the place `name`.
+/// Passes the point `name`.
 inline Effect pass(std::string_view name) {
     const auto reach = hook.load(std::memory_order_relaxed);
     return reach == nullptr ? Effect{} : reach(name);

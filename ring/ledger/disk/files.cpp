@@ -295,7 +295,7 @@ Result<std::vector<std::uint64_t>> list_numbers(int folder, std::string_view wha
 Result<void> Reservation::ensure(FileSystem& files, int fd, std::uint64_t from, std::uint64_t end,
                                  std::string_view point, std::string_view what) {
     if (end <= end_) return {};
-    // Reserve in proportion to the file's size, because a finished file keeps any space that it did not use.
+    // Reserve in proportion to the file's size, because a rotated file keeps any space that it did not use.
     const std::uint64_t chunk = std::clamp<std::uint64_t>(end / 4, 16 * 1024, 4 * 1024 * 1024);
     from = std::max(from, end_);
     for (const std::uint64_t wanted : {end + chunk, end}) {

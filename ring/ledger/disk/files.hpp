@@ -51,8 +51,8 @@ private:
     off_t begin_;
 };
 
-/// As openat, but waits up to three seconds for a free descriptor. A burst of connections can take them all for a moment,
-/// before they are cut. That must not end the node, so the ledger opens with this whatever it cannot do without.
+/// As openat, but waits up to three seconds for a free descriptor. A burst of connections can take them all for a
+/// moment, before they are cut. That must not end the node, so the ledger uses this for every essential file.
 [[nodiscard]] int open_at(int folder, const char* name, int flags, mode_t mode = 0);
 
 /// The calls that change the volume or make it durable. This class makes them; a test derives from it to record
@@ -78,7 +78,7 @@ public:
     virtual int link(int fd, int folder, const char* name);  ///< gives an open file one more name
     virtual int unlink(int folder, const char* name);
     virtual int shorten(int fd, off_t bytes);  ///< ftruncate
-    /// Within one folder. The file that had the name loses it.
+    /// Within one folder. Replaces any file of that name.
     virtual int rename(int folder, const char* from, const char* name);
     virtual int sync_all(int fd);  ///< syncfs: everything on the file system of `fd`
     /// Whether `fd` is the only way in which any process has this file open or mapped. False also if that is unknown.

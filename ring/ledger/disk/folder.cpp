@@ -24,7 +24,8 @@ struct Unfit {
     const char* name;
 };
 /// File systems that do not share mapped pages between all their mounts, or that lie about fsync. From linux/magic.h
-/// and the sources of those that are not listed there. virtiofs says that it is fuse, and fakeowner is Docker Desktop's.
+/// and the sources of those that are not listed there. virtiofs says that it is fuse, and fakeowner is Docker
+/// Desktop's.
 constexpr Unfit unfit[] = {
     {0x6969, "nfs"},          {0xff534d42, "cifs"},   {0xfe534d42, "smb2"},      {0x517b, "smb"},
     {0x65735546, "fuse"},     {0x01021997, "9p"},     {0x6a656a63, "fakeowner"}, {0x00c36400, "ceph"},
@@ -67,7 +68,7 @@ Result<void> check_parts(const Folders& folders) {
     std::error_code problem;
     std::filesystem::directory_iterator file{folders.path, problem};
     for (; file != std::filesystem::directory_iterator{}; file.increment(problem)) {
-        const auto name = file->path().filename().string();  // output.txt, or a finished one such as output.000001.txt
+        const auto name = file->path().filename().string();  // output.txt, or a rotated one such as output.000001.txt
         if (name == "output.txt" || ::fnmatch("output.[0-9]*.txt?(.zst)", name.c_str(), FNM_EXTMATCH) == 0)
             ANEL_TRY(check_part(folders, file->path()));
     }
@@ -145,7 +146,7 @@ Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int pa
     if (!made && errno != EEXIST) {
         const int error = errno;
         auto failed = io_failure(fmt::format("make the folder {}", name), error);
-        // A running ring makes folders, too, and must be able to wait for room.
+        // A running ring makes folders, too, and must be able to wait for free space.
         if (failed.value().code == ErrorCode::disk_full) return failed;
         return tl::unexpected<Error>{explain(folders, failed.value(), error)};
     }

@@ -57,7 +57,8 @@ Result<MappedPage> MappedPage::map(int fd, bool writable, std::string_view what)
     void* at = nullptr;
     const auto make = [&] {
         at = ::mmap(nullptr, bytes, writable ? PROT_READ | PROT_WRITE : PROT_READ, MAP_SHARED, fd, 0);
-        // A share without a cache has no shared maps. A reader needs none there, because it maps the page again and again.
+        // A share without a cache has no shared maps. A reader needs none there, because it maps the page again and
+        // again.
         if (at == MAP_FAILED && errno == ENODEV && !writable)
             at = ::mmap(nullptr, bytes, PROT_READ, MAP_PRIVATE, fd, 0);
         return reinterpret_cast<std::intptr_t>(at);

@@ -6,7 +6,7 @@
 
 namespace anel {
 
-/// One line that says what is at risk and what to do. Empty: nothing is known against the file system of this folder.
+/// One line that says what is at risk and what to do. Empty: the file system of this folder has no known risk.
 /// It needs no root, but /sys and /proc, and some file on that file system must have been synced.
 [[nodiscard]] std::string power_cut_risk(const std::filesystem::path& folder);
 

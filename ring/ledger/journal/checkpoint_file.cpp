@@ -83,7 +83,7 @@ Result<std::optional<Checkpoint>> read_one(FileSystem& files, const Folders& fol
 }
 
 Result<std::optional<Checkpoint>> newest(FileSystem& files, const Folders& folders, LedgerId ledger, Want want) {
-    // A checkpoint is removed only after a higher one was made. So if one vanishes here, look again.
+    // A checkpoint is removed only after a higher one was made. So if one vanishes here, list again.
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
         auto rounds = ANEL_TRY(list_numbers(folders.checkpoint.get(), ".anel/checkpoint"));
         std::optional<Checkpoint> found;

@@ -73,9 +73,9 @@ std::optional<std::vector<SessionChange>> decode_changes(BytesView bytes) {
     for (std::uint32_t index = 0; index < count && reader.ok(); ++index) {
         SessionChange change;
         change.client_id = reader.short_text();
-        const auto kept = reader.number<std::uint8_t>();
-        if (kept > 1) return std::nullopt;
-        if (kept == 1) change.session = session_of(reader.number<RecordedSession>());
+        const auto has_session = reader.number<std::uint8_t>();
+        if (has_session > 1) return std::nullopt;
+        if (has_session == 1) change.session = session_of(reader.number<RecordedSession>());
         const auto runs = reader.number<std::uint32_t>();
         if (runs > reader.left() / (2 * sizeof(std::uint64_t))) return std::nullopt;
         change.runs.resize(runs);

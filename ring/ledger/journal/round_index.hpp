@@ -1,4 +1,4 @@
-// `.anel/index/<file>`: an entry for each round of one file of the output. It keeps what a reader needs of the round's
+// `.anel/index/<file>`: an entry for each round of one file of the output. It stores what a reader needs of the round's
 // record after the journal was trimmed: a line of the format `classic` has neither a sequence nor a time.
 //
 // A checkpoint writes the entries up to its round, before it gets its name. They are given bytes at given offsets, so a
@@ -14,7 +14,7 @@
 
 namespace anel {
 
-/// It has the same layout in the file as in memory, without `round`, which its place in the file tells.
+/// It has the same layout in the file as in memory, without `round`, which follows from its offset.
 struct IndexEntry {
     Sequence first;  ///< of its first message. If there is none, of the next one to come
     WallTime wall_us = 0;

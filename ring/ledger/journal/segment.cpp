@@ -29,7 +29,7 @@ Result<std::size_t> read_record(int fd, std::span<std::byte> into, std::uint64_t
 }
 
 /// How many bytes to read for a record whose header says that it has `length`. A header may claim 2 GiB in a file that
-/// ends right after it. Short records are believed, which spares each of them a system call.
+/// ends right after it. A short length is trusted, which saves a system call per record.
 Result<std::uint64_t> bytes_to_read(int fd, std::uint64_t offset, std::uint64_t length) {
     constexpr std::uint64_t believed_bytes_max = 8 * 1024 * 1024;
     if (length <= believed_bytes_max) return length;

@@ -1,4 +1,4 @@
-// `.anel/spare/<number>`: the files of trimmed segments, kept to become new segments. Freeing a large file makes every
+// `.anel/spare/<number>`: the files of trimmed segments, to be reused as new segments. Freeing a large file makes every
 // sync on its file system wait, and a file that is used again needs no new blocks. docs/decisions/0040 has the argument
 // why this is safe.
 //
@@ -43,7 +43,8 @@ bool remove_oldest_spare(FileSystem& files, const Folders& folders, std::size_t 
 /// Removes all but the newest `keep`.
 void limit_spares(FileSystem& files, const Folders& folders, std::size_t keep);
 
-/// Removes those whose files are older than spare_age_max. @param checkpoint  was just made, so its file tells the time
+/// Removes those whose files are older than spare_age_max.
+/// @param checkpoint  was just made, so its creation time serves as the current time
 void remove_aged_spares(FileSystem& files, const Folders& folders, Round checkpoint);
 
 }  // namespace anel

@@ -13,8 +13,8 @@ namespace {
 
 /// If the last sync took longer, the next one does not hold up the node's main loop.
 constexpr std::chrono::milliseconds quick{1};
-/// Some disks are quick until they stall, such as one that has used up its quota. The other nodes take a loop that waits
-/// so long for a frozen one. So after a stall the loop leaves all syncs to the thread for a while.
+/// Some disks are quick until they stall, such as one that has used up its quota. If the loop waits that long, the
+/// other nodes think that it is frozen. So after a stall the loop leaves all syncs to the thread for a while.
 constexpr std::chrono::milliseconds stall{100};
 constexpr std::chrono::minutes stall_counts_for{10};
 

@@ -59,7 +59,7 @@ private:
     struct Watched {
         std::unique_ptr<Segment> segment;
         std::uint64_t slots_to_write_again = 0;
-        std::optional<MappedTail> records;  ///< the segment's records, and as much room again
+        std::optional<MappedTail> records;  ///< the segment's records, and as many bytes again to grow into
     };
     struct Request {
         SegmentNumber segment;

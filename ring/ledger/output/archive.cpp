@@ -107,7 +107,7 @@ void ArchiveReader::restart(const Start& start) {
 
 Result<void> ArchiveReader::unpack_piece(int fd) {
     const std::size_t before = text_.size();
-    text_.resize(before + archive_frame_bytes + 1);  // with room to spare, zstd goes on to the frame's checksum
+    text_.resize(before + archive_frame_bytes + 1);  // with a spare byte, zstd goes on to the frame's checksum
     ZSTD_outBuffer out{text_.data(), text_.size(), before};
     input_.resize(64 * 1024);
     const auto next = std::ranges::upper_bound(starts_, in_file_, {}, &Start::in_file);

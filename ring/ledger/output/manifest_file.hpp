@@ -1,8 +1,10 @@
 // `.anel/manifest.*`: where each file of the output begins. Headers of segments say the same, but segments are trimmed.
 // `anel` is the folder's descriptor, invalid if there is no such folder.
 //
-// The entries are kept in chunks of 32, and each chunk is named after its first file: `manifest.2`, `manifest.34` and so on.
-// Retention removes the chunks of files that are gone. Before that it makes an empty marker, such as `manifest.34.first`.
+// The entries are stored in chunks of 32, and each chunk is named after its first file: `manifest.2`, `manifest.34` and
+// so on.
+// Retention removes the chunks of files that are gone. Before that it makes an empty marker, such as
+// `manifest.34.first`.
 // Chunks below the highest marker do not count, so it does no harm if a late node or a power cut brings one back.
 #pragma once
 
@@ -30,7 +32,7 @@ public:
     [[nodiscard]] bool is_trimmed(std::uint64_t number) const { return first_entry() > 2 && number < first_entry(); }
     /// @param number  at most that of the newest file
     [[nodiscard]] const OutputFile& file(std::uint64_t number) const { return files_[index_of(number)]; }
-    /// @param number  of a finished file
+    /// @param number  of a rotated file
     [[nodiscard]] const OutputFile& after(std::uint64_t number) const { return files_[index_of(number) + 1]; }
 
     [[nodiscard]] const OutputFile& with_offset(std::uint64_t offset) const {

@@ -1,9 +1,9 @@
 // The files that the output consists of, and their names.
 //
-// Offsets count through all files, as if they were one. The newest file is output.txt, finished ones are
+// Offsets count through all files, as if they were one. The newest file is output.txt, rotated ones are
 // output.000001.txt and so on. A new file first has a hidden name with a random number, and then gets output.txt's name
-// by a rename. That rename can succeed only once, so a node that was paused for a while cannot put an older file back
-// in that place.
+// by a rename. That rename can succeed only once, so a node that was paused for a while cannot give that name to an
+// older file.
 #pragma once
 
 #include <fmt/format.h>
@@ -30,7 +30,7 @@ struct OutputFile {
 
 /// The name of the newest file, in the data folder.
 inline constexpr const char* output_name = "output.txt";
-/// The name of a finished file, in the data folder.
+/// The name of a rotated file, in the data folder.
 [[nodiscard]] inline std::string rotated_name(std::uint64_t file) { return fmt::format("output.{:06d}.txt", file); }
 /// The name that it has when it is compressed.
 [[nodiscard]] inline std::string archive_name(std::uint64_t file) { return rotated_name(file) + ".zst"; }

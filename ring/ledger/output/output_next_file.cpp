@@ -66,8 +66,8 @@ Result<void> OutputWriter::rename_next(const OutputFile& next) {
     if (next.number <= newest().number) return {};
     // The segment is durable before the file has its name: a power cut must not leave a file that no segment names.
     ANEL_TRY(fsync_folder(*files_, journal_, ".anel/journal"));
-    // It is entered in the series before it has the name, so that every node that opens output.txt knows which file it
-    // is.
+    // It is entered in the manifest before it has the name, so that every node that opens output.txt knows which file
+    // it is.
     ANEL_TRY(write_manifest_entry(*files_, anel_, next));
     ANEL_TRY(open_up_to(next));
     if (newest().number + 1 == next.number) {
@@ -78,7 +78,7 @@ Result<void> OutputWriter::rename_next(const OutputFile& next) {
         }
         fail_points::pass("output.renamed");
     }
-    // The sync comes last because it takes a while: programs that follow the output get to the new file before it has
+    // The sync comes last because it takes a while: programs that tail the output get to the new file before it has
     // its first byte. It is needed also if another node renamed the file, because that one may not have synced yet.
     ANEL_TRY(open_up_to(next));
     static_cast<void>(show_move());  // the next write tries again and reports the error
@@ -89,7 +89,7 @@ Result<void> OutputWriter::rename_next(const OutputFile& next) {
     return {};
 }
 
-// Some programs follow a file by inotify on the file itself. They are notified when it is moved or removed, and then
+// Some programs tail a file by inotify on the file itself. They are notified when it is moved or removed, and then
 // open whatever has its name now. But output.txt only loses its name to a newer file, which inotify reports as neither.
 // So the old file gets one more name, which is moved and then removed. Each node does this before it writes the first
 // byte of the new file, also if the node that renamed the file died. So such programs find the new file empty, and miss
@@ -105,11 +105,11 @@ Result<void> OutputWriter::show_move() {
         const auto first = hidden();
         const auto second = hidden();
         // If somebody removes the file at this moment, it cannot get another name: such programs see the removal
-        // instead. Nor can a file that another user has put back, and nobody has followed that one.
+        // instead. Nor can a file that another user has put back, and nobody has tailed that one.
         if ((files_->link(rotated.get(), data_, first.c_str()) != 0 ||
              files_->rename(data_, first.c_str(), second.c_str()) != 0) &&
             errno != ENOENT && errno != EPERM) {
-            return io_failure("move a finished file of the output", errno);
+            return io_failure("move a rotated file of the output", errno);
         }
         files_->unlink(data_, second.c_str());
     }

@@ -41,7 +41,7 @@ Result<std::uint64_t> OutputReader::size() const {
 
 Result<OutputFile> OutputReader::oldest() const {
     if (!ANEL_TRY(is_removed(manifest_.file(1)))) return manifest_.file(1);
-    // Files that were removed by hand keep their entries, so the listing may be far shorter than the series.
+    // Files that were removed by hand keep their entries, so the listing may be far shorter than the manifest.
     std::uint64_t lowest = newest().number;
     const auto names = ANEL_TRY(list_names(data_, "the data folder"));
     for (const auto& one : names) {
@@ -97,7 +97,7 @@ Result<bool> OutputReader::waits(const OutputFile& file) const {
 
 void OutputReader::set_manifest(Manifest manifest) {
     manifest_ = std::move(manifest);
-    // Nobody knows any more where a trimmed file begins, so nothing may be read or written through its descriptor.
+    // The offset of a trimmed file is no longer known, so nothing may be read or written through its descriptor.
     std::erase_if(open_, [&](const auto& one) { return manifest_.is_trimmed(one.first); });
 }
 
@@ -111,8 +111,8 @@ Result<bool> OutputReader::open_newest() {
         if (!ANEL_TRY(status_of(fd.get(), output_name)).is_regular) {
             return unusable(fmt::format("{} is not a regular file", (path_ / output_name).string()), "move it away");
         }
-        // A newer file is entered in the series before it gets the name. So if the series is the same before and after
-        // the open, this is the file that the series ends with.
+        // A newer file is entered in the manifest before it gets the name. So if the manifest is the same before and
+        // after the open, this is the file that the manifest ends with.
         const auto manifest_now = ANEL_TRY(read_manifest(*files_, anel_));
         const bool waiting_now = ANEL_TRY(waits(manifest.back()));
         if (waiting != waiting_now || manifest.back() != manifest_now.back()) continue;
@@ -137,7 +137,7 @@ Result<void> OutputReader::open_up_to(const OutputFile& file) {
     if (file.number > newest().number && !ANEL_TRY(open_newest())) {
         return modified_externally("output.txt was removed while the ring ran");
     }
-    // Each file is entered in the series before the next one can be begun.
+    // Each file is entered in the manifest before the next one can be begun.
     return file.number > newest().number + 1 ? manifest_is_cut(path_) : Result<void>{};
 }
 

@@ -1,4 +1,4 @@
-// Reads the output: one sequence of bytes in a series of files.
+// Reads the output: one sequence of bytes across several files.
 #pragma once
 
 #include <limits>
@@ -12,9 +12,9 @@
 
 namespace anel {
 
-/// output.txt and, once they are needed, the finished files before it. All offsets count through the whole series.
+/// output.txt and, once they are needed, the rotated files before it. All offsets count through all files.
 ///
-/// A finished file may be removed or put back at any moment, also between two calls. So no caller may ask first whether
+/// A rotated file may be removed or put back at any moment, also between two calls. So no caller may ask first whether
 /// a file is there, and then rely on it. It reads first, and asks is_removed() if text is missing.
 /// It may also become an archive at any moment. Then it is read as before, and is never written again.
 class OutputReader {
@@ -40,9 +40,9 @@ public:
     [[nodiscard]] Result<bool> is_removed(const OutputFile& file) const;
     /// Whether any of these bytes belong to a file that is not there now.
     [[nodiscard]] Result<bool> is_removed(const ByteRange& range) const;
-    /// Size of a finished file's text in bytes; none: it was removed.
+    /// Size of a rotated file's text in bytes; none: it was removed.
     [[nodiscard]] Result<std::optional<std::uint64_t>> size_of(const OutputFile& file) const;
-    /// The descriptor of the archive that this file is read from, valid until the next call; none: there is no such.
+    /// The descriptor of the archive that this file is read from, valid until the next call; none: it has no archive.
     [[nodiscard]] std::optional<int> archive_of(const OutputFile& file) const;
     /// How that archive ends.
     [[nodiscard]] Result<std::optional<ArchiveEnd>> archive_end(const OutputFile& file) const;
@@ -55,7 +55,7 @@ public:
     [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const;
     /// Whether the last line is complete. True for an empty output.
     [[nodiscard]] Result<bool> ends_with_line_feed() const;
-    /// XXH3 of the last 64 KiB before `end`, as far as they are in one file; 0: that file is finished.
+    /// XXH3 of the last 64 KiB before `end`, as far as they are in one file; 0: that file is rotated.
     /// `modified_externally` if output.txt lacks them.
     [[nodiscard]] Result<std::uint64_t> tail_hash(std::uint64_t end) const;
 
@@ -84,7 +84,7 @@ protected:
         std::optional<WhichArchive> archive{};  ///< none: it is a plain file
     };
     OutputReader(FileSystem& files, const Folders& folders, bool writable);
-    /// Reads the series and opens the file that is output.txt now. False: it is missing.
+    /// Reads the manifest and opens the file that is output.txt now. False: it is missing.
     [[nodiscard]] Result<bool> open_newest();
     void set_manifest(Manifest manifest);
     /// @param access  what a writable output asks for
@@ -111,7 +111,7 @@ private:
                                                 std::uint64_t at) const;
 
     bool writable_;
-    /// Of the archive that was read last. It outlasts the descriptor, which readers close after each portion.
+    /// Of the archive that was read last. It outlasts the descriptor, which readers close after each batch.
     mutable std::optional<ArchiveReader> unpacker_;
     mutable WhichArchive unpacked_;
 };

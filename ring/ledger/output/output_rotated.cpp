@@ -1,7 +1,7 @@
-// Finds the text of a finished file, which is in a plain file or in an archive.
+// Finds the text of a rotated file, which is in a plain file or in an archive.
 //
-// An archive gets its name before the plain file loses its own. So everybody looks for the plain file first and for the
-// archive then, and cannot miss both.
+// An archive gets its name before the plain file loses its own. So a reader that checks for the plain file first and
+// for the archive second cannot miss both.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -17,7 +17,8 @@ Result<Descriptor> OutputReader::open_rotated(const std::string& file, int acces
     if (!writable_)
         return is_special ? modified_externally(fmt::format("{} is not a plain file", file))
                           : open_existing(*files_, data_, file, O_RDONLY);
-    // A file that was put back may belong to another user. What a node cannot read must not stop it, so that is removed.
+    // A file that was put back may belong to another user. An unreadable file must not stop a node, so it counts as
+    // removed.
     if (is_special || (::faccessat(data_, file.c_str(), R_OK, AT_EACCESS) != 0 && errno == EACCES)) return Descriptor{};
     auto found = open_existing(*files_, data_, file, access);
     return found ? std::move(found) : open_existing(*files_, data_, file, O_RDONLY);

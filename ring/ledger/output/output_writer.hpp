@@ -25,9 +25,9 @@ public:
 
     /// `disk_full` before anything was decided, `io_failed`.
     [[nodiscard]] Result<void> reserve(std::uint64_t from, std::uint64_t end);
-    /// Text of a finished file that was removed or is an archive is dropped.
+    /// Text of a rotated file that was removed or is an archive is dropped.
     [[nodiscard]] Result<void> write(std::string_view text, std::uint64_t offset);
-    /// Writes only if other bytes are there: backup tools and log shippers treat a finished file as new if it is
+    /// Writes only if other bytes are there: backup tools and log shippers treat a rotated file as new if it is
     /// written to.
     [[nodiscard]] Result<void> write_if_missing(std::string_view text, std::uint64_t offset);
     /// Fills bytes [begin, end) with blanks and a line feed at the end.
@@ -68,14 +68,14 @@ public:
     [[nodiscard]] Result<OutputFile> prepare_next() const;
     /// Gives output.txt's name to the file that a segment names, unless another node did. `modified_externally`.
     [[nodiscard]] Result<void> rename_next(const OutputFile& file);
-    /// Makes programs that watch the finished file, and not its name, notice that it was replaced. Done once for each
+    /// Makes programs that watch the rotated file, and not its name, notice that it was replaced. Done once for each
     /// new file, before that has its first byte. `disk_full`: call it again.
     [[nodiscard]] Result<void> show_move();
 
 private:
     OutputWriter(FileSystem& files, const Folders& folders)
         : OutputReader{files, folders, true}, journal_{folders.journal.get()} {}
-    /// As opened(), for a caller that writes, or relies on hearing of failed writes. An archive counts as removed.
+    /// As opened(), for a caller that writes, or needs failed writes to be reported. An archive counts as removed.
     [[nodiscard]] Result<OpenFile*> kept_open(std::uint64_t number) const;
     /// The size of output.txt, after a check that it is still this file and has its part of the first `bytes`.
     [[nodiscard]] Result<std::uint64_t> checked_size(std::uint64_t bytes) const;

@@ -10,7 +10,7 @@
 namespace anel {
 
 inline constexpr std::size_t nats_servers_least = 3;
-/// How far back a machine can follow after it was away. Older rounds are in the folders alone.
+/// How far back a machine can catch up after it was away. Older rounds are in the folders alone.
 inline constexpr std::uint64_t nats_log_bytes = std::uint64_t{4} * 1024 * 1024 * 1024;
 inline constexpr auto how_to_free_space =
     "a ledger reserves 4 GiB on each of its servers: free their disks, or raise max_file_store or the account's limit";

@@ -41,7 +41,7 @@ struct PagesRead {
             else silent.push_back(facts.error().message());
         }
     }
-    /// Asks the other servers of the cluster, of which those have told that were asked.
+    /// Asks the other servers of the cluster, which the pages read so far have listed.
     void add_others(NatsPages& pages) {
         std::vector<std::string> others;
         for (const auto& one : by_name)

@@ -52,7 +52,7 @@ public:
         const auto status = natsConnection_GetLastError(get(), &words);
         if (status == NATS_ERR) return fmt::format("{} says \"{}\"", without_login(server_), words);
         if (status != NATS_NOT_PERMITTED) return {};
-        // The names of inboxes differ each time, and the trouble is the same.
+        // The names of inboxes differ each time, but the warning must stay the same.
         std::string said = words;
         if (const auto inbox = said.find("_INBOX."); inbox != said.npos) said.replace(inbox, said.npos, "_INBOX.>\"");
         return fmt::format("{} says: {}; SCALE.md lists the permissions that a node needs", without_login(server_),
@@ -98,14 +98,14 @@ void NatsConnection::keep_open(const std::stop_token& stop) {
         if (!opened) changed_.wait_for(lock, stop, options_ ? try_again_after : after_a_refusal, [] { return false; });
         lock.unlock();
         if (stop.stop_requested()) return;
-        if (last) natsConnection_Close(last->get());  // wakes all who wait there
+        if (last) natsConnection_Close(last->get());  // wakes all threads that wait on it
         if (opened) last = *opened;
         if (opened) watch(last, stop);
     }
 }
 
 Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, const std::stop_token& stop) {
-    // Before the first connection, the start decides when to say these: the servers may be starting, too.
+    // Before the first connection, the caller decides when to report these errors: the servers may be starting, too.
     const auto fails = [&](const Error& error) {
         if (openings_ > 0 && !stop.stop_requested()) warnings_->report(error);
         return tl::unexpected{error};

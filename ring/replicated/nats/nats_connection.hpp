@@ -1,4 +1,4 @@
-// A connection to the servers of NATS that is opened again whenever it is lost, and that tells what they refuse.
+// A connection to the servers of NATS that is opened again whenever it is lost, and that reports what they refuse.
 //
 // libnats can connect again by itself, but it gives up for good after two refused logins, and does not say why. So that
 // is turned off: each connection of the library lives once, and a thread of this class opens the next one.
@@ -35,7 +35,7 @@ struct NatsOutgoing {
 /// One connection of the library, with its subscriptions.
 class NatsSocket;
 
-/// Any thread may call. While there is no connection, calls fail at once; nothing is kept to be sent later.
+/// Any thread may call. While there is no connection, calls fail at once; nothing is queued.
 class NatsConnection {
 public:
     /// During an election the servers answer nothing, and they never answer it later. So it is better to ask again
@@ -50,7 +50,7 @@ public:
     [[nodiscard]] Result<void> wait_until_tried();
     /// @return false: it was not sent. True does not mean that it arrives.
     bool publish(const NatsOutgoing& message);
-    /// Sends the message to JetStream and waits for the answer. A refusal is noted as a trouble, too.
+    /// Sends the message to JetStream and waits for the answer. A refusal is also reported as a warning.
     /// @return none: no answer came, so nobody knows what was done
     [[nodiscard]] std::optional<JetStreamAnswer> request(const NatsOutgoing& message,
                                                          std::chrono::milliseconds timeout = usual_timeout);
@@ -68,15 +68,15 @@ public:
     /// How many connections there have been. If this has changed, messages may have been missed.
     [[nodiscard]] std::uint64_t openings() const { return openings_; }
     [[nodiscard]] Warnings& warnings() const { return *warnings_; }
-    /// Notes the answer as a trouble if it is a refusal. For answers that come to a NatsSubscriber.
+    /// Reports the answer as a warning if it is a refusal. For answers that come to a NatsSubscriber.
     void report_refusal(const JetStreamAnswer& answer) const;
 
 private:
     friend class NatsSubscriber;
     using Socket = std::shared_ptr<NatsSocket>;
-    /// The present one; null: none came within `patience`.
+    /// The present one; null: none came within `timeout`.
     [[nodiscard]] Socket socket(std::chrono::milliseconds timeout = {});
-    /// Looks at what a call of the library has returned. @return whether it has worked
+    /// Checks what a call of the library has returned. @return whether it has worked
     bool worked(natsStatus status, const Socket& used);
     void keep_open(const std::stop_token& stop);
     /// Tries each server once. @param silent  the server to be tried last
@@ -106,7 +106,7 @@ public:
     NatsSubscriber& operator=(const NatsSubscriber&) = delete;
     ~NatsSubscriber();
 
-    /// Null: nothing came within `patience`, or the connection was lost, or nobody listened to a message whose answer
+    /// Null: nothing came within `timeout`, or the connection was lost, or nobody listened to a message whose answer
     /// was to come here.
     [[nodiscard]] NatsMessage next(std::chrono::milliseconds timeout);
     /// As NatsConnection::publish(), but the subscription is made first, so that it gets the answer.

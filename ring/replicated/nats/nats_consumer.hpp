@@ -1,4 +1,4 @@
-// Follows a stream with a consumer that only this class makes and renews. The library has "ordered consumers" for that,
+// Reads a stream with a consumer that only this class makes and renews. The library has "ordered consumers" for that,
 // but it renews them on its own thread, at moments that its user cannot know.
 #pragma once
 
@@ -26,7 +26,7 @@ private:
     using Clock = std::chrono::steady_clock;
     /// Asks for a consumer that begins at `next_`, without waiting for the answer.
     void renew();
-    /// Takes an entry, or a word of the consumer about itself.
+    /// Takes an entry, or a control message of the consumer.
     [[nodiscard]] std::optional<ReplicatedLog::Entry> take(NatsMessage message);
     /// Called when nothing has come for a moment.
     void check_consumer(ReplicatedLog& log);

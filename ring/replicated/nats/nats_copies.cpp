@@ -7,7 +7,7 @@
 namespace anel {
 namespace {
 
-/// The leader asks each follower once a second. It calls one `offline` only much later.
+/// The leader asks each replica once a second. It calls one `offline` only much later.
 constexpr std::chrono::nanoseconds replica_silent_max = std::chrono::milliseconds{2500};
 
 }  // namespace
@@ -20,7 +20,7 @@ std::optional<LogCopies> copies_of(const nlohmann::json& info) try {
     const auto& cluster = info.at("cluster");
     if (cluster.value("leader", "").empty()) return std::nullopt;
     for (const auto& one : cluster.value("replicas", nlohmann::json::array())) {
-        // `active` is 0 for a follower that this leader has never heard of.
+        // `active` is 0 for a replica that this leader has never heard of.
         const std::chrono::nanoseconds silent{one.value("active", std::int64_t{0})};
         const bool is_current = one.value("current", false);
         const bool is_unheard = silent > replica_silent_max || (silent.count() == 0 && !is_current);

@@ -58,7 +58,8 @@ struct SecondConnection {
     }
 };
 
-/// A node signs on only when it has found its stream. So if one lives and there is no stream, the servers have lost it.
+/// A node signs on only when it has found its stream. So if one is alive and there is no stream, the servers have lost
+/// it.
 Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& address) {
     if (!nodes.hears_any_node()) return {};
     return failure(
@@ -68,7 +69,7 @@ Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& addre
         "see SCALE.md, \"If the servers lose the log\"");
 }
 
-/// One look for the stream after the other, until it is there and can be trusted.
+/// Polls for the stream until it is there and can be trusted.
 class StreamSearch {
 public:
     /// @param new_log  if there is no stream, one is made with this description; none: the stream must exist
@@ -106,7 +107,7 @@ private:
                        fmt::format("check the name. If it is right, {}", keep_this_folder));
     }
 
-    /// Another node may be quicker. The next look shows whose stream it is, and on which servers.
+    /// Another node may be quicker. The next poll shows whose stream it is, and on which servers.
     tl::unexpected<Error> make_stream() {
         const nlohmann::json config{{"name", stream_of(address_)},
                                     {"description", to_text(*new_log_)},

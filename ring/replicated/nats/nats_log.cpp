@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
 /// An append that has no answer after this long counts as unknown. An engine that elects a leader takes longer.
-constexpr std::chrono::milliseconds answer_backoff{1000};
+constexpr std::chrono::milliseconds append_timeout{1000};
 /// An entry may have a megabyte.
 constexpr std::chrono::milliseconds read_timeout{5000};
 /// The headers of an append need less, with the longest name.
@@ -41,7 +41,7 @@ NatsLog::ReplyTo NatsLog::send(const Blob& entry, std::optional<std::uint64_t> p
 
 std::optional<std::uint64_t> NatsLog::wait_for_ack(const ReplyTo& reply_to) {
     if (!reply_to) return std::nullopt;
-    for (const auto until = Clock::now() + answer_backoff;;) {
+    for (const auto until = Clock::now() + append_timeout;;) {
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now());
         const auto came = left > 0ms ? answers_.next(left) : nullptr;
         if (!came) return std::nullopt;

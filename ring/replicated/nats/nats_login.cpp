@@ -54,7 +54,7 @@ std::optional<std::string> public_nkey_of(std::string_view seed) {
     return text;
 }
 
-/// The library's words for the last error of this thread, without the place in its source: "(conn.c:12): words".
+/// The library's text for the last error of this thread, without the source location: "(conn.c:12): words".
 std::string last_words(natsStatus status) {
     const char* said = nats_GetLastError(nullptr);
     std::string_view words = said == nullptr ? natsStatus_GetText(status) : said;

@@ -62,7 +62,7 @@ private:
         boost::system::error_code error;
         const auto addresses = asio::ip::tcp::resolver{io}.resolve(at.host, std::to_string(at.port), error);
         // Only asynchronous operations of a stream have a time limit, so each one is started and then run to its end.
-        const auto note = [&error](boost::system::error_code result, const auto&...) { error = result; };
+        const auto record_error = [&error](boost::system::error_code result, const auto&...) { error = result; };
         const auto finish = [&io] {
             io.run();
             io.restart();
@@ -70,20 +70,20 @@ private:
         const auto request = fmt::format("GET {} HTTP/1.1\r\nHost: {}\r\n\r\n", path, to_text(at));
         Answer answer;
         const auto talk = [&](auto& stream) {
-            if (!error) asio::async_write(stream, asio::buffer(request), note);
+            if (!error) asio::async_write(stream, asio::buffer(request), record_error);
             finish();
             boost::beast::flat_buffer buffer;
-            if (!error) boost::beast::http::async_read(stream, buffer, answer, note);
+            if (!error) boost::beast::http::async_read(stream, buffer, answer, record_error);
             finish();
         };
         boost::beast::tcp_stream plain{io};
         plain.expires_after(std::chrono::seconds{2});
-        if (!error) plain.async_connect(addresses, note);
+        if (!error) plain.async_connect(addresses, record_error);
         finish();
         if (with_tls && !error) {
             asio::ssl::stream<boost::beast::tcp_stream&> secure{plain, tls()};
             if (SSL_set1_host(secure.native_handle(), at.host.c_str()) != 1) return unknown(at, "not a valid name");
-            secure.async_handshake(asio::ssl::stream_base::client, note);
+            secure.async_handshake(asio::ssl::stream_base::client, record_error);
             finish();
             if (const auto verdict = SSL_get_verify_result(secure.native_handle()); verdict != X509_V_OK) {
                 return unknown(at, X509_verify_cert_error_string(verdict));

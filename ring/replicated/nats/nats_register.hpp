@@ -17,13 +17,15 @@ class NatsRegister final : public NodeRegister {
 public:
     NatsRegister(std::shared_ptr<NatsConnection> connection, std::string subject);
 
-    /// Whether a node of any ledger lives. The first call on a connection listens for 0.7 s, and take_id() then does not.
+    /// Whether a node of any ledger lives. The first call on a connection listens for 0.7 s, and take_id() then does
+    /// not.
     [[nodiscard]] bool hears_any_node();
     /// From now on, nodes of other ledgers are not heard. It must be called before take_id().
     void belong_to(LedgerId ledger);
 
     /// Takes the id when this node has heard its own claim and no better one. Of two nodes that claim an id in the same
-    /// moment, the one with the lower number keeps it. A node that wants its id has a lower number than any that does not.
+    /// moment, the one with the lower number keeps it. A node that wants its id has a lower number than any that does
+    /// not.
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
     /// `id_taken`: a node with a lower number has this id, too. One of the two was paused for long.
     [[nodiscard]] Result<void> sign_on(const Registration& own) override;
@@ -42,7 +44,7 @@ private:
         Clock::time_point at;
         LedgerId ledger;
     };
-    /// Speaks and listens, so that no other thread ever waits for the connection.
+    /// Sends and receives announcements, so that no other thread ever waits for the connection.
     void run(const std::stop_token& stop);
     void listen(std::unique_lock<std::mutex>& lock, Clock::duration time);
     /// Waits until all living nodes have been heard on the present connection.
@@ -62,7 +64,7 @@ private:
     std::optional<std::uint64_t> heard_all_on_;  ///< a connection, by NatsConnection::openings()
     std::optional<NodeId> self_;
     Registration own_;
-    bool has_news_ = false;   ///< to be told at once
+    bool has_news_ = false;   ///< to be announced at once
     bool beats_now_ = false;  ///< the same
     bool claimed_ = false;    ///< this node has heard itself
     bool lost_ = false;       ///< another node with a lower number has this id

@@ -42,7 +42,7 @@ struct JetStreamAnswer {
     std::uint64_t error_code = 0;  ///< the servers' number for the error
     std::string error;             ///< their words; empty: it has worked
 
-    /// Whether people must hear of the error. Elections, lost races and things that are not there are no refusals.
+    /// Whether the error must be reported. Elections, lost races and things that are not there are no refusals.
     [[nodiscard]] bool is_refusal() const;
 };
 [[nodiscard]] JetStreamAnswer parse_answer(std::string_view text);
@@ -73,9 +73,9 @@ struct StreamFacts {
 
 /// The header with which an append names the position that it must follow. The servers store it with the entry.
 inline constexpr auto expected_header = "Nats-Expected-Last-Sequence";
-/// Whether an entry at this position was to be appended elsewhere. nats-server 2.10 replicates an append first, and then
-/// each replica checks it; in 2.15 only the leader checks, before it replicates. So a new follower stores what an old
-/// leader refuses.
+/// Whether an entry at this position was to be appended elsewhere. nats-server 2.10 replicates an append first, and
+/// then each replica checks it; in 2.15 only the leader checks, before it replicates. So a new replica stores what an
+/// old leader refuses.
 /// @param expected  the value of that header; empty: the entry has none
 [[nodiscard]] bool is_misplaced(std::uint64_t position, std::string_view expected);
 

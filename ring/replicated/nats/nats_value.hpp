@@ -1,4 +1,4 @@
-// A shared value as a stream of NATS JetStream that keeps only the last message of its subject.
+// A shared value as a stream of NATS JetStream that retains only the last message of its subject.
 #pragma once
 
 #include <memory>
@@ -10,7 +10,8 @@
 
 namespace anel {
 
-/// The keys of a ledger. The stream is made whenever it is found missing: the folders know what it had.
+/// The keys of a ledger. The stream is made whenever it is found missing: the nodes restore its value from their
+/// folders.
 class NatsValue final : public SharedValue {
 public:
     NatsValue(std::shared_ptr<NatsConnection> connection, const EngineAddress& address, LedgerId ledger);
@@ -20,7 +21,7 @@ public:
     [[nodiscard]] std::size_t bytes_max() override;
 
 private:
-    /// @param answer  one that says no, or none
+    /// @param answer  a refusal, or none
     [[nodiscard]] tl::unexpected<Error> failed(const std::optional<JetStreamAnswer>& answer) const;
 
     std::shared_ptr<NatsConnection> connection_;

@@ -1,4 +1,4 @@
-// Looks at the servers every few seconds while a node runs: one may come back with other settings, copies may move to
+// Polls the servers every few seconds while a node runs: one may come back with other settings, copies may move to
 // other servers, and the stream may be removed.
 #pragma once
 
@@ -9,7 +9,7 @@
 
 namespace anel {
 
-/// What it finds goes to the troubles of the connection.
+/// What it finds goes to the warnings of the connection.
 class NatsWatch {
 public:
     NatsWatch(std::shared_ptr<NatsConnection> connection, EngineAddress address);
@@ -21,7 +21,7 @@ private:
     std::shared_ptr<NatsConnection> connection_;
     EngineAddress address_;
     NatsPages pages_;
-    bool all_said_ = true;  ///< at the last look
+    bool all_said_ = true;  ///< at the last poll
     std::jthread thread_;   ///< last: starts after all other members are constructed, and ends first
 };
 

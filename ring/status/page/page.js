@@ -84,7 +84,7 @@ function ringOf(picture) {
     gone: all.filter((id) => !alive.includes(id)),
     holder: holder ? holder.id : null,
     parked: Boolean(holder && holder.status.parked),
-    troubled: talking.some((node) => (node.status.warnings || []).length > 0),
+    hasWarnings: talking.some((node) => (node.status.warnings || []).length > 0),
     serving: inRing.some((node) => node.status.taking_pushes),
   };
 }
@@ -92,7 +92,7 @@ function healthOf(ring) {
   if (ring.members.length === 0) return ["bad", "no ring"];
   if (ring.alive.length < ring.expected) return ["warn", ring.alive.length + " of " + ring.expected + " nodes"];
   if (!ring.serving) return ["warn", "not serving"];
-  return ring.troubled ? ["warn", "degraded"] : ["good", "healthy"];
+  return ring.hasWarnings ? ["warn", "degraded"] : ["good", "healthy"];
 }
 
 // ---- the ring -------------------------------------------------------------------------------------------------
@@ -178,7 +178,7 @@ function drawRing(ring, picture) {
 
 // ---- the token's way ------------------------------------------------------------------------------------------
 
-const token = { at: 0, last: 0, frame: 0 }; // `at`: its place in the ring; 1.5 is halfway between members[1] and members[2]
+const token = { at: 0, last: 0, frame: 0 }; // `at`: its position in the ring; 1.5 is halfway between members[1] and members[2]
 
 function tokenAngle(ring) {
   const members = ring.members;
@@ -359,14 +359,14 @@ function drawOutput(output) {
   const text = output.lines.join("\n");
   if (box.dataset.text === text) return;
   box.dataset.text = text;
-  const follows = box.scrollTop + box.clientHeight >= box.scrollHeight - 20;
+  const atEnd = box.scrollTop + box.clientHeight >= box.scrollHeight - 20;
   box.replaceChildren();
   for (const line of output.lines) {
     const separator = /^#+$/.test(line);
     make(box, "span", separator ? { class: "separator" } : {}, line);
   }
   if (output.lines.length === 0) make(box, "span", { class: "separator" }, "Nothing was written yet.");
-  if (follows) box.scrollTop = box.scrollHeight;
+  if (atEnd) box.scrollTop = box.scrollHeight;
 }
 function drawViews(views) {
   const key = views.map((view) => view.epoch + view.why).join();

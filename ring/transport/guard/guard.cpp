@@ -50,7 +50,7 @@ Guard::~Guard() {
     thread_.join();
 }
 
-/// The last entry stands for all descriptors that have none.
+/// All descriptors beyond the table share its last entry.
 std::atomic<bool>& Guard::has_spoken(int descriptor) {
     return spoken_[std::min(static_cast<std::size_t>(descriptor), spoken_.size() - 1)];
 }
@@ -73,7 +73,7 @@ void Guard::run() {
         set.clear();
         set.add(wake_.descriptor(), woken);
         for (auto* port : ports_) port->watch(set);
-        // Without clients and readers nothing can grow. But after the last one was cut, its memory has to be given back.
+        // Without clients and readers nothing can grow. But after the last one was cut, its memory must be given back.
         const auto checks = [this] {
             return has_too_much_ || std::ranges::any_of(ports_, &GuardedPort::may_take_memory);
         };

@@ -6,10 +6,11 @@
 // after any lost connection.
 //
 // If they all came back at once, they could fill the memory again before any of them had finished a message. So they
-// are let in by degrees: at first as many as have room for a whole window each, and twice as many with every second.
+// are let in by degrees: at first as many as the memory allows with a full window each, and twice as many with every
+// second.
 //
-// For example, 1000 clients send 8 MiB each at the same moment, and the node has room for 60 such windows. It cuts all
-// 1000. In the next second it serves 60 of them, then 120, and after five seconds all again.
+// For example, 1000 clients send 8 MiB each at the same moment, and the node has memory for 60 such windows. It cuts
+// all 1000. In the next second it serves 60 of them, then 120, and after five seconds all again.
 #pragma once
 
 #include <atomic>

@@ -29,7 +29,7 @@ public:
     /// The bound port, which the system may have chosen.
     [[nodiscard]] std::uint16_t port() const { return port_; }
     /// Calls `ended` on the guard's thread when the connection that has this descriptor now ends, or at once if it has
-    /// ended. A port does this for one connection only, and never cuts it to make room. Called on any thread.
+    /// ended. A port does this for one connection only, and never cuts it to admit another. Called on any thread.
     void when_ended(int descriptor, std::function<void()> ended);
 
 private:
@@ -66,7 +66,7 @@ private:
     /// closes the descriptor. The address of a later one may be that of the next connection with its descriptor.
     std::uint64_t confirmed_serial_ = 0;
     std::map<std::uint64_t, int> silent_;  ///< uncut connections that may not have sent anything yet, by their serial
-    const char* refusal_ = nullptr;        ///< why the handshake failed of the connection that closes next
+    const char* refusal_ = nullptr;        ///< why the connection that closes next failed its handshake
     int watched_ = -1;
     std::function<void()> watched_ended_;
     bool has_events_ = false;

@@ -86,7 +86,7 @@ std::optional<PublicPort::Message> PublicPort::receive() {
             cut_connection(descriptor, port());
             continue;
         }
-        // Answers go to whoever has the routing id, whatever its key. So none go to an id that others could know.
+        // Answers are routed by id and not by key, so we refuse routing ids that another client could guess.
         if (keys_.needed && has_chosen_routing_id(*received)) {
             refusals().add(&RefusalCounters::wrong_name, address, "a client with a key must not set a routing id");
             cut_connection(descriptor, port());

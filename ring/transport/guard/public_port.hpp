@@ -31,7 +31,7 @@ public:
     PublicPort(zmq::context_t& context, Endpoint at, const Options& options, ClientKeys keys);
 
     /// Sets the clients that have keys, and ends the connections of those that have no key or right any more. If the
-    /// port has to speak otherwise now, it is bound again, which ends all connections.
+    /// port's encryption or key pair has to change, it is bound again, which ends all connections.
     /// @return why the port is closed. The next call tries again.
     [[nodiscard]] Result<void> clients_are(const ClientKeys& keys);
     [[nodiscard]] bool keys_needed() const { return keys_.needed; }

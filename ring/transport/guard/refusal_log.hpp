@@ -1,4 +1,4 @@
-// Counts those whom a node refuses, at whichever port, and logs them without letting them flood the log.
+// Counts the refusals at all ports of a node, and logs them at a limited rate.
 //
 // For example, 192.0.2.7 sends a thousand requests without a key, and then tries the cluster port. All 1001 refusals
 // are counted, and only the first is logged. If 192.0.2.8 is refused in between, it gets a line of its own.

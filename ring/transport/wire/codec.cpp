@@ -67,7 +67,7 @@ Result<ControlFrame> decode_control(BytesView frame) {
     const auto head = ANEL_TRY(read_head(reader));
     std::variant<AskMetrics, Metrics> own;
     if (get_any(reader, head.kind, head.field_count, own)) {
-        if (!reader.done()) return malformed("the fields of a message about figures are wrong");
+        if (!reader.done()) return malformed("the fields of a metrics message are wrong");
         return std::visit([](auto& message) -> ControlFrame { return std::move(message); }, own);
     }
     ControlEnvelope envelope;

@@ -25,7 +25,7 @@ struct ControlEnvelope {
     Control message;
     friend bool operator==(const ControlEnvelope&, const ControlEnvelope&) = default;
 };
-/// A request for a node's figures, sent by a node whose status page is being viewed.
+/// A request for a node's metrics, sent by a node whose status page is being viewed.
 struct AskMetrics {
     std::uint64_t nonce = 0;
     friend bool operator==(const AskMetrics&, const AskMetrics&) = default;

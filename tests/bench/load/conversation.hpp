@@ -16,7 +16,7 @@ public:
     virtual ~Conversation() = default;
     /// What is sent first.
     [[nodiscard]] virtual std::string greeting() { return {}; }
-    /// Appends one request to `out`. @return false: the peer's flow control has no room for it now.
+    /// Appends one request to `out`. @return false: the peer's flow control has no capacity for it now.
     [[nodiscard]] virtual bool request(std::string& out) = 0;
     struct Taken {
         std::size_t bytes = 0;  ///< of `in` that were read

@@ -1,4 +1,4 @@
-// What the plain pipeline keeps on disk: the journal and the output of a ring of one, in one append each.
+// What the plain pipeline stores on disk: the journal and the output of a ring of one, in one append each.
 #pragma once
 
 #include <condition_variable>

@@ -90,8 +90,8 @@ void Producer::push_freely() {
     }
 }
 
-/// A message that cannot be pushed when it is due is pushed as soon as there is room. Its latency counts from when it
-/// was due, so a ring that falls behind shows.
+/// A message that cannot be pushed when it is due is pushed as soon as the window has capacity. Its latency counts from
+/// when it was due, so a ring that falls behind shows.
 void Producer::push_at_rate() {
     std::uint64_t message = 0;
     while (!stop_) {

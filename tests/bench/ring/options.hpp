@@ -23,7 +23,7 @@ struct Options {
     std::uint64_t base_port = 25000;
     std::string to;       ///< nodes that run already; empty: a ring of our own
     std::string data;     ///< empty: a folder of our own
-    bool insist = false;  ///< throughput: each client stays at its node, and does not follow the holder
+    bool insist = false;  ///< throughput: each client stays at its node, and is not redirected to the holder
     bool json = false;
 };
 

@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Files that are finished within seconds under full load, and never in a short run.
+/// Files that are rotated within seconds under full load, and never in a short run.
 constexpr std::uint64_t output_bytes = std::uint64_t{1} << 30U;
 
 }  // namespace

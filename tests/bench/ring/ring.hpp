@@ -35,7 +35,7 @@ public:
     void stop() { children_.stop("node", std::chrono::seconds{10}); }
     /// Runs `anel verify` on the output, in a process of its own.
     [[nodiscard]] bool verify();
-    /// Removes the files of the output that are finished. Under full load the output grows by gigabytes a minute, and
+    /// Removes the rotated files of the output. Under full load the output grows by gigabytes a minute, and
     /// the ring goes on without its oldest files.
     void remove_rotated_output();
     /// Deletes the folder if it is our own.

@@ -13,7 +13,8 @@ import zmq
 from parts.zmtp import GREETING, MORE, Raw
 
 MIB = 1024 * 1024
-# Between two pieces of what never ends, so that what comes between two looks is bounded by more than the machine's speed.
+# Between two pieces of what never ends, so that what comes between two checks is bounded by more than the machine's
+# speed.
 PACE = 0.02
 BATCH = 4  # messages in a large push
 LARGE_BATCH = [[1, b"x" * 200_000]] * BATCH

@@ -60,7 +60,7 @@ class Pusher(threading.Thread):
             self.error = error
 
     def answer(self, node):
-        """Notes what the next answer says. @return its kind, or a reject's code; None: silence."""
+        """Records what the next answer says. @return its kind, or a reject's code; None: silence."""
         if not node.socket.poll(int(self.waits * 1000)):
             self.waits = min(2 * self.waits, 8 * self.NEXT_NODE_AFTER)
             return None

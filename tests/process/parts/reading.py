@@ -110,13 +110,13 @@ class KnownRing(RingWithFeeds):
             client.receive_ack(known + len(messages))
 
     def rotate(self):
-        """Finishes output.txt, and waits until the journal no longer has its rounds."""
+        """Rotates output.txt, and waits until the journal no longer has its rounds."""
         done = self.anel("rotate")
         assert done.returncode == 0, done
         wait_until(lambda: len(numbers_in(self, "journal")) == 1, "the journal is trimmed")
 
     def fill(self, files):
-        """Rounds of two messages, three in each of so many finished files, and one in output.txt. So file 1 has the
+        """Rounds of two messages, three in each of so many rotated files, and one in output.txt. So file 1 has the
         sequences 1 to 6, and file 2 has 7 to 12."""
         for last in range(2, 6 * files + 3, 2):
             self.write(numbered(last - 1, last))

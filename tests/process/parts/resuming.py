@@ -93,12 +93,12 @@ class Sending(unittest.TestCase):
         return sender
 
     def kill_with_a_batch_open(self, sender, give, written):
-        """The sender dies when it has noted new lines, of which the ledger has the first `written` messages.
+        """The sender dies when it has recorded new lines, of which the ledger has the first `written` messages.
         @param give  gives it the lines, and returns their messages"""
         wait_until(lambda: not self.state()["portions"], "the sender has its acks")
         self.ring.nodes[0].kill()
         messages = give()
-        wait_until(lambda: sum(one["messages"] for one in self.state()["portions"]) == len(messages), "all is noted")
+        wait_until(lambda: sum(one["messages"] for one in self.state()["portions"]) == len(messages), "all is recorded")
         sender.kill()
         sender.wait()
         self.ring.nodes[0].start()

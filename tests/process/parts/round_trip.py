@@ -61,7 +61,7 @@ class RoundTrip(ReadingTest):
             load.finish()
 
     def check_every_way(self, folder, feed, messages):
-        """All messages are in finished files of this folder."""
+        """All messages are in rotated files of this folder."""
         for where in folder, feed:
             for way, end in ("--raw", b"\n"), ("-z", b"\0"):
                 self.assert_same(self.must("read", where, way).split(end), (end.join(messages) + end).split(end), way)

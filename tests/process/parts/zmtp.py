@@ -56,7 +56,7 @@ class Raw:
         self.socket.close()
 
     def read_greeting(self):
-        """Until the node's READY is read: then it has a place for us."""
+        """Until the node's READY is read: then it has a slot for us."""
         self.read_exactly(64)
         return self.read_frame()
 

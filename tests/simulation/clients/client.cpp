@@ -229,8 +229,9 @@ void Client::push_acked_again() {
 }
 
 void Client::time_out() {
-    world_.count("client time-outs");
-    // Without a birth to name it could be read when the session is over, and bring pushes behind it into another one.
+    world_.count("client timeouts");
+    // Without a session epoch to name it could be read when the session is over, and bring pushes behind it into
+    // another one.
     const bool hello_again = world_.random.chance(0.3) && sent_.value > 0;
     if (welcomed_ && !leaving_ && world_.random.chance(0.3)) {
         cursor_ = 0;  // the same again on the same line
@@ -253,7 +254,7 @@ void Client::heard(LineNumber line, const ClientReply& reply) {
 void Client::on(const Welcome& welcome) {
     if (welcome.client_id != id_ || welcome.node != node_) throw Violation{"a welcome for another client or node"};
     if (sent_.value > 0 && welcome.session_epoch != session_epoch_) {
-        throw Violation{fmt::format("S3: client {} pushed under the birth {} and is welcomed to {}", id_,
+        throw Violation{fmt::format("S3: client {} pushed under the session epoch {} and is welcomed to {}", id_,
                                     session_epoch_.value, welcome.session_epoch.value)};
     }
     session_epoch_ = welcome.session_epoch;

@@ -21,7 +21,7 @@ void Reader::start() {
         program_ = nullptr;
         world_.events.after(world_.random.between(1ms, 200ms), [this] { start(); });
     };
-    // A copy is no follower of the log before its node has said so in the folder.
+    // A copy is no replica of the log before its node has said so in the folder.
     if (site_.has_log() && !station.folder->is_in_use()) return again();
     program_ = &site_.kernel.spawn(
         name_, station, Program::Role::tool, [this, &station] { follow(station); }, again);
@@ -95,7 +95,7 @@ void Reader::told(const ReadError& error, Before before, bool is_disturbed) {
         world_.strike(Fault::reader_told_removed);
         cursor_ = {cursor_.ledger, {error.resume.value - 1}, 0};
     } else if (error.fault == ReadFault::other_ledger && judge.was_restored()) {
-        cursor_.ledger = {};  // its hash says whether the new ledger has its place
+        cursor_.ledger = {};  // its hash says whether the new ledger has its position
     } else if (error.fault == ReadFault::other_history && judge.was_restored() && may_lack_cursor) {
         world_.strike(Fault::reader_told_restored);
         cursor_ = {};
@@ -106,7 +106,7 @@ void Reader::told(const ReadError& error, Before before, bool is_disturbed) {
 
 bool Reader::done() const {
     const auto& judge = site_.judge;
-    // A copy does not refuse a place beyond its end, because other machines may be ahead. Nor does any folder refuse
+    // A copy does not refuse a cursor beyond its end, because other machines may be ahead. Nor does any folder refuse
     // one without a hash.
     const bool is_beyond = judge.was_restored() && (site_.has_log() || cursor_.hash == 0);
     if (is_beyond && cursor_.sequence > judge.last_sequence()) return true;

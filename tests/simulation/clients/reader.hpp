@@ -1,4 +1,4 @@
-// A reader that follows a folder with the shipped FolderReader, and keeps its cursor when it is killed. It must get each
+// A reader that tails a folder with the shipped FolderReader, and keeps its cursor when it is killed. It must get each
 // message once and in order, or be told why not.
 #pragma once
 
@@ -22,16 +22,17 @@ public:
     [[nodiscard]] std::string describe() const;
 
 private:
-    /// The ledger when a reader began to look. The reader may be frozen for long before it is answered.
+    /// The ledger when a reader began to read. The reader may be frozen for long before it is answered.
     struct Before {
         bool was_empty;
         bool was_recovered;
     };
 
     void follow(Station& station);
-    /// A named reader keeps no cursor of its own.
+    /// A named reader stores no cursor of its own.
     void take_cursor(FolderReader& folder);
-    /// Asks as Keep does, and ends the process if the disk fails. @return the place of the name; none: there is no name
+    /// Asks as CommitCursor does, and ends the process if the disk fails.
+    /// @return the committed cursor; none: there is no name
     std::optional<Cursor> commit_cursor(FolderReader& folder, std::optional<Cursor> done);
     /// @return whether there may be more
     [[nodiscard]] bool read_some(Station& station, FolderReader& folder);

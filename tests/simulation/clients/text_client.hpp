@@ -35,7 +35,7 @@ public:
 private:
     void tick() {
         using namespace std::chrono_literals;
-        // Whether a message came through is unknown after a time-out; a resend is a new message.
+        // Whether a message came through is unknown after a timeout; a resend is a new message.
         if (!payload_.empty() && world_.now() >= timeout_until_) {
             world_.strike(Fault::text_given_up);
             payload_.clear();

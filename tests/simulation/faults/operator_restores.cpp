@@ -1,4 +1,4 @@
-// What the operator does to whole folders: restores, migrations, and the cures that nodes name when they end.
+// What the operator does to whole folders: restores, migrations, and the hints that nodes name when they end.
 #include <fmt/format.h>
 
 #include "ring/inspect/migrate.hpp"

@@ -78,7 +78,7 @@ void draw_retention(Plan& plan, Random& random) {
     plan.has_named_reader = stays && random.chance(0.5);
     if (!plan.has_named_reader) return;
     plan.remove_mean = {};
-    // Few syncs are those of its place, and only a power cut shows what became of one that failed.
+    // Few syncs are those of its committed cursor, and only a power cut shows what became of one that failed.
     if (plan.power_cut_mean > Duration{0} && random.chance(0.5)) plan.sync_failure = 0.02;
 }
 
@@ -133,7 +133,7 @@ void work_the_ledger(Plan& plan, Random& random) {
     plan.config.rotation.bytes *= 200;
 }
 
-/// Files go moments after they are finished, and commands are frozen for longer than that.
+/// Files go moments after they are rotated, and commands are frozen for longer than that.
 void keep_little(Plan& plan, Random& random) {
     plan.config.rotation.bytes = random.between(200, 1000) + 10 * plan.padding;
     plan.config.checkpoint_rounds = random.between(2, 4);
@@ -145,7 +145,7 @@ void keep_little(Plan& plan, Random& random) {
     plan.backup_mean = random.between(100ms, 400ms);
     plan.freeze_tool = 0.003;
     if (plan.padding > 0 || !random.chance(0.15)) return;
-    // The series is trimmed only after 34 files.
+    // The manifest is trimmed only after 34 files.
     plan.config.rotation.bytes = 1;
     plan.config.rotation.seconds_min = 0;
     plan.messages_each = 150;
@@ -217,7 +217,7 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     const bool is_small = plan.nodes <= 7;
     if (is_small && random.chance(0.25)) plan.use_log();
     if (random.chance(0.5)) plan.entry_bytes_max = 1280;
-    plan.entry_bytes_max += 4 * plan.padding;  // hundreds of parts would take longer than any time-out of the ring
+    plan.entry_bytes_max += 4 * plan.padding;  // hundreds of parts would take longer than any timeout of the ring
     if (range.level == FaultLevel::all) draw_operator(plan, random);
     if (is_about_ledger && range.level == FaultLevel::all && random.chance(0.5)) {
         plan.power_cut_mean = random.between(200ms, 1000ms);

@@ -87,7 +87,7 @@ struct Plan {
     double call_failure = 0;
     double slow_call = 0;  ///< only this thread waits
     double short_write = 0;
-    double bid_spoilt = 0;  ///< other bytes stand where a bid was placed
+    double bid_spoilt = 0;  ///< other bytes stand where a bid was spilled
 
     // The replicated log.
     std::size_t entry_bytes_max = 4000;
@@ -95,7 +95,7 @@ struct Plan {
     double log_silence = 0;  ///< an append is not answered until the ring has done without its node
     Duration log_away_mean{0};
 
-    // What the nodes do with finished files, each at times of its own.
+    // What the nodes do with rotated files, each at times of its own.
     Duration prune_mean{0};
     std::uint64_t retention_bytes = 0;
     bool has_named_reader = false;  ///< the first one. Nothing but retention removes files then

@@ -7,7 +7,7 @@
 namespace anel::simulation {
 namespace {
 
-/// 0: the name is not that of a finished file.
+/// 0: the name is not that of a rotated file.
 std::uint64_t number_of_rotated(const std::string& name) {
     return name.starts_with("output.") ? std::strtoull(name.c_str() + 7, nullptr, 10) : 0;
 }
@@ -161,7 +161,7 @@ void FolderWatch::check_end() const {
     const auto base_of = [&](std::uint64_t file) -> std::uint64_t {
         if (file == 1) return 0;
         const auto chunk = find(fmt::format(".anel/manifest.{}", file - (file - 2) % 32));
-        if (!chunk) throw Violation{fmt::format("S2: {} has file {}, but not its entry of the series", data_, file)};
+        if (!chunk) throw Violation{fmt::format("S2: {} has file {}, but not its entry of the manifest", data_, file)};
         return number_at(chunk->bytes, (file - 2) % 32 * 128 + 16);
     };
     const auto newest = newest_file();

@@ -23,7 +23,7 @@ public:
     [[nodiscard]] bool is_recovered() const { return is_recovered_; }
     /// The number of output.txt, as the newest segment says.
     [[nodiscard]] std::uint64_t newest_file() const;
-    /// The numbers of the finished files that are there.
+    /// The numbers of the rotated files that are there.
     [[nodiscard]] std::set<std::uint64_t> rotated_files() const;
 
 private:

@@ -38,7 +38,7 @@ public:
     /// The client says that its session may end.
     void said_bye(const std::string& client_id, Instance instance) { leaving_.insert({client_id, instance}); }
     void byed(const std::string& client_id, Instance instance) const;
-    /// Whether the session with the birth `later` has taken over the one with the birth `earlier`, with none between.
+    /// Whether the session with the epoch `later` has taken over the one with the epoch `earlier`, with none between.
     [[nodiscard]] bool took_over(const std::string& client_id, Round later, Round earlier) const {
         const auto found = predecessors_.find({client_id, later});
         return found != predecessors_.end() && found->second == earlier;
@@ -66,9 +66,9 @@ public:
     void copied(const std::string& process, const StoredRound& round) const;
     /// The output has this text at this offset, or is given it.
     void check_text(std::uint64_t offset, std::string_view text) const;
-    /// A finished file of the output may be missing from now on.
+    /// A rotated file of the output may be missing from now on.
     void removed(std::uint64_t file) { removed_.insert(file); }
-    /// A reader at this place gets a round.
+    /// A reader at this cursor gets a round.
     void given(const std::string& reader, const Cursor& before, const RoundText& given, bool must_be_durable) const;
 
     [[nodiscard]] Round newest() const { return {newest_round()}; }
@@ -86,7 +86,7 @@ public:
     /// For worlds of very many rounds: what came before is right, and nobody asks for it any more.
     void forget_below(Round round);
     void check_acked_written() const;
-    /// All has been quiet for longer than a period: no text is left in a file that is not finished.
+    /// All has been quiet for longer than a period: no text is left in a file that is not rotated.
     void check_last_period() const;
 
 private:
@@ -138,7 +138,7 @@ private:
     Sessions forgotten_sessions_;
     Sessions sessions_;
     std::map<std::pair<std::string, Instance>, Round> retired_;
-    std::map<std::pair<std::string, Round>, Round> predecessors_;  ///< of sessions, by their births; 0: none
+    std::map<std::pair<std::string, Round>, Round> predecessors_;  ///< of sessions, by their session epochs; 0: none
     mutable Round vouched_;
     std::set<Epoch> granted_;
     std::map<std::pair<Epoch, Hop>, Process> hops_;

@@ -151,7 +151,7 @@ void Judge::given(const std::string& reader, const Cursor& before, const RoundTe
     if (must_be_durable && !round.was_durable) broken("S5", "it is not durable");
     if (given.first != before.sequence.next()) broken("S4", "that is not the next message");
     const auto& record = round.record;
-    // After a restore, a place without a hash may lie in the middle of a round.
+    // After a restore, a cursor without a hash may lie in the middle of a round.
     const bool is_rest = was_restored() && before.hash == 0 && given.first > record.first;
     if (given.round != record.round || given.wall_us != record.wall_us ||
         given.first.value + given.count != record.first.value + record.count ||

@@ -57,7 +57,7 @@ const Judge::DecidedRound* Judge::last_with_text() const {
     return found == rounds_.rend() ? nullptr : &*found;
 }
 
-/// Text is in a finished file from the first round of another period on, and from a round that was asked to end it.
+/// Text is in a rotated file from the first round of another period on, and from a round that was asked to end it.
 void Judge::check_file(const DecidedRound& round) const {
     const auto* text = last_with_text();
     if (!text) return;
@@ -70,7 +70,7 @@ void Judge::check_file(const DecidedRound& round) const {
     // The writer's copy may have begun its next file already, for a round that was lost when the log went back.
     const bool is_first_after_restore = restored_to_ && text->record.round <= *restored_to_;
     if (round.file == text->file && !(world_.plan.config.remote_ledger && is_first_after_restore)) {
-        throw Violation{fmt::format("round {} does not finish file {}", record.round.value, round.file)};
+        throw Violation{fmt::format("round {} does not rotate file {}", record.round.value, round.file)};
     }
     if (text == &rounds_.back()) world_.count(asked ? "files ended on request" : "files ended with their period");
 }
@@ -99,8 +99,7 @@ void Judge::check_messages(const DecidedRound& round) const {
                 fmt::format("S3: '{}' is written twice, again in round {}", message.payload, round.record.round.value)};
         }
         if (!pushed.nodes.contains(message.node)) {
-            throw Violation{
-                fmt::format("S5: '{}' was never sent to container {}", message.payload, message.node.value)};
+            throw Violation{fmt::format("S5: '{}' was never sent to node {}", message.payload, message.node.value)};
         }
         if (pushed.client_id.empty()) continue;
         const auto session = sessions_.find(pushed.client_id);
@@ -115,7 +114,7 @@ void Judge::check_messages(const DecidedRound& round) const {
     }
 }
 
-/// (timestamp, container) is raised to that of the same client's message before; then the tuple decides.
+/// (timestamp, node) is raised to that of the same client's message before; then the tuple decides.
 void Judge::check_order(const DecidedRound& round) const {
     using Place = std::tuple<Timestamp, std::uint64_t, std::string, std::uint64_t>;
     std::map<std::string, std::pair<Timestamp, std::uint64_t>> raised;
@@ -199,9 +198,9 @@ void Judge::check_changes(const DecidedRound& round) const {
         if (now.round != record.round) broken(id, "its round is not this one");
         if (now.instance.value == 0 && !id.starts_with(anonymous_prefix)) broken(id, "no instance");
         const bool reborn = !was || before->second.instance != now.instance;
-        if (reborn && now.session_epoch != record.round) broken(id, "its birth is not this round");
+        if (reborn && now.session_epoch != record.round) broken(id, "its session epoch is not this round");
         if (was && !reborn && now.session_epoch != before->second.session_epoch && now.session_epoch != record.round)
-            broken(id, "an odd birth");
+            broken(id, "an odd session epoch");
         if (now.inherited > now.last) broken(id, "it inherited more than there is");
         if (!reborn && now.session_epoch == before->second.session_epoch && now.inherited != before->second.inherited) {
             broken(id, "its inheritance changed");

@@ -71,7 +71,7 @@ public:
     std::int64_t write_half(const FileCall& call);
     /// The disk refuses a sync. As in Linux, the sectors count as written all the same.
     void fail_sync(const FileCall& call);
-    /// Puts the file's identity in the place of its inode number and its time of birth.
+    /// Puts the file's identity in the place of its inode number and its creation time.
     void disguise(struct statx& status);
 
     // --- what happens to whole folders, none of which may be in use (disk_images.cpp) -------------

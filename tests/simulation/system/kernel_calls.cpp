@@ -67,7 +67,7 @@ bool Kernel::reach_call(bool changes, Duration takes) {
     ++world_.calls;
     const auto& plan = world_.plan;
     auto& dice = world_.random;
-    // Most calls only look, and to be stopped before one of those is much like being stopped before the next.
+    // Most calls only read, and to be stopped before one of those is much like being stopped before the next.
     if (world_.faults && (changes || dice.chance(0.15))) {
         if (world_.fault(plan.crash_in_call, Fault::killed_in_call)) {
             kill_soon("before a call");

@@ -1,4 +1,4 @@
-// By which address a session follows the holder. tests/sessions/redirect.trace says when it does.
+// By which address a session redirects to the holder. tests/sessions/redirect.trace says when it does.
 #include "client/session/holder_redirect.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -21,7 +21,7 @@ std::string target_for(const std::vector<std::string>& named, const std::vector<
 
 }  // namespace
 
-BOOST_AUTO_TEST_SUITE(following_the_holder)
+BOOST_AUTO_TEST_SUITE(redirect_to_the_holder)
 
 BOOST_AUTO_TEST_CASE(the_holder_is_found_under_the_address_that_the_user_knows) {
     const std::vector<std::string> own_ports{"172.18.0.2:5000", "172.18.0.3:5001"};

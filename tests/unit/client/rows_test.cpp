@@ -17,7 +17,7 @@ namespace {
 
 constexpr WallTime noon = 1'798'286'400'000'000;  // 2026-12-26, in UTC
 
-/// The rows for round 2, in which container 1 took these messages of "tea", from sequence 7 on.
+/// The rows for round 2, in which node 1 took these messages of "tea", from sequence 7 on.
 std::string rows_of(const std::vector<std::string>& payloads, OutputFormat output, RowFormat format) {
     const auto time = utc_text(noon + 250);
     std::string text;

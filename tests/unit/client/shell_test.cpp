@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(a_slow_callback_does_not_count_against_the_node) {
 }
 
 BOOST_AUTO_TEST_CASE(each_push_that_races_with_close_is_refused_or_gets_an_outcome) {
-    wanted.window_messages = 100'000'000;  // nothing is acked, and no push may wait for room
+    wanted.window_messages = 100'000'000;  // nothing is acked, and no push may wait for capacity
     for (int turn = 0; turn < 20; ++turn) {
         std::atomic<int> open{0};
         Client client{wanted};

@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_serves_is_healthy_though_another_is_missing) {
     BOOST_TEST(!is_serving(silent()));
 }
 
-BOOST_AUTO_TEST_CASE(a_trouble_degrades_the_ring_is_told_once_and_takes_no_node_out_of_service) {
+BOOST_AUTO_TEST_CASE(a_warning_degrades_the_ring_is_told_once_and_takes_no_node_out_of_service) {
     auto troubled = node("operational", true, {0, 1, 2});
     (*troubled.status)["warnings"] = json::array({"a copy is missing"});
     BOOST_TEST((health_of({troubled}) == Health::degraded));

@@ -1,4 +1,4 @@
-# The core: every room by itself, then whole nodes over an instant network and a ledger in memory.
+# The core: every module by itself, then whole nodes over an instant network and a ledger in memory.
 find_package(nlohmann_json REQUIRED)
 add_executable(unit_core main.cpp anonymous_test.cpp attack_test.cpp session_epochs_test.cpp bounds_test.cpp calling_test.cpp
                clients_test.cpp clients_errors_test.cpp demo_test.cpp exclusions_test.cpp gathering_test.cpp output_format_test.cpp

@@ -35,7 +35,7 @@ struct Crowd : Desk {
 
 BOOST_FIXTURE_TEST_CASE(a_client_whose_session_retired_is_told_so_and_none_of_its_messages_is_taken, Crowd) {
     let_idle();
-    greet("d", "d", 7);  // the idlest, "a", made place
+    greet("d", "d", 7);  // the idlest, "a", gave up its slot
     BOOST_TEST(session_epoch("a") == 0U);
     BOOST_TEST(context.sessions.size() == few_sessions);
     arrive("a", push("a", 7, 1, {"too late"}));
@@ -57,7 +57,7 @@ BOOST_FIXTURE_TEST_CASE(a_batch_that_waits_while_its_session_retires_is_refused_
     let_idle();
     arrive("a", push("a", 7, 1, {"taken and lost"}));
     BOOST_TEST(silent());
-    // Another node's client takes the place before this node's bid comes into a round.
+    // Another node's client takes the slot before this node's bid comes into a round.
     decide({bid_of(1, {{0, hello("d", 9)}})});
     BOOST_TEST(session_epoch("a") == 0U);
     run();

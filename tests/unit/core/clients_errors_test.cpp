@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_comes_back_while_its_old_batch_waits_goes_on_
     BOOST_TEST(desk.context.sessions.find("id")->last.value == 4U);
 }
 
-BOOST_AUTO_TEST_CASE(an_instance_born_again_while_a_batch_of_its_first_life_is_in_a_bid_can_go_on) {
+BOOST_AUTO_TEST_CASE(an_instance_with_a_new_session_while_a_batch_of_its_first_one_is_in_a_bid_can_go_on) {
     Desk desk;
     desk.greet("c", "id", 7);
     desk.arrive("c", push("id", 7, 1, {"a", "b"}));

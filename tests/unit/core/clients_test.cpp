@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(when_two_instances_greet_at_two_nodes_in_one_round_one_is_t
     desk.arrive("c", hello("id", 7));
     desk.words();
     auto other = hello("id", 8);
-    // Node 1's hello comes behind ours in the order of containers: ours stays.
+    // Node 1's hello comes behind ours in the order of nodes: ours stays.
     desk.round({bid_of(1, {{0, other}})});
     desk.durable();
     desk.words();
@@ -243,7 +243,7 @@ BOOST_AUTO_TEST_CASE(an_instance_that_takes_over_is_not_acked_a_number_that_the_
     BOOST_TEST(desk.silent());
 }
 
-BOOST_AUTO_TEST_CASE(the_same_instance_born_again_does_not_get_the_batches_of_its_first_life_written) {
+BOOST_AUTO_TEST_CASE(the_same_instance_with_a_new_session_does_not_get_the_batches_of_its_first_one_written) {
     Desk desk;
     desk.greet("c", "id", 7);
     desk.arrive("c", push("id", 7, 1, {"first life"}));

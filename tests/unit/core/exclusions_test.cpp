@@ -19,7 +19,7 @@ struct Left {
     Exclusions out{self};
     Instant now{1s};
 
-    /// Leaves it out once more. @return for how many time-outs it then is.
+    /// Leaves it out once more. @return for how many timeouts it then is.
     std::int64_t again(NodeId node) {
         out.add(node, now, timeout);
         const auto begun = now;
@@ -43,7 +43,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_is_left_out_is_readmitted_exactly_when_its_t
     BOOST_TEST(!out.has(third, now));
 }
 
-/// Waiting alone mends nothing: only a ring with it shows that its links stand.
+/// Waiting alone fixes nothing: only a ring with it shows that its links stand.
 BOOST_FIXTURE_TEST_CASE(a_working_link_resets_the_time_that_a_node_is_left_out_and_waiting_does_not, Left) {
     BOOST_TEST(again(other) == 1);
     now += 3600s;

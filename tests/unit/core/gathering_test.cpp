@@ -179,7 +179,7 @@ BOOST_AUTO_TEST_CASE(a_ring_with_a_linger_or_on_several_machines_names_no_holder
     }
 }
 
-BOOST_AUTO_TEST_CASE(the_name_stays_while_members_write_in_turn_and_passes_to_one_that_keeps_the_token) {
+BOOST_AUTO_TEST_CASE(the_name_stays_while_members_write_in_turn_and_passes_to_one_that_holds_the_token) {
     HolderHint hint;
     hint.begin({0});
     Instant now{1s};

@@ -203,7 +203,7 @@ BOOST_AUTO_TEST_CASE(a_payload_cannot_forge_a_line_of_the_file) {
 
 BOOST_DATA_TEST_CASE(what_is_not_printable_is_escaped, data::make(rows)) {
     BOOST_TEST(escaped(sample.payload) == sample.shown);
-    // At every place of a word of eight, and behind every other row.
+    // At every position of a word of eight, and behind every other row.
     for (std::size_t shift = 0; shift < 9; ++shift) {
         const std::string pad(shift, 'p');
         BOOST_TEST(escaped(pad + sample.payload) == pad + sample.shown);
@@ -211,7 +211,7 @@ BOOST_DATA_TEST_CASE(what_is_not_printable_is_escaped, data::make(rows)) {
     BOOST_TEST(naive_escape(sample.payload) == sample.shown);
 }
 
-BOOST_AUTO_TEST_CASE(every_byte_at_every_place_agrees_with_the_naive_rule) {
+BOOST_AUTO_TEST_CASE(every_byte_at_every_position_agrees_with_the_naive_rule) {
     for (int byte = 0; byte < 256; ++byte) {
         for (std::size_t place = 0; place < 17; ++place) {
             std::string text(17, 'x');

@@ -47,7 +47,7 @@ struct LoneCandidate {
 
 BOOST_AUTO_TEST_SUITE(remote_ledger)
 
-BOOST_AUTO_TEST_CASE(a_hello_that_comes_after_a_look_waits_for_the_next_one) {
+BOOST_AUTO_TEST_CASE(a_hello_that_comes_after_a_poll_waits_for_the_next_one) {
     Desk desk;
     desk.greet("a", "tea", 7);
     desk.greet("b", "rum", 8);
@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(a_hello_that_comes_after_a_look_waits_for_the_next_one) {
     BOOST_REQUIRE(desk.clients.wants_segment_state());
     desk.clients.segment_state_asked();
     BOOST_TEST(!desk.clients.wants_segment_state());
-    // "rum" may have written something at another node since the look, and its next message would get the same number.
+    // "rum" may have written something at another node since the poll, and its next message would get the same number.
     desk.arrive("d", hello("rum", 8));
     desk.clients.segment_state_read(desk.context.tip.round);
     BOOST_TEST(desk.only<Welcome>().client_id == "tea");
@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(a_hello_that_comes_after_a_look_waits_for_the_next_one) {
     BOOST_TEST(!desk.clients.wants_segment_state());
 }
 
-BOOST_AUTO_TEST_CASE(a_hello_that_is_said_again_waits_for_the_next_look_too) {
+BOOST_AUTO_TEST_CASE(a_hello_that_is_said_again_waits_for_the_next_poll_too) {
     Desk desk;
     desk.greet("a", "tea", 7);
     desk.arrive("b", hello("tea", 7));
@@ -87,7 +87,7 @@ BOOST_FIXTURE_TEST_CASE(clients_are_told_while_the_ledger_is_away, LoneCandidate
     BOOST_TEST((node.status().readiness == Readiness::no_ledger));
     const auto refused = say_hello();
     BOOST_TEST((std::get<Reject>(std::get<ReplyClient>(refused.front()).reply).code == RejectCode::ledger_away));
-    // It is back. The hello is taken, and judged by a look at the ledger.
+    // It is back. The hello is taken, and judged by a poll of the ledger.
     grant();
     static_cast<void>(step(SegmentStateRead{{1}, {}}));
     const auto taken = say_hello();
@@ -96,7 +96,7 @@ BOOST_FIXTURE_TEST_CASE(clients_are_told_while_the_ledger_is_away, LoneCandidate
     BOOST_TEST((node.status().readiness == Readiness::ready));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_hello_gets_its_look_while_the_rounds_of_an_earlier_one_have_not_come, LoneCandidate) {
+BOOST_FIXTURE_TEST_CASE(a_hello_gets_its_poll_while_the_rounds_of_an_earlier_one_have_not_come, LoneCandidate) {
     grant();
     static_cast<void>(step(SegmentStateRead{{1}, {.sealed = false, .decided = {5}, .durable = {5}}}));
     const auto taken = say_hello();
@@ -128,7 +128,7 @@ BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_a_slow_append_gets_in_its_way_on
     BOOST_TEST(ring.looks == 2U);
 }
 
-/// The holder decides more rounds during each look of node 1, so that node never finds its own table up to date.
+/// The holder decides more rounds during each poll by node 1, so that node never finds its own table up to date.
 BOOST_FIXTURE_TEST_CASE(a_hello_is_answered_while_another_node_decides_without_a_pause, RemoteRing) {
     ring.ledger_delay = std::chrono::milliseconds{1};
     ring.poll_delay = std::chrono::milliseconds{10};

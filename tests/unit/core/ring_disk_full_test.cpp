@@ -26,7 +26,7 @@ BOOST_AUTO_TEST_CASE(a_full_disk_refuses_and_the_ring_goes_on_when_there_is_spac
 }
 
 // Nobody sends anything after the refusal: the nodes find out by themselves.
-BOOST_AUTO_TEST_CASE(all_nodes_say_that_there_is_no_room_until_there_is) {
+BOOST_AUTO_TEST_CASE(all_nodes_say_that_there_is_no_space_until_there_is) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);

@@ -46,7 +46,7 @@ void run_until(SmallRing& ring, Duration time) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_quiet_ring_finishes_its_file_when_the_period_ends_and_then_sleeps) {
+BOOST_AUTO_TEST_CASE(a_quiet_ring_rotates_its_file_when_the_period_ends_and_then_sleeps) {
     auto lingering = with_periods();
     lingering.linger = 5ms;
     auto remote = with_periods();
@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(a_quiet_ring_finishes_its_file_when_the_period_ends_and_the
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_holder_looks_at_its_clock_each_minute_but_only_while_a_period_has_text) {
+BOOST_AUTO_TEST_CASE(a_holder_checks_its_clock_each_minute_but_only_while_a_period_has_text) {
     SmallRing ring{3, with_periods()};
     ring.boot_all();
     ring.run(2s);
@@ -87,7 +87,7 @@ BOOST_AUTO_TEST_CASE(a_holder_looks_at_its_clock_each_minute_but_only_while_a_pe
     BOOST_TEST((ring.next_wakeup().value() <= ring.now + 60s));
 }
 
-BOOST_AUTO_TEST_CASE(a_ring_that_was_down_at_the_end_of_a_period_finishes_the_file_when_it_starts) {
+BOOST_AUTO_TEST_CASE(a_ring_that_was_down_at_the_end_of_a_period_rotates_the_file_when_it_starts) {
     SmallRing ring{3, with_periods()};
     write_in_the_first_period(ring);
     for (const std::uint64_t id : {0U, 1U, 2U}) ring.kill(id);
@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(a_ring_that_was_down_at_the_end_of_a_period_finishes_the_fi
     BOOST_TEST(ring.ledger.files.size() == 2U);
 }
 
-BOOST_AUTO_TEST_CASE(on_a_full_disk_the_end_of_a_period_waits_for_room) {
+BOOST_AUTO_TEST_CASE(on_a_full_disk_the_end_of_a_period_waits_for_space) {
     for (const std::size_t count : {1U, 3U}) {
         SmallRing ring{count, with_periods()};
         write_in_the_first_period(ring);
@@ -125,12 +125,12 @@ BOOST_AUTO_TEST_CASE(the_output_goes_on_in_new_files_within_an_epoch) {
         }
         BOOST_TEST(ring.told<Ack>(0, "before").back().last.value == 39U);
         BOOST_TEST(ring.ledger.files.size() > 5U);
-        BOOST_TEST(ring.checkpoints - made == ring.ledger.files.size() - 1);  // nobody needs a finished file for long
+        BOOST_TEST(ring.checkpoints - made == ring.ledger.files.size() - 1);  // nobody needs a rotated file for long
         BOOST_TEST(ring.ledger.segments.back().epoch.value == 1U);
         for (std::size_t file = 2; file < ring.ledger.files.size(); ++file) {
             BOOST_TEST(ring.ledger.files[file] - ring.ledger.files[file - 1] == 5U);
         }
-        // No room for the new file: refused like a round without room, and decided when there is some.
+        // No space for the new file: refused like a round without space, and decided when there is some.
         ring.ledger.rounds_in_file = 1;
         ring.ledger.disk_full = true;
         ring.say(0, "before", push("before0", 7, 40, {"text"}));
@@ -183,7 +183,7 @@ BOOST_AUTO_TEST_CASE(all_follow_into_a_new_segment_in_which_nothing_could_be_dec
     BOOST_TEST(ring.status(0).view->epoch.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(no_room_for_a_new_segment_refuses_the_round_and_the_epoch_goes_on) {
+BOOST_AUTO_TEST_CASE(no_space_for_a_new_segment_refuses_the_round_and_the_epoch_goes_on) {
     NodeConfig config;
     config.segment_bytes = 2000;
     SmallRing ring{3, config};

@@ -20,7 +20,7 @@ BOOST_AUTO_TEST_CASE(a_late_token_among_living_nodes_makes_the_ring_wait_longer_
     ring.run(20s);
     const auto epochs = ring.status(0).view->epoch.value - before;
     BOOST_TEST(epochs >= 5U);
-    BOOST_TEST(epochs <= 15U);  // of time-outs that do not grow there are 50
+    BOOST_TEST(epochs <= 15U);  // of timeouts that do not grow there are 50
     BOOST_TEST((ring.status(0).overdue_after == TimeoutFactor::times_max * timeout));
     ring.tokens_lost = false;
     ring.run(5s);

@@ -142,7 +142,7 @@ Expected expect(const Context& context, const std::vector<PlainPush>& pushes, co
         change->sequence = sequence;
     }
     if (!order.empty()) expected.text += std::string(56, '#') + "\n";
-    std::map<std::string, PlainHello> greeted;  // the lowest container's first
+    std::map<std::string, PlainHello> greeted;  // the lowest node's first
     for (const auto& hello : hellos) {
         const auto* judged_by = context.sessions.find(hello.client_id);
         if (hello.sent != 0 || hello.session_epoch != (judged_by ? judged_by->session_epoch.value : 0)) continue;
@@ -167,7 +167,7 @@ Expected expect(const Context& context, const std::vector<PlainPush>& pushes, co
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(messages_stand_by_timestamp_then_container_then_client) {
+BOOST_AUTO_TEST_CASE(messages_stand_by_timestamp_then_node_then_client) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     world.has("b", session_of(2, 2, 0));
@@ -197,7 +197,7 @@ BOOST_AUTO_TEST_CASE(messages_of_one_client_never_swap_whatever_their_timestamps
                lines({{0, "b1"}, {1, "a1"}, {1, "a2"}, {1, "a3"}, {0, "b2"}}));
 }
 
-BOOST_AUTO_TEST_CASE(the_container_is_raised_with_the_timestamp_and_the_line_still_names_the_accepting_node) {
+BOOST_AUTO_TEST_CASE(the_node_id_is_raised_with_the_timestamp_and_the_line_still_names_the_accepting_node) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     world.has("b", session_of(2, 2, 0));
@@ -208,7 +208,7 @@ BOOST_AUTO_TEST_CASE(the_container_is_raised_with_the_timestamp_and_the_line_sti
                lines({{1, "b1"}, {2, "a1"}, {0, "a2"}}));
 }
 
-BOOST_AUTO_TEST_CASE(the_copy_of_a_repeat_at_the_lowest_container_stays_and_gives_the_timestamp) {
+BOOST_AUTO_TEST_CASE(the_copy_of_a_repeat_at_the_lowest_node_stays_and_gives_the_timestamp) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     world.has("b", session_of(2, 2, 0));
@@ -255,7 +255,7 @@ BOOST_AUTO_TEST_CASE(a_message_under_another_session_epoch_or_instance_is_not_wr
     BOOST_TEST(world.build({bid_of(0, {{5, push("a", 1, 1, {"x"})}})}).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_hello_creates_a_session_born_in_this_round) {
+BOOST_AUTO_TEST_CASE(a_hello_creates_a_session_whose_epoch_is_this_round) {
     Builder world;
     const auto record = world.build({bid_of(1, {{0, hello("a", 7)}})});
     BOOST_REQUIRE(record);
@@ -277,7 +277,7 @@ BOOST_AUTO_TEST_CASE(a_hello_takes_over_and_goes_on_after_the_last_sequence) {
     BOOST_TEST(session.last.value == 5U);  // the old instance's message was in time
 }
 
-BOOST_AUTO_TEST_CASE(the_lowest_container_wins_when_two_hellos_are_in_one_round) {
+BOOST_AUTO_TEST_CASE(the_lowest_node_wins_when_two_hellos_are_in_one_round) {
     Builder world;
     const auto record =
         world.build({bid_of(2, {{0, hello("a", 9)}}), bid_of(0, {{0, hello("a", 7)}, {0, hello("a", 8)}})});
@@ -316,7 +316,7 @@ BOOST_AUTO_TEST_CASE(a_session_that_writes_in_the_round_of_its_bye_is_told_how_f
 
 BOOST_AUTO_TEST_CASE(a_bye_accepted_under_another_session_epoch_retires_nothing) {
     Builder world;
-    world.has("a", session_of(1, 5, 4));  // the same instance, born again since that bye was accepted
+    world.has("a", session_of(1, 5, 4));  // the same instance, with a new session since that bye was accepted
     BOOST_TEST(!world.build({bid_of(1, {{3, bye("a", 1)}})}).has_value());
 }
 

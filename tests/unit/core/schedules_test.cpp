@@ -155,10 +155,10 @@ BOOST_DATA_TEST_CASE(a_member_whose_own_links_lead_nowhere_does_not_stop_the_oth
     BOOST_TEST(ring.running() == count);
 }
 
-// The trap: links are slower than a time-out, and each node accuses its successor. Here a hello over a link and its
-// answer take a little too long. If that did not count as a silence from which patience grows, there would be no ring
-// as long as links are slow.
-BOOST_DATA_TEST_CASE(a_ring_whose_links_are_slow_becomes_patient, boost::unit_test::data::make({3U, 5U}), count) {
+// The trap: links are slower than a timeout, and each node accuses its successor. Here a hello over a link and its
+// answer take a little too long. If that did not count as a silence from which the timeout grows, there would be no
+// ring as long as links are slow.
+BOOST_DATA_TEST_CASE(a_ring_whose_links_are_slow_raises_its_timeout, boost::unit_test::data::make({3U, 5U}), count) {
     SmallRing ring{count};
     ring.link_delay = 160ms;
     ring.boot_all();
@@ -216,7 +216,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_left_an_epoch_unheard_says_so_when_told_that_th
     BOOST_TEST(ring.status(0).view->members.size() == 3U);
 }
 
-// The trap: the last durable notice is lost while the ring is idle. A node that waits for it must look for itself.
+// The trap: the last durable notice is lost while the ring is idle. A node that waits for it must check by itself.
 BOOST_AUTO_TEST_CASE(an_ack_comes_though_the_durable_notice_was_lost_on_an_idle_ring) {
     auto ring = standing_ring();
     const auto bidder = (parked_at(ring) + 1) % 3;
@@ -233,8 +233,8 @@ BOOST_AUTO_TEST_CASE(an_ack_comes_though_the_durable_notice_was_lost_on_an_idle_
 }
 
 // The trap: a copy of a refused text is still under way when its number is given to another text. Here the text is
-// refused because the disk is full, and the copy, which came with a wake, is decided when there is room. The other text
-// must not be told that it is written.
+// refused because the disk is full, and the copy, which came with a wake, is decided when there is space. The other
+// text must not be told that it is written.
 BOOST_AUTO_TEST_CASE(a_text_after_a_full_disk_is_not_acked_for_one_whose_copy_came_late) {
     Desk desk;
     const auto say = [&](const std::string& from, const std::string& text) {

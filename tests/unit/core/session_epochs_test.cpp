@@ -1,4 +1,4 @@
-// A session's birth: what tells a hello that goes on with one from a hello that begins one.
+// The session epoch: what tells a hello that goes on with a session from a hello that begins one.
 #include "tests/unit/core/world/desk.hpp"
 
 using namespace anel;
@@ -120,7 +120,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_said_bye_may_begin_anew_on_the_same_connectio
     desk.greet("c", "id", 7);
 }
 
-// As clients did that know of no births: section 1.6 of docs/PROTOCOL.md says what they can rely on.
+// As clients did that know of no session epochs: section 1.6 of docs/PROTOCOL.md says what they can rely on.
 BOOST_AUTO_TEST_CASE(a_hello_without_a_session_epoch_is_judged_by_what_was_sent) {
     Desk desk;
     desk.greet("c", "id", 7);

@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(small_messages_cannot_pass_a_batch_for_ever_that_needs_a_bi
     BOOST_TEST(desk.context.sessions.find("bulk")->last.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(greedy_clients_leave_room_for_one_that_has_nothing_waiting) {
+BOOST_AUTO_TEST_CASE(greedy_clients_leave_capacity_for_one_that_has_nothing_waiting) {
     Desk desk{small_limits()};
     for (const auto* id : {"a", "b", "c", "tea"}) desk.greet(id, id, 1);
     for (std::uint64_t first = 1; first <= 100; ++first) {
@@ -207,7 +207,7 @@ BOOST_AUTO_TEST_CASE(greedy_clients_leave_room_for_one_that_has_nothing_waiting)
     BOOST_TEST(desk.silent());
 }
 
-BOOST_AUTO_TEST_CASE(a_flood_of_plain_text_leaves_room_for_the_texts_of_others) {
+BOOST_AUTO_TEST_CASE(a_flood_of_plain_text_leaves_capacity_for_the_texts_of_others) {
     for (const std::string key : {"", "alice"}) {
         Desk desk{small_limits()};
         const auto flood = [&] {

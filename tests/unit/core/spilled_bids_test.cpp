@@ -13,8 +13,8 @@ BOOST_AUTO_TEST_SUITE(spilled_bids)
 
 namespace {
 
-/// Node 1's view of places that everybody shares.
-struct Places : BidStore {
+/// Node 1's view of the bid files that everybody shares.
+struct MemoryBids : BidStore {
     std::map<NodeId, Bytes> bytes;
     bool refuses = false;
     bool put(std::span<const Blob> chunks) override {
@@ -45,34 +45,34 @@ Token with_bids() {
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_bidders_own_frames_leave_the_token_and_come_back_where_its_round_is_closed) {
-    Places places;
+    MemoryBids store;
     auto token = with_bids();
-    spill_bid(token, NodeId{1}, places);
+    spill_bid(token, NodeId{1}, store);
     BOOST_TEST(token.open->bids[0].is_away());
     BOOST_TEST(token.open->bids[0].bytes() == 6U);
     BOOST_TEST(!token.open->bids[1].spilled.has_value());
-    fetch_bids(token, NodeId{2}, places);
+    fetch_bids(token, NodeId{2}, store);
     BOOST_TEST(token.open->bids[0].is_away());
-    fetch_bids(token, NodeId{0}, places);
+    fetch_bids(token, NodeId{0}, store);
     BOOST_REQUIRE(!token.open->bids[0].is_away());
     BOOST_TEST(token.open->bids[0].chunks.front().text() == "onetwo");
 }
 
-BOOST_AUTO_TEST_CASE(a_bid_that_cannot_be_placed_travels_on_the_token) {
-    Places places;
-    places.refuses = true;
+BOOST_AUTO_TEST_CASE(a_bid_that_cannot_be_spilled_travels_on_the_token) {
+    MemoryBids store;
+    store.refuses = true;
     auto token = with_bids();
-    spill_bid(token, NodeId{1}, places);
+    spill_bid(token, NodeId{1}, store);
     BOOST_TEST((token == with_bids()));
 }
 
-BOOST_AUTO_TEST_CASE(a_placed_bid_whose_bytes_were_changed_is_not_fetched) {
+BOOST_AUTO_TEST_CASE(a_spilled_bid_whose_bytes_were_changed_is_not_fetched) {
     const auto spoil = [](auto how) {
-        Places places;
+        MemoryBids store;
         auto token = with_bids();
-        spill_bid(token, NodeId{1}, places);
-        how(places.bytes[NodeId{1}]);
-        fetch_bids(token, NodeId{0}, places);
+        spill_bid(token, NodeId{1}, store);
+        how(store.bytes[NodeId{1}]);
+        fetch_bids(token, NodeId{0}, store);
         return token.open->bids[0].is_away();
     };
     BOOST_TEST(!spoil([](Bytes&) {}));

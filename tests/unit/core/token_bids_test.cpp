@@ -17,7 +17,7 @@ NodeConfig placing(std::size_t from) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(only_large_bids_are_placed_and_none_where_it_is_switched_off) {
+BOOST_AUTO_TEST_CASE(only_large_bids_are_spilled_and_none_where_it_is_switched_off) {
     for (const auto& [from, spilled] :
          {std::pair{std::size_t{1}, true}, {std::size_t{1'000'000}, false}, {std::size_t{0}, false}}) {
         Stand idle{placing(from)};
@@ -32,7 +32,7 @@ BOOST_AUTO_TEST_CASE(only_large_bids_are_placed_and_none_where_it_is_switched_of
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_placed_bid_that_is_lost_ends_the_epoch_and_none_of_its_round_is_written) {
+BOOST_AUTO_TEST_CASE(a_spilled_bid_that_is_lost_ends_the_epoch_and_none_of_its_round_is_written) {
     Stand stand;
     auto token = stand.open_by_self(3);
     auto lost = bid_of(2, {{1, Blob::copy("three")}});

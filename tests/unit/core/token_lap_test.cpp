@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(a_duplicate_token_changes_nothing) {
     BOOST_TEST(stand.token_handler.holds());
 }
 
-// Two traps: a time-out is wrong, so there is a second token while the first one travels; tokens that were queued for a
+// Two traps: a timeout is wrong, so there is a second token while the first one travels; tokens that were queued for a
 // dead successor reach its next life.
 BOOST_AUTO_TEST_CASE(a_token_of_another_epoch_changes_nothing) {
     Stand stand;

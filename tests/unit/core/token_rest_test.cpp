@@ -1,4 +1,4 @@
-// A token that rests: standing votes, the kept token, and linger.
+// A token that rests: standing votes, the held token, and linger.
 #include "tests/unit/core/world/stand.hpp"
 
 using namespace anel;
@@ -35,7 +35,7 @@ BOOST_AUTO_TEST_CASE(a_round_that_gathered_nothing_stays_open_and_elects_what_co
     BOOST_TEST(stand.sent()[0].open->votes == 0U);
 }
 
-BOOST_AUTO_TEST_CASE(a_token_that_is_kept_goes_round_before_its_results_are_too_many) {
+BOOST_AUTO_TEST_CASE(a_token_that_is_held_goes_round_before_its_results_are_too_many) {
     for (const std::uint64_t clients : {1U, 40U}) {
         Stand stand;
         for (std::uint64_t one = 0; one < clients; ++one) stand.greet(std::to_string(one), std::to_string(one), 7);
@@ -53,7 +53,7 @@ BOOST_AUTO_TEST_CASE(a_token_that_is_kept_goes_round_before_its_results_are_too_
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_token_that_is_kept_goes_round_when_4096_sessions_have_changed) {
+BOOST_AUTO_TEST_CASE(a_token_that_is_held_goes_round_when_4096_sessions_have_changed) {
     Stand stand;
     stand.greet("c", "own", 7);
     stand.take(stand.open_by_self(5));
@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(with_linger_a_resting_token_waits_from_the_first_work_on_wh
     stand.token_handler.check_invariants();
 }
 
-BOOST_AUTO_TEST_CASE(with_linger_a_kept_token_waits_too_and_is_not_woken_before_its_time) {
+BOOST_AUTO_TEST_CASE(with_linger_a_held_token_waits_too_and_is_not_woken_before_its_time) {
     auto config = one_of_three(1);
     config.linger = 10ms;
     Stand stand{config};

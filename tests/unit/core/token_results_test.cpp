@@ -10,7 +10,7 @@ BOOST_AUTO_TEST_SUITE(token_results)
 
 namespace {
 
-/// A round with one message of this client, whose session was born in round 1.
+/// A round with one message of this client, whose session began in round 1.
 RoundResult round_of(const std::string& client_id, std::uint64_t round) {
     const auto time = static_cast<WallTime>(round);
     return {{1},
@@ -24,7 +24,7 @@ RoundResult round_of(const std::string& client_id, std::uint64_t round) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_holder_that_keeps_the_token_tells_a_member_just_the_rounds_that_it_lacks) {
+BOOST_AUTO_TEST_CASE(a_holder_that_holds_the_token_tells_a_member_just_the_rounds_that_it_lacks) {
     Stand stand;
     stand.greet("c", "own", 7);
     stand.context.sessions.change({"id", SessionEntry{{7}, {1}, {}, {}, {1}, 0, {}}, {}});

@@ -1,4 +1,4 @@
-// Which readers wait, and which are answered: by the end of the ledger, by the room, and by the time.
+// Which readers wait, and which are answered: by the end of the ledger, by the capacity, and by the time.
 #include "ring/feed/waiting_readers.hpp"
 
 #include <fmt/format.h>
@@ -70,13 +70,13 @@ BOOST_FIXTURE_TEST_CASE(a_reader_at_the_end_waits_for_more_or_for_the_heartbeat,
     BOOST_TEST(!readers.next_wakeup());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_search_and_the_check_of_a_cursor_wait_neither_for_messages_nor_for_room, World) {
+BOOST_FIXTURE_TEST_CASE(a_search_and_the_check_of_a_cursor_wait_neither_for_messages_nor_for_capacity, World) {
     BOOST_TEST(ask("a", Search{}) == "");
     must_ask("b", 50, 0);
     BOOST_TEST(due(30, 0) == "a:0 b:0 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(rubbish_costs_one_refusal_and_no_place, World) {
+BOOST_FIXTURE_TEST_CASE(rubbish_costs_one_refusal_and_no_slot, World) {
     BOOST_TEST(told(readers.add_request({"a", {}}, {}, as_bytes("rubbish"), now).value()) == "a:malformed ");
     BOOST_TEST(readers.waiting() == 0U);
 }
@@ -95,7 +95,7 @@ BOOST_FIXTURE_TEST_CASE(the_number_of_waiting_readers_is_bounded, World) {
 }
 
 // The trap: a reader that does not read fills the memory.
-BOOST_FIXTURE_TEST_CASE(without_room_readers_wait_in_their_order, World) {
+BOOST_FIXTURE_TEST_CASE(without_capacity_readers_wait_in_their_order, World) {
     must_ask("a", 0, 100);
     must_ask("b", 0, 100);
     must_ask("c", 0, 10);
@@ -107,7 +107,7 @@ BOOST_FIXTURE_TEST_CASE(without_room_readers_wait_in_their_order, World) {
     BOOST_TEST(!readers.lack_capacity());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_sender_that_has_all_places_gives_up_its_newest, World) {
+BOOST_FIXTURE_TEST_CASE(a_sender_that_has_all_slots_gives_up_its_newest, World) {
     for (const auto* who : {"a1", "a2", "a3"}) must_ask(who, 0, 10);
     BOOST_TEST(ask("a4", 0, 10) == "a4:too_many_readers ");
     BOOST_TEST(ask("b1", 0, 10) == "a3:too_many_readers ");
@@ -115,7 +115,7 @@ BOOST_FIXTURE_TEST_CASE(a_sender_that_has_all_places_gives_up_its_newest, World)
     BOOST_TEST(due(10) == "a1:10 a2:10 b1:10 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(a_sender_that_does_not_read_leaves_room_for_others, World) {
+BOOST_FIXTURE_TEST_CASE(a_sender_that_does_not_read_leaves_capacity_for_others, World) {
     in_flight[Sender::at("a")] = 800;
     for (const auto* who : {"a1", "a2", "b"}) must_ask(who, 0, 100);
     BOOST_TEST(due(5000, 1000) == "a1:100 b:100 ");
@@ -128,7 +128,7 @@ BOOST_FIXTURE_TEST_CASE(what_a_sender_has_in_flight_counts_against_no_other_send
     BOOST_TEST(due(5000, 1000) == "a:100 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(a_reader_that_finds_no_room_for_a_whole_heartbeat_is_sent_to_another_node, World) {
+BOOST_FIXTURE_TEST_CASE(a_reader_that_finds_no_capacity_for_a_whole_heartbeat_is_sent_to_another_node, World) {
     must_ask("a", 0, 100);
     now += feed_heartbeat;
     BOOST_TEST(due(1000, 99) == "a:too_many_readers ");

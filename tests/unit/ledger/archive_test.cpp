@@ -1,4 +1,4 @@
-// Finished files become archives while processes die and freeze, the power fails, and others read, copy and remove them.
+// Rotated files become archives while processes die and freeze, the power fails, and others read, copy and remove them.
 #include <fmt/format.h>
 
 #include <boost/test/unit_test.hpp>
@@ -29,7 +29,7 @@ using Numbers = std::vector<std::uint64_t>;
 using Names = std::set<std::string>;
 constexpr std::size_t large = 200'000;  ///< then a file has three frames
 
-/// A ledger whose finished files have three rounds each, of one message. One more round is in output.txt.
+/// A ledger whose rotated files have three rounds each, of one message. One more round is in output.txt.
 struct Ledger {
     explicit Ledger(std::uint64_t finished, std::size_t filler = 100) {
         auto options = options_for(folder);

@@ -38,7 +38,7 @@ std::string joined(const std::vector<Blob>& chunks) {
     return all;
 }
 
-/// A disk on which one write finds room for half of what it brings.
+/// A disk on which one write finds space for half of what it brings.
 struct AlmostFull : FileSystem {
     ssize_t write(int fd, const iovec* pieces, int, off_t offset) override {
         const iovec half{pieces->iov_base, pieces->iov_len / 2};
@@ -65,11 +65,11 @@ BOOST_AUTO_TEST_CASE(others_read_what_a_node_put_last_however_many_chunks_it_had
         BOOST_TEST(closer.get(NodeId{1}, count * 100).text() == joined(chunks));
     }
     BOOST_TEST(closer.get(NodeId{1}, 1'000'000).size() == 20'000U);     // what the longest left
-    BOOST_TEST(closer.get(NodeId{1}, SIZE_MAX / 2).size() == 20'000U);  // and no room for what a stranger makes up
+    BOOST_TEST(closer.get(NodeId{1}, SIZE_MAX / 2).size() == 20'000U);  // and no buffer for what a stranger makes up
     BOOST_TEST(closer.get(NodeId{2}, 1).empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_place_that_was_removed_is_made_again) {
+BOOST_AUTO_TEST_CASE(a_bid_file_that_was_removed_is_made_again) {
     Shared shared;
     auto bidder = shared.of(1);
     auto closer = shared.of(0);
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(a_folder_that_was_removed_is_found_again_by_nodes_that_knew
     BOOST_TEST(began_anew.get(NodeId{1}, 10).size() == 10U);
 }
 
-BOOST_AUTO_TEST_CASE(where_nothing_can_be_placed_put_says_so) {
+BOOST_AUTO_TEST_CASE(where_nothing_can_be_spilled_put_says_so) {
     Shared shared;
     AlmostFull almost_full;
     Full full;

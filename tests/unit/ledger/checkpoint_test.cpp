@@ -189,7 +189,7 @@ BOOST_AUTO_TEST_CASE(a_failed_output_sync_links_no_checkpoint) {
     BOOST_TEST((ledger->write_record(segment, make_round(3)).error().code == ErrorCode::sync_failed));
 }
 
-BOOST_AUTO_TEST_CASE(a_first_checkpoint_that_finds_no_room_for_the_folder_of_the_index_ends_no_node) {
+BOOST_AUTO_TEST_CASE(a_first_checkpoint_that_finds_no_space_for_the_folder_of_the_index_ends_no_node) {
     struct FullDisk : FileSystem {
         int make_folder(int parent, const char* name, mode_t mode) override {
             if (!is_full) return FileSystem::make_folder(parent, name, mode);

@@ -90,7 +90,7 @@ int live(const LedgerOptions& options, const Vouched& vouched) {
     return 0;
 }
 
-/// Another node recovers and goes on; all promises are looked at.
+/// Another node recovers and goes on; all promises are checked.
 void recover(const Folder& folder, std::uint64_t vouched) {
     auto ledger = must_open(options_for(folder));
     auto history = ledger->read({0});

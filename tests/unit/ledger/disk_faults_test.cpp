@@ -107,7 +107,7 @@ private:
         while (true) {
             auto done = add_round(*node_, segment_, round, site_);
             if (!done && done.error().code == ErrorCode::fenced) {
-                return granted();  // it is decided, and its text found no room: the next grant writes that
+                return granted();  // it is decided, and its text found no space: the next grant writes that
             }
             if (done || !again(done.error())) {
                 return done.has_value();

@@ -18,7 +18,7 @@ BOOST_AUTO_TEST_SUITE(modified_externally)
 
 namespace {
 
-/// Five rounds in five segments; a checkpoint behind round 3, so segments 3 to 6 are kept.
+/// Five rounds in five segments; a checkpoint behind round 3, so segments 3 to 6 are not yet trimmed.
 void make_ledger(const Folder& folder) {
     auto ledger = must_open(options_for(folder));
     auto segment = must_grant(*ledger, 0).segment;

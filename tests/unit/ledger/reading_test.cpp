@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(a_durable_round_that_its_holder_has_not_written_yet_comes_f
     BOOST_TEST(must_read(folder.path()) == text_up_to(2));
 }
 
-BOOST_AUTO_TEST_CASE(a_reader_follows_the_journal_from_segment_to_segment_and_over_trimmed_ones) {
+BOOST_AUTO_TEST_CASE(a_reader_tails_the_journal_from_segment_to_segment_and_over_trimmed_ones) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     FolderSource early{folder.path()};

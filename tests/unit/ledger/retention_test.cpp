@@ -28,7 +28,7 @@ using Obstacle = PruneReport::Obstacle;
 constexpr WallTime one_day = 86'400'000'000;
 constexpr RetentionLimits nearly_nothing{.bytes = 1, .days = 0};
 
-/// Four finished files and output.txt. Each has two rounds of one message, so file 2 has the sequences 3 and 4.
+/// Four rotated files and output.txt. Each has two rounds of one message, so file 2 has the sequences 3 and 4.
 struct KeptFolder {
     KeptFolder() { add_up_to(10); }
     void add_up_to(std::uint64_t last, bool with_checkpoint = true) {
@@ -191,8 +191,8 @@ BOOST_FIXTURE_TEST_CASE(no_file_goes_of_which_a_named_reader_lacks_a_message, Ke
     BOOST_TEST(finished().empty());
 }
 
-// The trap: a power cut takes a place back into a file that is gone.
-BOOST_FIXTURE_TEST_CASE(a_place_is_durable_before_the_file_that_it_has_passed_goes, KeptFolder) {
+// The trap: a power cut takes a committed cursor back into a file that is gone.
+BOOST_FIXTURE_TEST_CASE(a_cursor_is_durable_before_the_file_that_it_has_passed_goes, KeptFolder) {
     struct Watching : FileSystem {
         int fdatasync(int fd) override {
             synced.push_back(status_at(fd, "")->inode);
@@ -212,7 +212,7 @@ BOOST_FIXTURE_TEST_CASE(a_place_is_durable_before_the_file_that_it_has_passed_go
 }
 
 // The trap: after a failed sync the kernel takes the page for written, and the next sync succeeds without it.
-BOOST_FIXTURE_TEST_CASE(a_place_whose_sync_has_failed_is_written_again_before_a_file_goes, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_cursor_whose_sync_has_failed_is_written_again_before_a_file_goes, KeptFolder) {
     struct FailingOnce : FileSystem {
         ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
             is_dirty = is_dirty || (status_at(fd, "")->inode == place && offset < 512);
@@ -241,7 +241,7 @@ BOOST_FIXTURE_TEST_CASE(a_place_whose_sync_has_failed_is_written_again_before_a_
 }
 
 // The trap: the second attempt finds the name that the first one has left, and a power cut takes it.
-BOOST_FIXTURE_TEST_CASE(no_reader_is_told_its_place_before_its_name_is_durable, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(no_reader_is_told_its_cursor_before_its_name_is_durable, KeptFolder) {
     {
         const Armed failing{"sync .anel/readers/billing=error:EIO,sync .anel/readers=error:EIO"};
         BOOST_TEST(!commit_cursor("billing", 1));
@@ -306,7 +306,7 @@ BOOST_AUTO_TEST_CASE(after_a_death_at_any_step_the_folder_is_sound_and_the_next_
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(the_series_is_trimmed_with_its_files_and_late_writers_do_no_harm, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(the_manifest_is_trimmed_with_its_files_and_late_writers_do_no_harm, KeptFolder) {
     const auto manifest_files = [](const Folder& of) {
         auto names = list_names(open_folder_to_read(of.path() / ".anel")->data.get(), ".anel").value();
         std::erase_if(names, [](const auto& name) { return !name.starts_with("manifest"); });
@@ -344,7 +344,7 @@ BOOST_FIXTURE_TEST_CASE(the_series_is_trimmed_with_its_files_and_late_writers_do
     BOOST_TEST((FileLedger::open(options_for(copy)).error().code == ErrorCode::ledger_damaged));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_power_cut_never_takes_the_marker_of_the_series_and_leaves_a_chunk_removed, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_power_cut_never_takes_the_marker_of_the_manifest_and_leaves_a_chunk_removed, KeptFolder) {
     add_up_to(68);
     pruned();
     add_up_to(70);
@@ -376,7 +376,7 @@ BOOST_FIXTURE_TEST_CASE(a_backup_is_sound_if_its_files_are_pruned_while_it_copie
     BOOST_TEST(read_from(target.path()).sequences == (Numbers{5, 6, 7, 8, 9, 10}));
 }
 
-BOOST_AUTO_TEST_CASE(a_backup_is_sound_whenever_even_its_newest_file_is_finished_and_pruned,
+BOOST_AUTO_TEST_CASE(a_backup_is_sound_whenever_even_its_newest_file_is_rotated_and_pruned,
                      *boost::unit_test::label("backups")) {
     check_backups([](KeptFolder& committed) {
         return [&] {
@@ -407,7 +407,7 @@ BOOST_AUTO_TEST_CASE(a_backup_is_sound_whenever_a_new_file_gets_its_name_and_the
     });
 }
 
-BOOST_AUTO_TEST_CASE(an_audit_is_clean_whenever_its_newest_file_is_finished_and_pruned,
+BOOST_AUTO_TEST_CASE(an_audit_is_clean_whenever_its_newest_file_is_rotated_and_pruned,
                      *boost::unit_test::label("backups")) {
     BeforeOpen before_open;
     for (int open = 1, left = 0; left <= 0; ++open) {
@@ -438,7 +438,7 @@ BOOST_FIXTURE_TEST_CASE(an_adoption_leaves_an_empty_output_empty_if_the_file_bef
     BOOST_TEST(std::filesystem::file_size(target.path() / "output.txt") == 0U);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_name_is_for_its_key_alone_and_strangers_leave_room_for_others, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_name_is_for_its_key_alone_and_strangers_leave_capacity_for_others, KeptFolder) {
     const NameUser alice{true, "alice"};
     const NameUser stranger{true, ""};
     BOOST_REQUIRE(commit_cursor("own", 1, alice) && commit_cursor("local", 1));

@@ -1,4 +1,4 @@
-// A file of the output that is finished is left alone: nobody writes to it, nobody keeps it open, and it takes no more space
+// A rotated file of the output is left alone: nobody writes to it, nobody keeps it open, and it takes no more space
 // than its text.
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -81,7 +81,7 @@ private:
     std::size_t turns_ = 0;
 };
 
-/// Finished files of this folder that this process has open, also removed ones.
+/// Rotated files of this folder that this process has open, also removed ones.
 std::size_t open_files(const Folder& folder) {
     std::size_t found = 0;
     for (const auto& entry : fs::directory_iterator{"/proc/self/fd"}) {
@@ -95,7 +95,7 @@ std::size_t open_files(const Folder& folder) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(finished_files_are_not_written_again_by_checkpoints_and_new_epochs) {
+BOOST_AUTO_TEST_CASE(rotated_files_are_not_written_again_by_checkpoints_and_new_epochs) {
     const Folder folder;
     Guard files{folder};
     Ring ring{folder, &files};
@@ -105,14 +105,14 @@ BOOST_AUTO_TEST_CASE(finished_files_are_not_written_again_by_checkpoints_and_new
     BOOST_TEST(!audit(folder.path())->difference);
 }
 
-BOOST_AUTO_TEST_CASE(finished_files_are_closed_when_a_checkpoint_covers_them_whichever_node_made_it) {
+BOOST_AUTO_TEST_CASE(rotated_files_are_closed_when_a_checkpoint_covers_them_whichever_node_made_it) {
     const Folder folder;
     Ring ring{folder, nullptr};
     for (int turn = 0; turn < 4; ++turn) ring.turn(true);
     testing::wait_until([&] { return open_files(folder) == 0; });
 }
 
-BOOST_AUTO_TEST_CASE(finished_files_free_their_space_when_removed_even_if_no_checkpoint_can_be_made) {
+BOOST_AUTO_TEST_CASE(rotated_files_free_their_space_when_removed_even_if_no_checkpoint_can_be_made) {
     const Folder folder;
     Ring ring{folder, nullptr};
     for (int turn = 0; turn < 4; ++turn) ring.turn(false);
@@ -187,7 +187,7 @@ BOOST_AUTO_TEST_CASE(nobody_is_waited_for_where_the_kernel_does_not_tell_who_has
     BOOST_TEST(pauses == 0);
 }
 
-BOOST_AUTO_TEST_CASE(finished_files_take_no_more_space_than_their_text_and_little_in_the_journal) {
+BOOST_AUTO_TEST_CASE(rotated_files_take_no_more_space_than_their_text_and_little_in_the_journal) {
     const Folder folder;
     Ring ring{folder, nullptr};
     ring.turn(false);

@@ -43,7 +43,7 @@ private:
     std::function<void()> meanwhile_;
 };
 
-/// Something is looked at in front of each rename to output.txt.
+/// Runs a check before each rename to output.txt.
 class AtRename : public FileSystem {
 public:
     explicit AtRename(std::function<void()> refresh) : poll_{std::move(refresh)} {}
@@ -56,7 +56,7 @@ private:
     std::function<void()> poll_;
 };
 
-/// Follows a name as `tail -F` does, and is quick: it sees every file that ever has it.
+/// Tails a name as `tail -F` does, and is quick: it sees every file that ever has it.
 class NameReader {
 public:
     explicit NameReader(fs::path file) : file_{std::move(file)} {}
@@ -106,7 +106,7 @@ void begin_in(const Folder& folder) {
     must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
 }
 
-/// Watches a file, whatever it is named, as many followers do; and looks in front of the first write to output.txt. The
+/// Watches a file, whatever it is named, as many tailers do; and checks it before the first write to output.txt. The
 /// ledger's checkpoint thread writes, too.
 class Watcher : public FileSystem {
 public:
@@ -386,7 +386,7 @@ BOOST_AUTO_TEST_CASE(a_file_in_the_way_is_named_before_anything_is_sealed) {
     BOOST_TEST(ledger->rotate(grant.segment, {1}, 1).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_series_that_is_gone_is_missed_and_nothing_is_accepted_in_its_place) {
+BOOST_AUTO_TEST_CASE(a_manifest_that_is_gone_is_missed_and_nothing_is_accepted_in_its_place) {
     const Folder folder;
     {
         auto ledger = must_open(options_for(folder));

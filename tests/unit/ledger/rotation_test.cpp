@@ -127,7 +127,7 @@ BOOST_AUTO_TEST_CASE(rotation_begins_a_file_by_bytes_or_time_and_never_after_an_
     BOOST_TEST(!(OutputRotation{.seconds = 86'400}.begins_file(late, round(9 * day + 1))));
 }
 
-BOOST_AUTO_TEST_CASE(only_the_round_that_begins_a_session_of_anel_rotate_finishes_the_file) {
+BOOST_AUTO_TEST_CASE(only_the_round_that_begins_a_session_of_anel_rotate_rotates_the_file) {
     const auto begins = [](std::uint64_t bytes, const char* client_id, std::optional<SessionEntry> session) {
         auto record = make_round(5);
         record.changes.push_back({client_id, session, {}});
@@ -168,7 +168,7 @@ BOOST_AUTO_TEST_CASE(a_full_file_keeps_growing_while_it_is_too_young_or_the_next
     BOOST_TEST(begins({.seconds = 1, .seconds_min = 10}, full, day + 2 * second));
 }
 
-BOOST_AUTO_TEST_CASE(rotation_leaves_finished_files_under_numbers_and_output_txt_as_the_newest) {
+BOOST_AUTO_TEST_CASE(rotation_leaves_rotated_files_under_numbers_and_output_txt_as_the_newest) {
     const Folder folder;
     Holder holder{rotating(folder, two_rounds())};
     for (int count = 0; count < 5; ++count) {
@@ -222,7 +222,7 @@ BOOST_AUTO_TEST_CASE(rotation_goes_on_when_the_oldest_files_were_removed_and_an_
     BOOST_TEST(report.files == 4U);
 }
 
-BOOST_AUTO_TEST_CASE(a_finished_file_that_was_edited_or_is_missing_between_others_is_found) {
+BOOST_AUTO_TEST_CASE(a_rotated_file_that_was_edited_or_is_missing_between_others_is_found) {
     const Folder folder;
     Holder holder{rotating(folder, {.bytes = 900'000})};
     for (int count = 0; count < 5; ++count) {
@@ -306,7 +306,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_has_every_round_misses_nothing_when_its_segment
     options.files = &files;
     auto reader = must_open(options);
     BOOST_REQUIRE(reader->read({0}).has_value());
-    // It knows the newest segment and is about to look at the checkpoint. A new one is made, of the round that it has.
+    // It knows the newest segment and is about to read the checkpoint. A new one is made, of the round that it has.
     files.before_open("1", 1, [&] {
         BOOST_REQUIRE(ledger->rotate(segment, {2}, std::nullopt).has_value());
         must_checkpoint(*ledger, 2);
@@ -317,7 +317,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_has_every_round_misses_nothing_when_its_segment
     BOOST_TEST(history->rounds.empty());
 }
 
-BOOST_AUTO_TEST_CASE(an_audit_finds_nothing_wrong_with_a_file_that_gets_its_name_while_it_looks) {
+BOOST_AUTO_TEST_CASE(an_audit_finds_nothing_wrong_with_a_file_that_gets_its_name_while_it_runs) {
     const Folder folder;
     const int code = in_process([&] {
         auto ledger = must_open(options_for(folder));
@@ -345,7 +345,7 @@ BOOST_AUTO_TEST_CASE(an_audit_finds_nothing_wrong_with_a_file_that_gets_its_name
     BOOST_TEST(report->last_round.value == 4U);
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_puts_back_what_the_journal_has_of_a_finished_file) {
+BOOST_AUTO_TEST_CASE(a_repair_puts_back_what_the_journal_has_of_a_rotated_file) {
     const Folder folder;
     {
         Holder holder{rotating(folder, two_rounds())};

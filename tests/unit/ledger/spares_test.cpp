@@ -368,9 +368,9 @@ BOOST_FIXTURE_TEST_CASE(a_rotation_whose_spare_is_removed_meanwhile_makes_a_new_
     check();
 }
 
-// --- room and time -------------------------------------------------------------------------------
+// --- space and time ------------------------------------------------------------------------------
 
-BOOST_FIXTURE_TEST_CASE(a_full_disk_takes_spares_away_until_there_is_room, Yard) {
+BOOST_FIXTURE_TEST_CASE(a_full_disk_takes_spares_away_until_there_is_space, Yard) {
     struct Tight : QuickDisk {
         std::function<bool()> is_full = [] { return false; };
         int reserve(int, off_t, off_t) override { return is_full() ? (errno = ENOSPC, -1) : 0; }

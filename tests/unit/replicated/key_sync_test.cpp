@@ -1,4 +1,4 @@
-// The keys of a ring on several machines: real folders and followers, and an engine in memory that can go back in time.
+// The keys of a ring on several machines: real folders and key syncs, and an engine in memory that can go back in time.
 #include "ring/replicated/key_sync.hpp"
 
 #include <algorithm>
@@ -238,7 +238,7 @@ BOOST_AUTO_TEST_CASE(files_that_are_removed_by_hand_open_nothing_and_come_back) 
     });
 }
 
-BOOST_AUTO_TEST_CASE(a_folder_that_takes_no_keys_is_a_trouble_until_it_does) {
+BOOST_AUTO_TEST_CASE(a_folder_that_takes_no_keys_is_a_warning_until_it_does) {
     const auto in_the_way = zero.folders.path / ledger_folder / shared_keys_file;
     zero.start();
     wait_until([&] {
@@ -251,7 +251,7 @@ BOOST_AUTO_TEST_CASE(a_folder_that_takes_no_keys_is_a_trouble_until_it_does) {
     wait_until([&] { return zero.has_passed_on() && zero.warnings->all().empty(); });
 }
 
-BOOST_AUTO_TEST_CASE(a_key_for_which_the_servers_have_no_room_is_refused_and_a_removal_never_is) {
+BOOST_AUTO_TEST_CASE(a_key_for_which_the_servers_have_no_space_is_refused_and_a_removal_never_is) {
     zero.start();
     zero.change(adding(alice, "alice"));
     zero.room = 0;

@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(new_files_of_the_output_begin_at_the_same_byte) {
     BOOST_TEST(two.output() == texts(12));
 }
 
-BOOST_AUTO_TEST_CASE(a_round_without_text_finishes_the_file_on_every_machine) {
+BOOST_AUTO_TEST_CASE(a_round_without_text_rotates_the_file_on_every_machine) {
     for (const bool asked : {false, true}) {
         MemoryEngine engine{1};
         Machine one{engine, {.seconds = asked ? 0U : 1U}};

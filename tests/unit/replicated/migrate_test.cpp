@@ -60,7 +60,7 @@ BOOST_FIXTURE_TEST_CASE(a_move_that_is_taken_back_continues_under_another_name, 
     BOOST_TEST((ledger_in(old) != ledger_in(first)));
 }
 
-BOOST_FIXTURE_TEST_CASE(the_folder_of_a_follower_is_not_adopted_and_nothing_advises_that, StoppedRing) {
+BOOST_FIXTURE_TEST_CASE(the_folder_of_a_replica_is_not_adopted_and_nothing_advises_that, StoppedRing) {
     BOOST_REQUIRE(move().has_value());
     BOOST_REQUIRE(open_copy(second).has_value());
     const auto ledger = ledger_in(second);
@@ -82,7 +82,7 @@ BOOST_FIXTURE_TEST_CASE(a_backup_begins_no_log_and_no_ring_with_the_same_name_wh
     BOOST_TEST(is_refused_alone(first, "set ANEL_LEDGER"));
 }
 
-BOOST_AUTO_TEST_CASE(the_copies_of_a_backup_or_of_a_follower_share_a_new_name) {
+BOOST_AUTO_TEST_CASE(the_copies_of_a_backup_or_of_a_replica_share_a_new_name) {
     for (const bool follows : {false, true}) {
         const StoppedRing ring;
         const Folder copy;
@@ -96,13 +96,13 @@ BOOST_AUTO_TEST_CASE(the_copies_of_a_backup_or_of_a_follower_share_a_new_name) {
     }
 }
 
-/// There are eight notes: two that close the targets, five for the log, and the one that closes the source.
-BOOST_AUTO_TEST_CASE(a_migration_that_fails_at_any_note_leaves_only_the_source_open_and_can_be_repeated) {
-    for (const int note : {2, 3, 5, 7, 8}) {
-        BOOST_TEST_INFO_SCOPE("note " << note);
+/// There are eight markers: two that close the targets, five for the log, and the one that closes the source.
+BOOST_AUTO_TEST_CASE(a_migration_that_fails_at_any_marker_leaves_only_the_source_open_and_can_be_repeated) {
+    for (const int marker : {2, 3, 5, 7, 8}) {
+        BOOST_TEST_INFO_SCOPE("marker " << marker);
         const StoppedRing ring;
         {
-            const test::Armed armed{"note.write=error:EIO@" + std::to_string(note)};
+            const test::Armed armed{"note.write=error:EIO@" + std::to_string(marker)};
             BOOST_REQUIRE(!ring.move().has_value());
         }
         BOOST_TEST(is_refused_alone(ring.first, "has not finished"));

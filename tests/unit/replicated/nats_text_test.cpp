@@ -87,7 +87,7 @@ BOOST_AUTO_TEST_CASE(an_address_has_options_although_a_password_or_a_path_looks_
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_trouble_is_said_once_and_lasts_while_it_is_noted) {
+BOOST_AUTO_TEST_CASE(a_warning_is_logged_once_and_lasts_while_it_is_reported) {
     std::vector<std::string> said;
     Warnings warnings{[&](const std::string& line) { said.push_back(line); },
                       [&](const std::string& line) { said.push_back("over: " + line); }};

@@ -182,7 +182,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_whose_rounds_have_all_survived_ends_too_and_can_s
     BOOST_TEST(sleeper.output() == texts(2));
 }
 
-/// With 45 rounds of its own, the folder has to ask its index: a checkpoint has trimmed the place where they part.
+/// With 45 rounds of its own, the folder has to ask its index: a checkpoint has trimmed the round where they part.
 BOOST_AUTO_TEST_CASE(a_folder_that_starts_is_told_from_which_sequence_on_only_it_has_the_messages) {
     for (const auto& [own, others] : {std::pair{1, 0}, {1, 1}, {1, 4}, {45, 3}, {3, 45}}) {
         Fork fork;

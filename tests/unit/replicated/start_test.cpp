@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_was_begun_before_a_crash_is_not_begun_twice) {
     BOOST_TEST(files(two) == files(one));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_folder_that_has_followed_a_log_begins_no_other_one_and_no_ring_of_its_own, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(a_folder_that_was_a_replica_of_a_log_begins_no_other_one_and_no_ring_of_its_own, TwoMachines) {
     one.lead();
     one.must_write();
     one.stop();
@@ -177,7 +177,7 @@ BOOST_FIXTURE_TEST_CASE(an_empty_copy_does_not_take_a_log_for_new_whose_rounds_i
     BOOST_TEST(why(two.start()).find("the log does not reach back that far") != std::string::npos);
 }
 
-BOOST_AUTO_TEST_CASE(text_that_a_power_cut_tore_is_written_again_at_the_same_place) {
+BOOST_AUTO_TEST_CASE(text_that_a_power_cut_tore_is_written_again_at_the_same_offset) {
     MemoryEngine engine{1};
     Machine one{engine};
     one.must_start();

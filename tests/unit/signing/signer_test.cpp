@@ -19,7 +19,7 @@ namespace {
 
 constexpr WallTime minute_us = 60'000'000;
 
-/// Real files, of a process that is dead after so many calls. It leaves syncs out, and only notes them.
+/// Real files, of a process that is dead after so many calls. It leaves syncs out, and only records them.
 struct MortalFiles : FileSystem {
     int calls_left = 1'000'000;
     std::string calls;
@@ -66,7 +66,7 @@ struct Desk {
         for (const auto& path : paths) all.push_back(read_head(path, &key.public_key()).value());
         return all;
     }
-    /// The sizes of the heads that have their edges.
+    /// The sizes of the heads that have their frontiers.
     [[nodiscard]] std::set<std::uint64_t> kept() const {
         std::set<std::uint64_t> sizes;
         const auto paths = list_heads(folder.path()).value();
@@ -85,7 +85,7 @@ ReadResult<void> give(Signer& signer, const std::string& text, bool begins_file 
     return signer.take({{{{next.value}, wall_us, 5, next, 1, text}}, {}, {}, begins_file});
 }
 
-/// Signs up to message 5, with a new file at each odd one, and notes what it was given. @return false: it died
+/// Signs up to message 5, with a new file at each odd one, and records what it was given. @return false: it died
 bool sign_five(Signer& signer, std::string_view history, std::vector<std::string>& leaves) {
     for (leaves.resize(signer.cursor().sequence.value); leaves.size() < 5;) {
         leaves.push_back(leaf_of(fmt::format("{} {}", history, leaves.size())));

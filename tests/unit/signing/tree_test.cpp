@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(the_eight_leaves_that_certificate_transparency_tests_with_g
     }
 }
 
-BOOST_AUTO_TEST_CASE(each_path_is_that_of_the_definition_at_whichever_edge_the_search_begins) {
+BOOST_AUTO_TEST_CASE(each_path_is_that_of_the_definition_at_whichever_frontier_the_search_begins) {
     for (std::size_t size = 1; size <= 18; ++size) {
         const auto leaves = some_leaves(size);
         for (std::size_t index = 0; index < size; ++index) {
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(a_path_holds_at_no_other_index_and_with_no_hash_more_or_les
     }
 }
 
-BOOST_AUTO_TEST_CASE(an_edge_has_one_hash_for_each_bit_of_the_size) {
+BOOST_AUTO_TEST_CASE(a_frontier_has_one_hash_for_each_bit_of_the_size) {
     BOOST_TEST(Tree::with_frontier(13, some_leaves(3)).has_value());
     BOOST_TEST(!Tree::with_frontier(13, some_leaves(1)).has_value());
 }

@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(rates_are_shown_once_the_pictures_cover_three_seconds) {
     // Hops count from 0 in each epoch.
     one["token"] = {{"epoch", 2}, {"hop", 0}, {"open", nullptr}};
     BOOST_TEST(draw()["point"]["hops"].is_null());
-    // Nobody looked for a minute.
+    // Nobody polled for a minute.
     time += std::chrono::minutes{1};
     BOOST_TEST(draw()["point"]["messages"].is_null());
 }

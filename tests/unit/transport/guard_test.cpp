@@ -160,7 +160,7 @@ BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_heard_of_yet_is_not_tak
     Connected other{context, guard};
     Connected link{context, guard};
     // The guard's thread stays in this call while the link's peer connects. It stays a little longer, so that when_ended()
-    // comes before its next look at the ports.
+    // comes before its next poll of the ports.
     other.port.when_ended(other.connect(), [&] {
         held = true;
         static_cast<void>(testing::comes_true([&] { return followed.load(); }));

@@ -88,7 +88,7 @@ BOOST_AUTO_TEST_CASE(entries_must_fill_what_the_bid_brings) {
     BOOST_TEST(!decodes({}, {3}));
 }
 
-BOOST_AUTO_TEST_CASE(entries_must_fill_what_was_placed) {
+BOOST_AUTO_TEST_CASE(entries_must_fill_what_was_spilled) {
     const auto decodes = [](const std::vector<std::uint32_t>& entries, std::uint64_t spilled,
                             std::vector<Blob> chunks = {}) {
         Bid bid{NodeId{1}, {}, std::move(chunks), SpilledBytes{spilled, 7}};

@@ -149,7 +149,7 @@ BOOST_AUTO_TEST_CASE(a_node_started_again_is_reached_again) {
     zero.transport->perform(SendControl{NodeId{1}, Join{Epoch{1}}});
     BOOST_REQUIRE(until({&zero, &*one}, [&] { return !one->inputs.empty(); }));
     one.reset();
-    // No time-out can end a connection now. So the message arrives only if it does not wait for one.
+    // No timeout can end a connection now. So the message arrives only if it does not wait for one.
     const testing::NoHandshakeLimit no_limit;
     one.emplace(make(1, 12));
     introduce(zero, *one);

@@ -61,7 +61,7 @@ struct Filler {
         wire::fields(*this, message);
         tidy(message);
     }
-    /// Entries and chunks that fit each other, or entries and what was placed.
+    /// Entries and chunks that fit each other, or entries and what was spilled.
     void operator()(Bid& bid) {
         if (random.below(4) == 0) {
             bid.spilled = SpilledBytes{0, random.number()};

@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(sizes_fit_each_other_whatever_is_set) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(all_times_follow_from_the_token_time_out) {
+BOOST_AUTO_TEST_CASE(all_times_follow_from_the_token_timeout) {
     using std::chrono::milliseconds;
     const auto timing_of = [](Values values) { return resolve_settings({{"flag", std::move(values)}})->node.timing; };
     const auto timing = timing_of({{"token_timeout_ms", "600"}});

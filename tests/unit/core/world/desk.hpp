@@ -11,7 +11,7 @@
 
 namespace anel::testing {
 
-/// @param birth  of the session that it goes on with; 0: it knows of none.
+/// @param session_epoch  of the session that it goes on with; 0: it knows of none.
 inline Blob hello(std::string client_id, std::uint64_t instance, std::uint64_t sent = 0,
                   std::uint64_t session_epoch = 0) {
     return Blob::of(
@@ -73,7 +73,7 @@ struct Desk {
 
     static Connection line(const std::string& name) { return {name, {}}; }
 
-    /// What was said since the last look, and to whom.
+    /// What was said since the last call, and to whom.
     std::vector<ReplyClient> said() {
         std::vector<ReplyClient> replies;
         for (; read < context.actions.size(); ++read) {

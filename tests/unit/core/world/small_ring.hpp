@@ -1,4 +1,4 @@
-// A few whole nodes, an instant network and a ledger in memory: enough to see that the rooms fit together. Faults,
+// A few whole nodes, an instant network and a ledger in memory: enough to see that the modules fit together. Faults,
 // delays and crashes at every step are the simulator's (tests/simulation).
 #pragma once
 

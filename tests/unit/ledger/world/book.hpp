@@ -17,7 +17,7 @@ public:
     /// @param start  what stands in output.txt before the first round
     explicit Book(std::string start) : start_{std::move(start)} {}
 
-    // The round behind the last one, by kind. Nothing is kept of it yet.
+    // The round behind the last one, by kind. Nothing is recorded of it yet.
     [[nodiscard]] RoundRecord hello(const std::string& client) const;
     [[nodiscard]] RoundRecord message(const std::string& client, std::string_view who, std::size_t filler = 0) const;
     [[nodiscard]] RoundRecord bye(const std::string& client) const;
@@ -35,8 +35,8 @@ public:
     [[nodiscard]] const std::string& start() const { return start_; }
 
     /// Goes through output.txt after a recovery that found `rounds`, after a cut at this `moment`: the text of
-    /// each is there, at its place where it was vouched for, and nothing else but blanks that power cuts left. From now
-    /// on the book is about what was found.
+    /// each is there, at its offset where it was vouched for, and nothing else but blanks that power cuts left. From
+    /// now on the book is about what was found.
     void found(std::string_view output, std::uint64_t rounds, std::uint64_t vouched, std::size_t moment);
 
 private:

@@ -1,4 +1,4 @@
-// For tests that need neither room nor durability.
+// For tests that need neither free space nor durability.
 #pragma once
 
 #include "ring/ledger/disk/files.hpp"

@@ -21,7 +21,7 @@ struct Fault {
         lasting,  ///< and all of its kind from then on, until heal()
         half      ///< a write comes half, and the next write fails
     };
-    std::size_t call = 0;  ///< its place in calls()
+    std::size_t call = 0;  ///< its index in calls()
     int error = 0;
     How how = How::once;
 };
@@ -43,11 +43,11 @@ public:
     /// The same with a copy of a real folder.
     void put(const std::filesystem::path& other);
 
-    /// Keeps each moment from now on.
+    /// Records each moment from now on.
     void record();
     /// Ends that. @return the moments
     [[nodiscard]] std::vector<Moment> take_moments();
-    /// The place of the present moment among them; 0 if none is kept.
+    /// The index of the present moment among them; 0 if none is recorded.
     [[nodiscard]] std::size_t moment() const;
     [[nodiscard]] PowerCut cut_power() const;
 

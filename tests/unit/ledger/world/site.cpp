@@ -25,7 +25,7 @@ LedgerOptions options_of(const Site& site) {
 
 namespace {
 
-/// Also where a finished file has lost its end.
+/// Also where a rotated file has lost its end.
 std::size_t size_of_output(const std::filesystem::path& folder) {
     FileSystem files;
     auto folders = open_folder_to_read(folder);

@@ -16,7 +16,7 @@ struct Site {
 /// What the ledger calls durable is told to the disk.
 [[nodiscard]] LedgerOptions options_of(const Site& site);
 
-/// Record, decide, output; each kept in the book.
+/// Record, decide, output; each recorded in the book.
 [[nodiscard]] Result<void> add_round(FileLedger& ledger, SegmentNumber segment, const RoundRecord& round, Site& site);
 
 /// A node recovers what others left, is granted an epoch, adds rounds that become durable, and writes a checkpoint.

@@ -31,7 +31,7 @@ std::string content_of(const std::filesystem::path& file) {
 std::string output_of(const std::filesystem::path& folder) {
     std::string text;
     const auto add = [&](const std::filesystem::path& file) { text += content_of(file); };
-    // A file that has its name as a finished one, and output.txt's still.
+    // A file that has its name as a rotated one, and output.txt's still.
     std::set<std::filesystem::path> finished;
     for (const auto& entry : std::filesystem::directory_iterator{folder}) {
         const auto name = entry.path().filename().string();

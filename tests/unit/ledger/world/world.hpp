@@ -52,7 +52,7 @@ void must_sync(FileLedger& ledger, SegmentNumber segment, std::uint64_t round);
 void must_checkpoint(FileLedger& ledger, std::uint64_t round);
 
 /// Runs `work` in a process of its own; returns its exit code, or -signal. SIGALRM ends the process if it takes longer
-/// than the patience of tests, and it does not outlive this one.
+/// than the timeout of tests, and it does not outlive this one.
 int in_process(const std::function<int()>& work);
 [[nodiscard]] int start_process(const std::function<int()>& work);
 int wait_process(int pid);
