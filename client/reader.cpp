@@ -108,7 +108,7 @@ private:
     /// Commits the cursor, and gets more messages if there are none left.
     ReadResult<void> step(const Countdown& countdown) {
         if (named_ && !given_ && !ANEL_TRY(take_name(countdown))) return {};
-        if (named_) ANEL_TRY(named_->pass(*given_, now()));
+        if (named_) ANEL_TRY(named_->commit_if_due(*given_, now()));
         if (!received_.empty()) return {};
         if (broken_) return tl::unexpected{*broken_};
         const auto rounds = ANEL_TRY(tailer_->next(countdown.slice()));

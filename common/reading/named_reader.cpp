@@ -24,7 +24,7 @@ ReadResult<bool> NamedReader::commit_cursor(const Cursor& done, std::chrono::mil
     return ask({name_, done, !committed_}, wait);
 }
 
-ReadResult<void> NamedReader::pass(const Cursor& done, Instant now) {
+ReadResult<void> NamedReader::commit_if_due(const Cursor& done, Instant now) {
     constexpr std::chrono::milliseconds pass_every{200};
     if (now < pass_at_) return {};
     pass_at_ = now + pass_every;

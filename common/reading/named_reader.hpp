@@ -41,8 +41,8 @@ public:
     [[nodiscard]] ReadResult<bool> commit_cursor(const Cursor& done, std::chrono::milliseconds wait);
     /// The same for a reader that goes on: it never waits, asks only five times a second, and returns only final
     /// errors. Call it after each step, also when no messages came.
-    [[nodiscard]] ReadResult<void> pass(const Cursor& done, Instant now);
-    /// Why pass() could not commit lately; empty: all is well.
+    [[nodiscard]] ReadResult<void> commit_if_due(const Cursor& done, Instant now);
+    /// Why commit_if_due() could not commit lately; empty: all is well.
     [[nodiscard]] const std::string& last_error() const { return last_error_; }
 
 private:

@@ -68,7 +68,7 @@ std::string obstacle_text(const PruneReport& report) {
                 "{} stays until a checkpoint has passed it: run this again when the ring has rotated "
                 "the next file",
                 rotated_name(report.oldest));
-        case PruneReport::Obstacle::unfinished:
+        case PruneReport::Obstacle::not_rotated:
             return "output.txt alone is beyond the limit, and only rotated files are removed: run anel rotate, and "
                    "then this again";
     }

@@ -109,7 +109,7 @@ private:
         if (wakeup) {
             // All that is written is durable, and no reader waits for capacity, so nothing changes until output.txt is
             // written. In all other cases nothing would wake this thread, so it polls.
-            const bool is_watched = is_settled_ && !readers_.lack_capacity() && options_.now() >= poll_at_;
+            const bool is_watched = is_settled_ && !readers_.lacks_capacity() && options_.now() >= poll_at_;
             if (!is_watched) wakeup = std::min(*wakeup, poll_at_);
             else if (writes_.descriptor() >= 0) polled_.add(writes_.descriptor(), written);
         }

@@ -31,7 +31,7 @@ std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const
 std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight, Instant now,
                                                const Serve& serve) {
     std::vector<Refusal> refused;
-    lack_capacity_ = false;
+    lacks_capacity_ = false;
     for (auto& one : std::exchange(waiting_, {})) {
         auto* read = std::get_if<FeedRead>(&one.request);
         const bool wants_text = read != nullptr && read->bytes > 0;
@@ -41,7 +41,7 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
             capacity -= std::min(capacity, sent);
             in_flight[one.sender] += sent;
         } else if (now < one.until) {
-            lack_capacity_ = lack_capacity_ || has_news;
+            lacks_capacity_ = lacks_capacity_ || has_news;
             waiting_.push_back(std::move(one));
         } else if (has_news) {
             refused.push_back({std::move(one.from),

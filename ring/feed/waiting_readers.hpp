@@ -54,13 +54,13 @@ public:
 
     [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
     /// Whether a reader waits although there are messages for it, because the last serve_due() ran out of capacity.
-    [[nodiscard]] bool lack_capacity() const { return lack_capacity_; }
+    [[nodiscard]] bool lacks_capacity() const { return lacks_capacity_; }
     /// When the next reader has to be answered, even if no message has come.
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
 private:
     std::size_t readers_max_;
-    bool lack_capacity_ = false;
+    bool lacks_capacity_ = false;
     std::deque<Waiting> waiting_;  ///< in the order in which they came, which is the order of `until`
 };
 

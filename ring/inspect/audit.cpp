@@ -23,7 +23,7 @@ public:
     Result<void> run(const Progress& progress) {
         report_.adopted_bytes = at_.output_end = journal_begin_.offset = view_.file.identity().adopted_bytes;
         untrimmed_ = ANEL_TRY(find_untrimmed_journal(view_));
-        ANEL_TRY(tail_output());
+        ANEL_TRY(open_newer_files());
         check_identities();
         ANEL_TRY(read_checkpoint());
         if (scope_ != AuditScope::journal) ANEL_TRY(audit_manifest(view_.folders, output_, report_));
@@ -35,7 +35,7 @@ public:
 
 private:
     /// The output may have moved to new files since it was opened.
-    Result<void> tail_output() {
+    Result<void> open_newer_files() {
         if (untrimmed_.newest.value == 0 || !output_.has_newest()) return {};
         auto segment = ANEL_TRY(view_.open_segment(untrimmed_.newest, Access::read));
         if (!segment) return fenced("the newest segment was trimmed meanwhile");

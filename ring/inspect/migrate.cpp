@@ -15,7 +15,7 @@ namespace {
 Result<void> remove_unfinished_copy(FileSystem& files, const std::filesystem::path& target) {
     const auto folders = open_folder_to_read(target);
     if (!folders) return {};
-    remove_abandoned(files, folders->data.get(), "note");  // an attempt may have died before its marker had a name
+    remove_abandoned(files, folders->data.get(), "marker");  // an attempt may have died before its marker had a name
     if (!ANEL_TRY(has_marker(*folders, Marker::unfinished))) return {};
     const auto names = ANEL_TRY(list_names(folders->data.get(), "the copy"));
     for (const auto& name : names) {

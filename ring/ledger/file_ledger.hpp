@@ -137,7 +137,7 @@ private:
     [[nodiscard]] Result<void> rewrite_output(SegmentNumber last);
     /// `next` begins a new file of the output. If the machine was restarted since, the previous file may be torn. This
     /// repairs it before it gets its final name.
-    [[nodiscard]] Result<void> finish_output(const Segment& next);
+    [[nodiscard]] Result<void> rotate_output(const Segment& next);
     /// Completes the sealed segment: makes it durable and calls recover_output(). Returns the header of the next one.
     [[nodiscard]] Result<SegmentHeader> complete_sealed(const PreparedSegment& prepared, Epoch epoch);
 

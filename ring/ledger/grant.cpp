@@ -32,7 +32,7 @@ Result<Grant> FileLedger::grant(Epoch highest_named) {
     // If somebody removed the newest segment, nothing may follow it.
     if (newest() != nullptr) {
         ANEL_TRY(check_names(*newest(), 0));
-        ANEL_TRY(finish_output(*newest()));
+        ANEL_TRY(rotate_output(*newest()));
         ANEL_TRY(enter_output(*newest()));
     } else {
         ANEL_TRY(file_.check_name(folders_));
@@ -200,7 +200,7 @@ Result<void> FileLedger::recover_output(Segment& last, const Position& tip) {
     return output_.write(record.text, record.header.output_offset);
 }
 
-Result<void> FileLedger::finish_output(const Segment& next) {
+Result<void> FileLedger::rotate_output(const Segment& next) {
     if (!next.from_earlier_boot() || next.header().output.number <= output_.newest().number) return {};
     return rewrite_output({next.number().value - 1});
 }

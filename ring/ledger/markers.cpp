@@ -36,7 +36,8 @@ Result<bool> has_marker(const Folders& folders, Marker marker) {
 Result<void> put_marker(FileSystem& files, const Folders& folders, Marker marker, std::string_view text) {
     if (ANEL_TRY(has_marker(folders, marker))) return {};
     const int folder = folder_with(folders, marker).get();
-    ANEL_TRY(create_file(files, folder, name_of(marker), {.kind = "note", .what = name_of(marker)}, {as_bytes(text)}));
+    ANEL_TRY(
+        create_file(files, folder, name_of(marker), {.kind = "marker", .what = name_of(marker)}, {as_bytes(text)}));
     return {};
 }
 

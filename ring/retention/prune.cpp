@@ -57,7 +57,7 @@ public:
             }
             report_.retained_bytes -= bytes;
         }
-        if (is_too_much()) report_.obstacle = Obstacle::unfinished;
+        if (is_too_much()) report_.obstacle = Obstacle::not_rotated;
         return report_;
     }
 

@@ -34,9 +34,9 @@ struct PruneReport {
     /// What keeps the folder from being within its limits.
     enum class Obstacle {
         none,
-        reader,      ///< `slowest` needs the next file that is due
-        checkpoint,  ///< none has passed that file yet
-        unfinished,  ///< output.txt alone is too large
+        reader,       ///< `slowest` needs the next file that is due
+        checkpoint,   ///< none has passed that file yet
+        not_rotated,  ///< output.txt alone is too large
     };
     std::vector<PrunedFile> removed;  ///< by this call, the oldest first
     std::uint64_t retained_bytes = 0;

@@ -145,7 +145,7 @@ def main():
             bench.take_in_turn(several)
         print(f"{len(picked)} rows in {(time.monotonic() - begun) / 60:.1f} minutes")
     made = tables.all_tables(bench.results)
-    for name in ("waiting", "lone", "musts", "peers", "reading", "sending", "keeping",
+    for name in ("waiting", "lone", "musts", "peers", "reading", "sending", "retention",
                  "long" if options.long else "latency"):
         print(f"\n{made[name]}")
     if options.before:

@@ -74,7 +74,7 @@ def retention_musts(results):
                    "times_plain", at_least=False),
             # A difference below this factor is noise.
             figure(results, "p99 at a tenth of the peak, with retention and archives against without", 1.3, "times",
-                   "keeping", "ratio", at_least=False)]
+                   "retention", "ratio", at_least=False)]
 
 
 def all_musts(results):

@@ -38,4 +38,4 @@ def runs(bench, count, seconds):
 
 
 def rows():
-    return [Row("keeping", "anel", "a tenth of the peak load, with retention and archives and without", runs)]
+    return [Row("retention", "anel", "a tenth of the peak load, with retention and archives and without", runs)]

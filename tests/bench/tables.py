@@ -210,7 +210,7 @@ def all_tables(results):
         "waiting": waiting_table(results),
         "lone": ack_table(results, "ack of a lone message, us", LONE),
         "musts": must_table(musts.all_musts(results)),
-        "keeping": must_table(musts.retention_musts(results)),
+        "retention": must_table(musts.retention_musts(results)),
         "peers": peer_table(results),
         "bare": bare_table(results),
         "latency": ack_table(results, "ack of a message, us",

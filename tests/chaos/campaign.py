@@ -97,7 +97,7 @@ class Campaign:
         def is_whole():
             for node in self.nodes:
                 if not node.running:
-                    self.follow_advice(node)
+                    self.follow_hint(node)
             return self.ring.is_healthy()
         wait_until(is_whole, "the ring is whole")
         self.stale.clear()
@@ -158,7 +158,7 @@ class Campaign:
         self.events.append(Ended(node.exit_code, line, is_stale))
         return line
 
-    def follow_advice(self, node):
+    def follow_hint(self, node):
         line = self.last_line(node, node in self.stale)
         assert node in self.stale, f"node {node.id} had no reason to end"
         if "Run anel verify" in line:

@@ -27,15 +27,15 @@ std::string last_error_of(const Reader& reader) { return reader.last_error().val
 
 nlohmann::json done_of(Reader& reader, std::chrono::milliseconds timeout) {
     const auto done = reader.done(timeout);
-    return done ? nlohmann::json{{"trouble", last_error_of(reader)}, {"done", *done}} : json_of(done.error());
+    return done ? nlohmann::json{{"error_text", last_error_of(reader)}, {"done", *done}} : json_of(done.error());
 }
 
 nlohmann::json next_of(Reader& reader, std::chrono::milliseconds timeout) {
     const auto next = reader.next(timeout);
     if (!next) return json_of(next.error());
     const auto& one = *next;
-    if (!one) return {{"trouble", last_error_of(reader)}};
-    return {{"trouble", last_error_of(reader)},
+    if (!one) return {{"error_text", last_error_of(reader)}};
+    return {{"error_text", last_error_of(reader)},
             {"message",
              {one->sequence.value, one->round.value, one->wall_us, one->node.value, in_base64(one->payload),
               one->cursor, in_base64(one->client_id), one->client_sequence.value, one->timestamp}}};

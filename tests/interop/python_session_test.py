@@ -63,7 +63,7 @@ class OnlyInPython(unittest.TestCase):
 
     def test_the_state_of_a_producer_keeps_its_text(self):
         text = "1 40 42 7 3 0 5 142 99 2 8 9 4 2091385942"  # tests/unit/client/resume_test.cpp has the same
-        state = ProducerState(40, 42, 7, 3, False, wire.Place(5, 142, f"{99:016x}"), (8, 9), frozenset({4}))
+        state = ProducerState(40, 42, 7, 3, False, wire.ClientCursor(5, 142, f"{99:016x}"), (8, 9), frozenset({4}))
         self.assertEqual((str(state), parse_state(text)), (text, state))
 
 

@@ -7,7 +7,7 @@ from anel import Durable, Lost, Refused, wire
 from anel.backlog import Settled
 from anel.events import Abandon, Claim, Connected, Disconnected, Ended, Leave, OpenLink, Send, Welcomed
 
-CURSOR = wire.Place(5, 90, f"{190:016x}")
+CURSOR = wire.ClientCursor(5, 90, f"{190:016x}")
 CLAIMS = {None: None, "probe": Claim(True, 42, 3, CURSOR), "take_over": Claim(False, 42, 0, CURSOR)}
 ROUTINE = ("open", "hello", "push", "durable")
 
@@ -69,8 +69,8 @@ class Player(World):
             case ["drop" | "leave" | "byed" | "give_up"]:
                 self.step({"drop": Disconnected("gone"), "leave": Leave(), "byed": wire.Byed("tea"),
                            "give_up": Abandon(session.reason_code, "gave up")}[verb])
-            case ["room?"]:
-                self.log.append("yes" if session.has_room() else "no")
+            case ["capacity?"]:
+                self.log.append("yes" if session.has_capacity() else "no")
             case ["error?"]:
                 self.log.append(session.reason_code.replace("closed", "unreachable") if session.reason else "none")
             case "says?", word:

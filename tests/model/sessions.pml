@@ -10,7 +10,7 @@
  *
  * Sizes:   NODES, SEQS, ROUNDS, CUTS, BYES, WAKES
  * Breaks:  REPEAT_ACKED   a push at or below `inherited` is acked as a repeat
- *          NO_BIRTH       rounds and nodes do not compare session epochs
+ *          NO_SESSION_EPOCH       rounds and nodes do not compare session epochs
  *          NO_BIRTH_TOLD  instances do not know the session epoch under which they pushed
  *          EARLY_WELCOME  a hello is welcomed before the session's round is durable
  *          EARLY_ACK      a push is acked before its round is durable
@@ -37,7 +37,7 @@
 #define HELLO 9
 #define BYE 8
 
-typedef Session { byte instance; byte birth; byte last; byte inherited; byte round }   /* instance 0: there is none */
+typedef Session { byte instance; byte session_epoch; byte last; byte inherited; byte round }   /* instance 0: there is none */
 
 Session now, kept;             /* after the last decided round; after the last durable one */
 byte round, kept_round;
@@ -57,7 +57,7 @@ byte pushed_under[2];          /* the session epoch under which this instance pu
 hidden byte i, s, q;
 
 #define MESSAGE(instance, sequence) (1 << ((instance) * SEQS + (sequence) - 1))
-#define COPY(to, from) to.instance = from.instance; to.birth = from.birth; to.last = from.last; \
+#define COPY(to, from) to.instance = from.instance; to.session_epoch = from.session_epoch; to.last = from.last; \
     to.inherited = from.inherited; to.round = from.round
 
 inline ack_up_to(who, low, high) {
@@ -72,12 +72,12 @@ inline ack_up_to(who, low, high) {
     assert((acked & ~written) == 0)
 }
 
-#ifdef NO_BIRTH
+#ifdef NO_SESSION_EPOCH
 #define SAME_BIRTH(a, b) true
 #else
 #define SAME_BIRTH(a, b) ((a) == (b))
 #endif
-#define BIRTH_FITS(session, entry_session_epoch) SAME_BIRTH(session.birth, entry_session_epoch)
+#define BIRTH_FITS(session, entry_session_epoch) SAME_BIRTH(session.session_epoch, entry_session_epoch)
 #ifdef NO_BIRTH_TOLD
 #define GOES_ON(k, w) true
 #else
@@ -111,15 +111,15 @@ inline settle(entry, entry_session_epoch, w) {
     :: s == HELLO ->
         if
         :: now.instance == 0 ->
-            round++; now.instance = w + 1; now.birth = round; now.last = 0; now.inherited = 0; now.round = round
+            round++; now.instance = w + 1; now.session_epoch = round; now.last = 0; now.inherited = 0; now.round = round
         :: now.instance != 0 && now.instance != w + 1 ->
-            round++; now.instance = w + 1; now.birth = round; now.inherited = now.last; now.round = round
+            round++; now.instance = w + 1; now.session_epoch = round; now.inherited = now.last; now.round = round
         :: else
         fi
     :: s == BYE ->
         if
-        :: now.instance == w + 1 && now.birth == entry_session_epoch ->
-            round++; now.instance = 0; now.birth = 0; now.last = 0; now.inherited = 0; now.round = 0
+        :: now.instance == w + 1 && now.session_epoch == entry_session_epoch ->
+            round++; now.instance = 0; now.session_epoch = 0; now.last = 0; now.inherited = 0; now.round = 0
         :: else
         fi
     :: else ->
@@ -153,12 +153,12 @@ proctype node(byte k) {
     :: w = 1 - w
     /* a hello comes: judged by a fresh table */
     :: atomic { bid[k * 2 + w] == 0 && seen_round[k] == round &&
-                (seen[k].birth == 0 || welcomed[k * 2 + w] != seen[k].birth) ->
+                (seen[k].session_epoch == 0 || welcomed[k * 2 + w] != seen[k].session_epoch) ->
             if
             :: seen[k].instance == w + 1 ->
                 if
                 :: MAY_WELCOME(k) ->
-                    welcomed[k * 2 + w] = seen[k].birth;
+                    welcomed[k * 2 + w] = seen[k].session_epoch;
                     if
                     :: BYES == 0 -> ack_up_to(w, seen[k].inherited, seen[k].last)   /* the welcome says what is written */
                     :: else
@@ -174,14 +174,14 @@ proctype node(byte k) {
             if :: s != BYE -> pushed_under[w] = welcomed[k * 2 + w] :: else fi;
             if
             :: s == BYE -> bid[k * 2 + w] = s; bid_session_epoch[k * 2 + w] = welcomed[k * 2 + w]
-            :: s != BYE && !SAME_BIRTH(seen[k].birth, welcomed[k * 2 + w]) -> skip      /* conflict, or retired */
-            :: s != BYE && SAME_BIRTH(seen[k].birth, welcomed[k * 2 + w]) && !NOT_INHERITED(seen[k]) -> skip   /* conflict */
-            :: s != BYE && SAME_BIRTH(seen[k].birth, welcomed[k * 2 + w]) && NOT_INHERITED(seen[k]) && s <= seen[k].last ->
+            :: s != BYE && !SAME_BIRTH(seen[k].session_epoch, welcomed[k * 2 + w]) -> skip      /* conflict, or retired */
+            :: s != BYE && SAME_BIRTH(seen[k].session_epoch, welcomed[k * 2 + w]) && !NOT_INHERITED(seen[k]) -> skip   /* conflict */
+            :: s != BYE && SAME_BIRTH(seen[k].session_epoch, welcomed[k * 2 + w]) && NOT_INHERITED(seen[k]) && s <= seen[k].last ->
                 if                                                                       /* a repeat: acked again */
                 :: DURABLE(k) -> ack_up_to(w, (s - 1), s)
                 :: else
                 fi
-            :: s != BYE && SAME_BIRTH(seen[k].birth, welcomed[k * 2 + w]) && s > seen[k].last && round < ROUNDS ->
+            :: s != BYE && SAME_BIRTH(seen[k].session_epoch, welcomed[k * 2 + w]) && s > seen[k].last && round < ROUNDS ->
                 bid[k * 2 + w] = s; bid_session_epoch[k * 2 + w] = welcomed[k * 2 + w]
             :: else
             fi;

@@ -220,9 +220,9 @@ class Editor(SigningTest):
         ring = self.signed_ring()
         ring.file(1).unlink()
         self.assert_passes(ring.data, vouched=[(7, 14)], unvouched=[(1, 6)])
-        head, edge = self.kept(6), self.kept(6, "edge")
+        head, edge = self.kept(6), self.kept(6, "frontier")
         unchecked = {"vouched": [(13, 14)], "unvouched": [(1, 6)], "differing": [(7, 12)]}
-        shutil.copy(self.kept(12, "edge"), edge)
+        shutil.copy(self.kept(12, "frontier"), edge)
         for damage in (lambda: None), edge.unlink, head.unlink:
             damage()
             self.assertEqual(self.assert_caught(ring.data, f"7 to 12: cannot be checked without {head.name}"), unchecked)

@@ -35,7 +35,7 @@ class Follow(Sending):
 
     def stop(self, losses=0):
         self.wait_for_all()
-        wait_until(lambda: not self.state()["portions"], "the sender has its acks")
+        wait_until(lambda: not self.state()["batches"], "the sender has its acks")
         self.sender.terminate()
         code = self.sender.wait()
         self.assertEqual((code, self.said().count("possible loss: ")), (3 if losses else 0, losses), self.said())

@@ -202,7 +202,7 @@ class Resume(Sending):
         sender = self.start_welcomed(mode=STREAM)
         self.ring.nodes[0].kill()
         sender.stdin.write(text_of(self.write(2)))
-        wait_until(lambda: self.state()["portions"], "the lines are recorded")
+        wait_until(lambda: self.state()["batches"], "the lines are recorded")
         self.assertIn("nothing was sent", self.send("--timeout", "0.1", "--state", "../other", code=1))
         sender.terminate()
         self.assertEqual(sender.wait(), 3)

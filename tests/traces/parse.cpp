@@ -217,7 +217,7 @@ Input input_of(const Term& term) {
     }
     if (kind == "leave") return LeaveAsked{};
     if (kind == "durable") return BecameDurable{{term.number("round")}};
-    if (kind == "room_found") return FreeSpaceFound{};
+    if (kind == "free_space_found") return FreeSpaceFound{};
     if (kind == "living") {
         LivingNodes found{{}, term.number("beats")};
         for (const auto& node : term.items("nodes")) found.nodes.insert({node.as_number()});

@@ -24,7 +24,7 @@ Term term_of(const Input& input) {
             },
             [](const LeaveAsked&) { return Term{"leave"}; },
             [](const BecameDurable& durable) { return Term{"durable"}("round", durable.round); },
-            [](const FreeSpaceFound&) { return Term{"room_found"}; },
+            [](const FreeSpaceFound&) { return Term{"free_space_found"}; },
             [](const LivingNodes& found) {
                 std::vector<Term> nodes;
                 for (const auto node : found.nodes) nodes.push_back(Term{std::to_string(node.value)});
@@ -69,7 +69,7 @@ Term term_of(const Action& action) {
             [](const ReplyClient& reply) {
                 return Term{"reply"}("to", term_of(reply.connection))("reply", term_of(reply.reply));
             },
-            [](const ReadRegister&) { return Term{"look_who_lives"}; },
+            [](const ReadRegister&) { return Term{"read_register"}; },
             [](const Beat&) { return Term{"beat"}; },
             [](const SignOff&) { return Term{"sign_off"}; },
             [](const AskGrant& ask) { return Term{"ask_grant"}("highest", ask.highest_named)("applied", ask.applied); },

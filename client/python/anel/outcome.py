@@ -22,7 +22,7 @@ def durables(sequences: Iterable[int | None], acked_round: int) -> Iterator[Dura
     return map(tuple.__new__, repeat(Durable), zip(sequences, repeat(acked_round)))
 
 
-class Told(Exception):
+class CodedError(Exception):
     """Every exception of this package has a `code` for programs and a `text` for people."""
 
     def __init__(self, code: str, text: str) -> None:
@@ -34,7 +34,7 @@ class Told(Exception):
         return f"{self.code}: {self.text}"
 
 
-class Unreadable(Told):
+class Unreadable(CodedError):
     """No node can give the next message. The reader stays where it is, and may be asked again.
 
     `code` is `removed`, `damaged`, `other_ledger` or `other_history`, and `text` names the sequences. To go on without
@@ -46,7 +46,7 @@ class Unreadable(Told):
         self.resume = resume
 
 
-class Error(Told):
+class Error(CodedError):
     """A message that is not known to be durable."""
 
     def again(self) -> Error:

@@ -20,7 +20,7 @@ from .resolver import Resolver
 from .tailer import Asker, Start, Tailer
 
 LOOK_UP_PAUSE = 0.01  # s, between two checks whether a name has been looked up
-PASS_EVERY = 0.2  # s, between two commits of a named reader
+COMMIT_INTERVAL = 0.2  # s, between two commits of a named reader
 
 
 class _Line:
@@ -153,7 +153,7 @@ class ReaderShell:
                     break
             if (left := until - monotonic()) <= 0:
                 return
-            yield min(wait, left, PASS_EVERY if self._name and self._name.has_news else math.inf)
+            yield min(wait, left, COMMIT_INTERVAL if self._name and self._name.has_news else math.inf)
         yield message
 
     def _steps_of_done(self, timeout: float | None) -> Iterator[float | None]:
@@ -183,7 +183,7 @@ class ReaderShell:
         """Now and then, reads the last answer and commits the present cursor. It never waits."""
         if monotonic() < self._pass_at:
             return
-        self._pass_at = monotonic() + PASS_EVERY
+        self._pass_at = monotonic() + COMMIT_INTERVAL
         name.done = self._tailer.position.given
         if name.has_news and self._naming.cycle() == 0 and name.has_news:
             self._naming.cycle()

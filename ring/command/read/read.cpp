@@ -290,7 +290,7 @@ private:
         }
         if (!named_ || !shown_) return {};
         const bool had_error = !named_->last_error().empty();
-        ANEL_TRY(named_->pass(*shown_, steady_now()));
+        ANEL_TRY(named_->commit_if_due(*shown_, steady_now()));
         if (!had_error && !named_->last_error().empty()) warn(named_->last_error() + "; still trying");
         return {};
     }

@@ -81,7 +81,7 @@ void print_advice(const Client& client, const Tally::Result& result) {
     advise(any_has(Code::too_many_sessions), "wait, or raise ANEL_SESSIONS on all nodes");
     advise(any_has(Code::no_ring) || any_has(Code::shutting_down),
            "anel status and anel doctor show why the nodes cannot form a ring");
-    advise(any_has(Code::disk_full), "make room on the disk of the data folder; the ring resumes by itself");
+    advise(any_has(Code::disk_full), "free some space on the disk of the data folder; the ring resumes by itself");
     advise(any_has(Code::ledger_away), "check the servers in ANEL_LEDGER; the ring resumes by itself");
     advise(any_has(Code::wrong_name), "leave --id out, or use one that the key allows; anel key list shows them");
     advise(any_has(Code::busy),

@@ -151,7 +151,7 @@ private:
         if (batch) ANEL_TRY(signer_.take(*batch));
         is_idle_ = batch && batch->rounds.empty();
         is_moved_ = is_closed && is_idle_;
-        if (!flags_.unnamed) ANEL_TRY(named_.pass(signer_.signed_cursor(), steady_now()));
+        if (!flags_.unnamed) ANEL_TRY(named_.commit_if_due(signer_.signed_cursor(), steady_now()));
         if (batch) warn(named_.last_error());
         return {};
     }

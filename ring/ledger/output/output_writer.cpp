@@ -29,7 +29,7 @@ Result<void> OutputWriter::create(FileSystem& files, const Folders& folders) {
     return fsync_folder(files, folders.data.get(), "the data folder");
 }
 
-Result<OutputWriter::OpenFile*> OutputWriter::kept_open(std::uint64_t number) const {
+Result<OutputWriter::OpenFile*> OutputWriter::opened_to_write(std::uint64_t number) const {
     auto* file = ANEL_TRY(opened(number));
     if (file == nullptr || file->archive) return nullptr;
     file->vouches = true;
@@ -48,7 +48,7 @@ Result<void> OutputWriter::write(std::string_view text, std::uint64_t offset) {
     const auto effect = fail_points::pass("output.write");
     if (effect.error != 0) return io_failure("write output.txt", effect.error);
     const auto& one = manifest_.with_offset(offset);
-    const auto* file = ANEL_TRY(kept_open(one.number));
+    const auto* file = ANEL_TRY(opened_to_write(one.number));
     if (file == nullptr) return {};
     const int fd = file->fd.get();
     const std::uint64_t at = offset - one.base;
@@ -95,7 +95,7 @@ Result<void> OutputWriter::write_filler(std::uint64_t begin, std::uint64_t end) 
         while (!part.empty()) {
             const auto& one = manifest_.with_offset(offset);
             const auto here = part.substr(0, std::min<std::uint64_t>(part.size(), end_of(one.number) - offset));
-            if (const auto* file = ANEL_TRY(kept_open(one.number))) {
+            if (const auto* file = ANEL_TRY(opened_to_write(one.number))) {
                 ANEL_TRY(write_all(*files_, file->fd.get(), {as_bytes(here)}, offset - one.base, "output.filler",
                                    output_name));
             }

@@ -76,7 +76,7 @@ private:
     OutputWriter(FileSystem& files, const Folders& folders)
         : OutputReader{files, folders, true}, journal_{folders.journal.get()} {}
     /// As opened(), for a caller that writes, or needs failed writes to be reported. An archive counts as removed.
-    [[nodiscard]] Result<OpenFile*> kept_open(std::uint64_t number) const;
+    [[nodiscard]] Result<OpenFile*> opened_to_write(std::uint64_t number) const;
     /// The size of output.txt, after a check that it is still this file and has its part of the first `bytes`.
     [[nodiscard]] Result<std::uint64_t> checked_size(std::uint64_t bytes) const;
     [[nodiscard]] Result<void> name_rotated(const OutputFile& next);

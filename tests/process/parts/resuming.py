@@ -83,7 +83,7 @@ class Sending(unittest.TestCase):
     def state(self):
         """The last whole line of the state file."""
         lines = self.state_file.read_bytes().split(b"\n")[:-1] if self.state_file.exists() else []
-        return json.loads(lines[-1].rpartition(b" ")[0]) if lines else {"runs": 0, "portions": []}
+        return json.loads(lines[-1].rpartition(b" ")[0]) if lines else {"runs": 0, "batches": []}
 
     def start_welcomed(self, *arguments, **options):
         before = self.state()["runs"]
@@ -95,10 +95,10 @@ class Sending(unittest.TestCase):
     def kill_with_a_batch_open(self, sender, give, written):
         """The sender dies when it has recorded new lines, of which the ledger has the first `written` messages.
         @param give  gives it the lines, and returns their messages"""
-        wait_until(lambda: not self.state()["portions"], "the sender has its acks")
+        wait_until(lambda: not self.state()["batches"], "the sender has its acks")
         self.ring.nodes[0].kill()
         messages = give()
-        wait_until(lambda: sum(one["messages"] for one in self.state()["portions"]) == len(messages), "all is recorded")
+        wait_until(lambda: sum(one["messages"] for one in self.state()["batches"]) == len(messages), "all is recorded")
         sender.kill()
         sender.wait()
         self.ring.nodes[0].start()

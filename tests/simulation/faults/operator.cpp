@@ -16,7 +16,7 @@ Operator::Operator(Site& site, std::function<void()> history_ends, std::function
       kernel_{site.kernel},
       history_ends_{std::move(history_ends)},
       nodes_moved_{std::move(nodes_moved)} {
-    site.complain = [this](Station& station, const Error& error) { follow_advice(station, error); };
+    site.complain = [this](Station& station, const Error& error) { follow_hint(station, error); };
 }
 
 void Operator::run_tool(const std::string& name, const std::function<void(Station&)>& command,

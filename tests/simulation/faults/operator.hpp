@@ -48,7 +48,7 @@ private:
     void restore_snapshot();
     void put_log_back();
     void put_machine_back(Station& station);
-    void follow_advice(Station& station, const Error& error);
+    void follow_hint(Station& station, const Error& error);
 
     Site& site_;
     World& world_;

@@ -148,7 +148,7 @@ void Operator::migrate() {
     });
 }
 
-void Operator::follow_advice(Station& station, const Error& error) {
+void Operator::follow_hint(Station& station, const Error& error) {
     const auto says = [&](std::string_view words) { return error.message().find(words) != std::string::npos; };
     const auto soon = [&](std::function<void()> hint) {
         station.is_closed = true;

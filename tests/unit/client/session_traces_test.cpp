@@ -104,7 +104,7 @@ private:
         const auto& session = world_.session;
         const auto& error = session.last_error();
         const auto& verb = step.words.at(0);
-        if (verb == "room?") return session.has_capacity() ? "yes" : "no";
+        if (verb == "capacity?") return session.has_capacity() ? "yes" : "no";
         if (verb == "error?") return error ? std::string{name_of(error->code)} : "none";
         if (verb == "says?") return error && to_text(*error).find(step.words.at(1)) != std::string::npos ? "yes" : "no";
         if (verb == "count?")

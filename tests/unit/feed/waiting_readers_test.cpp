@@ -101,10 +101,10 @@ BOOST_FIXTURE_TEST_CASE(without_capacity_readers_wait_in_their_order, World) {
     must_ask("c", 0, 10);
     BOOST_TEST(due(1000, 150) == "a:100 c:10 ");
     BOOST_TEST(due(1000, 99) == "");
-    BOOST_TEST(readers.lack_capacity());
+    BOOST_TEST(readers.lacks_capacity());
     must_ask("d", 1000, 100);
     BOOST_TEST(due(1000, 100) == "b:100 ");
-    BOOST_TEST(!readers.lack_capacity());
+    BOOST_TEST(!readers.lacks_capacity());
 }
 
 BOOST_FIXTURE_TEST_CASE(a_sender_that_has_all_slots_gives_up_its_newest, World) {

@@ -37,7 +37,7 @@ struct Ledger {
         node = must_open(options);
         segment = must_grant(*node, 0).segment;
         add(filler);
-        for (std::uint64_t file = 0; file < finished; ++file) finish_file(filler);
+        for (std::uint64_t file = 0; file < finished; ++file) rotate_file(filler);
         must_checkpoint(*node, rounds);
     }
     void add(std::size_t filler) {
@@ -45,7 +45,7 @@ struct Ledger {
         must_sync(*node, segment, rounds);
         text += text_of(rounds, "a", filler);
     }
-    void finish_file(std::size_t filler) {
+    void rotate_file(std::size_t filler) {
         add(filler);
         add(filler);
         segment = node->rotate(segment, {rounds}, 1).value();
@@ -150,7 +150,7 @@ BOOST_AUTO_TEST_CASE(an_archive_gives_any_part_of_its_text_with_or_without_its_s
 
 BOOST_AUTO_TEST_CASE(a_file_waits_until_a_checkpoint_has_passed_it) {
     Ledger ledger{1};
-    ledger.finish_file(100);
+    ledger.rotate_file(100);
     BOOST_TEST(ledger.compress().archived == Numbers{1});
     BOOST_TEST(ledger.compress().failed.empty());
     must_checkpoint(*ledger.node, ledger.rounds);
@@ -198,7 +198,7 @@ BOOST_AUTO_TEST_CASE(a_power_cut_leaves_the_plain_file_or_the_archive_and_never_
 
 BOOST_AUTO_TEST_CASE(readers_backups_and_other_nodes_go_on_while_a_node_is_frozen_at_any_step) {
     const auto meanwhile = [](Ledger& ledger) {
-        ledger.finish_file(100);
+        ledger.rotate_file(100);
         must_checkpoint(*ledger.node, ledger.rounds);
         BOOST_TEST(ledger.compress().archived == Numbers{2});
         ledger.check_whole();
@@ -324,7 +324,7 @@ BOOST_AUTO_TEST_CASE(a_backup_has_the_archives_as_they_are_and_a_ring_goes_on_in
 // A backup has such a file if it was compressed while the backup ran.
 BOOST_AUTO_TEST_CASE(text_that_the_journal_still_has_is_not_written_into_an_archive_but_restores_a_damaged_one) {
     Ledger ledger{0};
-    ledger.finish_file(100);
+    ledger.rotate_file(100);
     ArchiveEncoder encoder;
     std::string packed{as_text(encoder.frame(as_bytes(content_of(ledger.plain(1)))).value())};
     packed += as_text(encoder.table());

@@ -151,7 +151,7 @@ BOOST_FIXTURE_TEST_CASE(the_oldest_files_go_with_their_index_until_the_rest_is_w
     BOOST_TEST(finished() == (Numbers{3, 4}));
     BOOST_TEST(indexed() == (Numbers{3, 4, 5}));
     BOOST_TEST(!std::filesystem::exists(folder.path() / ".anel/index/1.last"));
-    BOOST_TEST((pruned().obstacle == Obstacle::unfinished));
+    BOOST_TEST((pruned().obstacle == Obstacle::not_rotated));
     BOOST_TEST(read_from(folder.path()).sequences == (Numbers{9, 10}));
     check_clean();
 }

@@ -102,7 +102,7 @@ BOOST_AUTO_TEST_CASE(a_migration_that_fails_at_any_marker_leaves_only_the_source
         BOOST_TEST_INFO_SCOPE("marker " << marker);
         const StoppedRing ring;
         {
-            const test::Armed armed{"note.write=error:EIO@" + std::to_string(marker)};
+            const test::Armed armed{"marker.write=error:EIO@" + std::to_string(marker)};
             BOOST_REQUIRE(!ring.move().has_value());
         }
         BOOST_TEST(is_refused_alone(ring.first, "has not finished"));
@@ -115,7 +115,7 @@ BOOST_AUTO_TEST_CASE(a_migration_that_fails_at_any_marker_leaves_only_the_source
 BOOST_FIXTURE_TEST_CASE(a_migration_that_has_closed_its_source_is_finished_with_its_own_copies_only, StoppedRing) {
     const Folder earlier;
     {
-        const test::Armed armed{"note.write=error:EIO@5"};  // the one that closes the source
+        const test::Armed armed{"marker.write=error:EIO@5"};  // the one that closes the source
         BOOST_REQUIRE(!migrate(old.path(), {earlier.path()}).has_value());
     }
     BOOST_REQUIRE(move().has_value());
