@@ -10,7 +10,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from engine import EngineRing  # noqa: E402
-from common import BINARIES, TIMEOUT, TIMEOUT_MS, Ring, main, try_until, wait_until  # noqa: E402
+from common import BINARIES, TIMEOUT, Ring, main, try_until, wait_until  # noqa: E402
 from parts.zmtp import speaks_curve  # noqa: E402
 
 

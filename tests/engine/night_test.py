@@ -9,7 +9,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from engine import EngineRing, find_server, ring_with_feeds  # noqa: E402
-from common import BINARIES, TIMEOUT, TIMEOUT_MS, Dealer, enter_namespaces, main, push_text, wait_until  # noqa: E402
+from common import BINARIES, TIMEOUT, Dealer, enter_namespaces, main, push_text, wait_until  # noqa: E402
 from full_disk_test import SmallDisk  # noqa: E402
 
 LONG_TIMEOUT = ["--timeout", str(TIMEOUT)]

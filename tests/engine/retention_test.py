@@ -61,7 +61,7 @@ class Retention(ReadingTest):
             readers = [kind(",".join(feeds), name=kind.__name__) for kind in READERS]
             for reader in readers:
                 self.addCleanup(reader.close)
-                wait_until(lambda: reader.read(0.05) or reader.error_text, "it finds that the first feed is away")
+                wait_until(lambda: reader.read(0.05) or reader.last_error, "it finds that the first feed is away")
             ring.nodes[0].start()
             self.assertEqual([reader.read(TIMEOUT).sequence > 0 for reader in readers], 3 * [True])
             self.assertEqual([len(names(node)) for node in range(3)], [4, 0, 0])

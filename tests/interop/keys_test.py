@@ -159,7 +159,7 @@ class Keys(unittest.TestCase):
             self.assert_is_told(why, node, key)
             for kind in READERS:
                 with contextlib.closing(kind(f"127.0.0.1:{node.port}", key=key)) as reader:
-                    wait_until(lambda: self.assertIsNone(reader.read(0.05)) or why in reader.error_text, "it knows why")
+                    wait_until(lambda: self.assertIsNone(reader.read(0.05)) or why in str(reader.last_error), "it knows why")
             self.assertIn(why, self.anel("read", f"127.0.0.1:{node.port}", key=key, code=4))
 
     def test_a_key_for_another_ring_is_named(self):

@@ -25,8 +25,8 @@ class AsyncioReader:
         self.close = self.reader.close
 
     @property
-    def error_text(self):
-        return error.text if (error := self.reader.last_error) else ""
+    def last_error(self):
+        return self.reader.last_error
 
     def read(self, timeout):
         return asyncio.run(self.reader.read(timeout))
@@ -45,7 +45,7 @@ class CppReader:
             words = ["sequence" if isinstance(start, int) else start if start in ("oldest", "end") else "cursor", start]
         command = [os.path.join(BINARIES, "driven_reader"), feeds, *words, key or "", name or ""]
         self.program = subprocess.Popen(map(str, command), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        self.error_text = ""
+        self.last_error = None
         if why := self.program.stdout.readline().strip():
             self.close()
             raise ValueError(why)
@@ -59,7 +59,7 @@ class CppReader:
         told = json.loads(self.program.stdout.readline())
         if "unreadable" in told:
             raise anel.Unreadable(*told["unreadable"])
-        self.error_text = told["error_text"]
+        self.last_error = told["error_text"] or None
         return told
 
     def done(self, timeout):

@@ -163,7 +163,7 @@ class Errors(WithARing):
         self.push(b"a", b"b")
         for reader in readers:
             self.assertEqual(wait_until(lambda: reader.read(0), "a read that never waits gets it").payload, b"a")
-            self.assertEqual((reader.read(TIMEOUT).payload, reader.read(0.05), reader.error_text), (b"b", None, ""))
+            self.assertEqual((reader.read(TIMEOUT).payload, reader.read(0.05), reader.last_error), (b"b", None, None))
 
     def test_a_reader_says_that_no_node_answers_and_goes_on_when_one_is_back(self):
         self.start()
@@ -172,13 +172,13 @@ class Errors(WithARing):
         self.expect(readers, b"before")
         self.ring.nodes[0].kill()
         for reader in readers:
-            wait_until(lambda: self.assertIsNone(reader.read(0.05)) or reader.error_text, "the reader has an error")
-            self.assertIn("no node answers", reader.error_text)
+            wait_until(lambda: self.assertIsNone(reader.read(0.05)) or reader.last_error, "the reader has an error")
+            self.assertIn("no node answers", str(reader.last_error))
         self.ring.nodes[0].start()
         self.ring.wait_healthy()
         self.push(b"after")
         self.expect(readers, b"after")
-        self.assertEqual([reader.error_text for reader in readers], [""] * 3)
+        self.assertEqual([reader.last_error for reader in readers], [None] * 3)
 
     def test_a_reader_goes_on_with_the_same_message_when_its_node_is_killed_or_frozen(self):
         self.start(3, **IMPATIENT)

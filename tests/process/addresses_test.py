@@ -6,7 +6,7 @@ import sys
 import unittest
 import urllib.request
 
-from common import BINARIES, TIMEOUT, TIMEOUT_MS, HttpRing, Ring, free_ports, main
+from common import BINARIES, TIMEOUT, HttpRing, Ring, free_ports, main
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
 from anel import Client  # noqa: E402

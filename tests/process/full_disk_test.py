@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from common import BINARIES, TIMEOUT_MS, HttpRing, Ring, enter_namespaces, main, wait_until
+from common import BINARIES, TIMEOUT, HttpRing, Ring, enter_namespaces, main, wait_until
 from parts.load import Load, check, numbers_in, verify
 
 SHORT_SEGMENTS = {"ANEL_SEGMENT_BYTES": "65536"}  # with a checkpoint after 9 rounds at most

@@ -39,7 +39,7 @@ class Keys(unittest.TestCase):
                 with self.assertRaises(anel.Error):
                     old.close(0)
             with anel.Reader(ring.feed(0)) as feed:
-                wait_until(lambda: feed.read(0.1) is None and "this ring needs a key" in feed.last_error,
+                wait_until(lambda: feed.read(0.1) is None and "this ring needs a key" in str(feed.last_error),
                            "the feed needs a key")
 
             self.assertIn('"durable":1', ring.send("--key", ring.key("alice"), "by the command", seconds=TIMEOUT))
@@ -87,7 +87,7 @@ class Keys(unittest.TestCase):
             wait_until(lambda: words in str(client.last_error), "the client in Python says so")
             client.close(0)
         with anel.Reader(ring.feed(0), key=key) as feed:
-            wait_until(lambda: feed.read(0.1) is None and words in feed.last_error, "the reader in Python says so")
+            wait_until(lambda: feed.read(0.1) is None and words in str(feed.last_error), "the reader in Python says so")
 
     def test_programs_without_a_key_are_told_that_the_ring_needs_one(self):
         with RingWithKeys(nodes=1) as ring:

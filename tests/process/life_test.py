@@ -6,7 +6,7 @@ import subprocess
 import time
 import unittest
 
-from common import BINARIES, IMPATIENT, TIMEOUT, TIMEOUT_MS, Dealer, HttpRing, Ring, is_stopped, main, push_text, wait_until
+from common import BINARIES, IMPATIENT, TIMEOUT, Dealer, HttpRing, Ring, is_stopped, main, push_text, wait_until
 
 
 class Life(unittest.TestCase):
