@@ -5,7 +5,6 @@ add_library(anel_command STATIC
   listening.cpp
   export/export_folder.cpp
   read/client_filter.cpp read/cursor_file.cpp read/rows.cpp read/time_text.cpp
-  send/log_folder.cpp send/state.cpp send/state_file.cpp
   status/status_view.cpp)
 target_link_libraries(anel_command PUBLIC anel_flags common ring_inspect fmt::fmt nlohmann_json::nlohmann_json PkgConfig::xxhash)
 
@@ -24,6 +23,14 @@ add_library(anel_local_ring STATIC
   commands.cpp up/children.cpp up/local_ring.cpp)
 target_link_libraries(anel_local_ring PUBLIC anel_command PRIVATE anel_client anel_ask)
 
+# Where the lines of `anel send --resume` and `--follow` come from. Writers of logs compress with gzip or zstd.
+find_package(ZLIB REQUIRED)
+add_library(anel_sources STATIC
+  send/decompressor.cpp send/line_reader.cpp send/one_source.cpp send/state.cpp send/state_file.cpp
+  send/follow/follower.cpp send/follow/log_files.cpp send/follow/log_folder.cpp send/follow/log_names.cpp
+  send/follow/losses.cpp send/follow/match.cpp)
+target_link_libraries(anel_sources PUBLIC anel_local_ring PRIVATE ZLIB::ZLIB PkgConfig::zstd)
+
 add_executable(anel
   backup.cpp command_line.cpp completion.cpp key.cpp key_change.cpp
   main.cpp repair.cpp rotate.cpp verify.cpp
@@ -31,9 +38,7 @@ add_executable(anel
   doctor/command.cpp
   export/export.cpp
   mirror/command.cpp mirror/mirror.cpp
-  send/command.cpp send/follower.cpp send/line_reader.cpp
-  send/one_source.cpp send/plain.cpp send/resuming.cpp send/rotation.cpp
-  send/resume_errors.cpp send/summary.cpp
+  send/command.cpp send/plain.cpp send/resuming.cpp send/resume_errors.cpp send/summary.cpp
   status/status.cpp
   up/demo.cpp up/up.cpp
   read/options.cpp read/read.cpp)
@@ -41,5 +46,5 @@ target_sources(anel PRIVATE read/chosen_source.cpp signing/prove.cpp signing/sig
                             signing/verify_signed.cpp)
 target_link_libraries(anel PRIVATE ring_signing)
 target_link_libraries(anel PRIVATE
-  anel_client anel_local_ring anel_ask anel_doctor ring_inspect ring_retention CLI11::CLI11
+  anel_client anel_local_ring anel_sources anel_ask anel_doctor ring_inspect ring_retention CLI11::CLI11
   PkgConfig::zmq nlohmann_json::nlohmann_json)

@@ -42,6 +42,7 @@ void add_option(CLI::App& app, const Option& option) {
         }};
     CLI::Option* added = std::visit(add, option.destination);
     added->required(option.required)->envname(option.variable)->transform(show_brackets);
+    if (option.name.starts_with('-')) added->allow_extra_args(false);  // one value each time, also for a list
     if (!option.value_name.empty()) added->type_name(option.value_name);
     if (option.show_default) added->capture_default_str();
     if (!option.one_of.empty()) added->check(CLI::IsMember(option.one_of));

@@ -1,8 +1,10 @@
-"""`anel send --follow` writes each line of a log once, across rotations and restarts, and says when it cannot know."""
+"""`anel send --follow` writes each line of a log once, across rotations and restarts, and says when it cannot know.
 
-import gzip
+What writers do to their files is in tests/unit/follow. Here are signals, rights, links, limits and the ring.
+"""
+
 import os
-import shutil
+import pathlib
 import signal
 import types
 
@@ -74,55 +76,25 @@ class Follow(Sending):
         for day in range(40):
             self.log.rename(self.logs / f"app.log-{20260100 + day}")
             self.write(1)
-        self.sender = self.start_welcomed(before=["prlimit", "--nofile=40:1000"])
+        self.sender = self.start_welcomed(before=["prlimit", "--nofile=40:60"])
         self.wait_for_all()
-        wait_until(lambda: len(self.state()["files"]) == 5, "only four finished files stay open")
-        self.stop()
-
-    def test_rotated_files_may_have_dates_also_before_the_extension(self):
-        self.follow()
-        self.stop()
-        for name in "app.log-20260130", "app.log.2026-01-31_23", "app-2026-02-01T12-00-00.000.log":
-            self.log.rename(self.logs / name)
-            self.write(2)
-        self.write(1, self.logs / "app-errors.log", expected=False)
-        self.follow()
+        held = pathlib.Path("/proc", str(self.sender.pid), "fd")
+        wait_until(lambda: len({path.resolve() for path in held.iterdir() if path.resolve().parent == self.logs}) == 5,
+                   "only four finished files stay open")
         self.stop()
 
     def test_a_sender_is_killed_with_lines_of_several_files_in_flight(self):
         def give():
-            lines = self.write(3)
-            self.rotate()
-            return lines + self.write(3)
+            return self.write(3, self.rotated(1)) + self.write(3)
         for written in 0, 2, 3, 5:
             self.follow()
+            self.rotate()
+            self.write(1)
+            self.wait_for_all()
             self.kill_with_a_batch_open(self.sender, give, written)
             self.rotate()
             self.write(1)
         self.follow()
-        self.stop()
-
-    def test_a_writer_may_go_on_in_the_renamed_file(self):
-        self.follow()
-        self.rotate()
-        for path in self.rotated(1), self.log, self.rotated(1), self.log:
-            self.write(2, path)
-            self.wait_for_all()
-        self.stop()
-        self.write(2, self.rotated(1))
-        self.follow()
-        self.stop()
-
-    def test_a_finished_file_that_grows_and_is_removed_is_read_to_its_end(self):
-        self.follow()
-        self.rotate()
-        self.write(2)
-        wait_until(lambda: self.state()["files"][0]["finished"], "the old file is finished")
-        self.wait_for_all()
-        self.freeze()
-        self.write(2, self.rotated(1))
-        self.rotated(1).unlink()
-        self.sender.send_signal(signal.SIGCONT)
         self.stop()
 
     def test_what_the_log_has_at_a_signal_is_sent(self):
@@ -139,126 +111,12 @@ class Follow(Sending):
             self.assertEqual(self.sender.returncode, 0)
             self.assert_all()
 
-    def test_half_a_line_waits_for_its_end_until_a_newer_file_has_text(self):
-        self.follow()
-        with self.log.open("ab", buffering=0) as old:
-            old.write(b"whole\nhalf")
-            self.expected += [b"whole"]
-            self.stop()
-            self.follow()
-            self.rotate()
-            old.write(b" and rest\nnever ended")
-        self.expected += [b"half and rest", b"never ended"]
-        self.write(1)
-        self.stop()
-
-    def test_each_copytruncate_is_reported_and_the_rest_is_read_from_the_copy(self):
-        def copy_and_truncate(number):
-            self.write(2)
-            shutil.copy(self.log, self.rotated(number))
-            os.truncate(self.log, 0)
-            self.write(10 * number)  # longer than before
-        self.follow()
-        for number in 1, 2:
-            self.freeze()
-            copy_and_truncate(number)
-            self.sender.send_signal(signal.SIGCONT)
-            self.wait_for_all()
-        self.assertIn("app.log was truncated or rewritten after line 3; the rest is read from app.log.1", self.stop(2))
-        copy_and_truncate(3)
-        self.follow()
-        self.stop(losses=1)
-
     def test_a_truncation_without_a_copy_is_reported(self):
         self.follow()
         os.truncate(self.log, 0)
-        wait_until(lambda: "is read from its beginning" in self.said(), "the truncation is reported")
+        wait_until(lambda: "was truncated or rewritten after line 3" in self.said(), "the truncation is reported")
         self.write(1)
         self.stop(losses=1)
-
-    def test_a_truncation_is_reported_even_if_no_line_of_the_file_was_counted(self):
-        self.follow()
-        self.rotate()
-        wait_until(lambda: len(self.state()["files"]) == 2, "the new file is known")
-        self.stop()
-        self.write(2, expected=False)
-        shutil.copy(self.log, self.logs / "app.log-20260131")
-        os.truncate(self.log, 0)
-        self.follow()
-        self.assertIn("app.log-20260131 has appeared, and is not read", self.said())
-        self.kill_with_a_batch_open(self.sender, lambda: self.write(2, expected=False), 0)
-        os.truncate(self.log, 0)
-        self.write(3)
-        self.follow()
-        self.assertIn("lines that were read and not sent are no longer in app.log", self.said())
-
-    def test_a_copy_beside_the_log_is_not_sent(self):
-        self.follow()
-        shutil.copy(self.log, self.logs / "app.log.20260131")
-        wait_until(lambda: self.state()["passed_over"], "the copy is seen")
-        self.rotate()
-        self.write(1)
-        self.stop()
-
-    def test_the_copy_that_renamecopy_makes_is_not_sent(self):
-        self.follow()
-        self.freeze()
-        self.log.rename(self.logs / "app.log.1.tmp")
-        shutil.copy(self.logs / "app.log.1.tmp", self.rotated(1))
-        (self.logs / "app.log.1.tmp").unlink()
-        self.write(2)
-        self.sender.send_signal(signal.SIGCONT)
-        self.assertIn("app.log.1 has appeared, and is not read", self.stop(losses=1))
-
-    def test_a_file_that_was_compressed_while_the_sender_was_away_is_reported_and_later_ones_are_sent(self):
-        self.follow()
-        self.stop()
-        self.write(2, expected=False)
-        for _ in range(2):
-            self.rotate()
-            self.write(2)
-        (self.logs / "app.log.2.gz").write_bytes(gzip.compress(self.rotated(2).read_bytes()))
-        self.rotated(2).unlink()
-        self.follow()
-        self.assertIn("is gone, compressed or moved away; it was read up to line 3", self.stop(losses=1))
-        self.follow()
-        self.stop()
-
-    def test_a_file_that_came_and_went_is_reported(self):
-        def lose_one():
-            self.rotate()
-            self.write(2, expected=False)
-            self.rotate()
-            self.rotated(1).unlink()
-            self.write(2)
-        self.follow()
-        self.freeze()
-        lose_one()
-        self.sender.send_signal(signal.SIGCONT)
-        self.assertIn("1 of the files that had the name app.log went away", self.stop(losses=1))
-        lose_one()
-        self.follow()
-        self.assertIn("app.log.1 is not there", self.stop(losses=1))
-
-    def test_a_file_that_got_a_strange_name_is_read_to_its_end_but_others_may_have_followed(self):
-        self.follow()
-        self.stop()
-        self.write(2)
-        self.log.rename(self.logs / "yesterday")
-        self.write(2)
-        self.follow()
-        self.assertIn("a name that does not tell", self.stop(losses=1))
-
-    def test_an_open_file_that_is_removed_is_read_to_its_end_and_is_no_loss(self):
-        self.follow()
-        self.freeze()
-        self.write(2)
-        self.log.unlink()
-        self.write(2)
-        self.sender.send_signal(signal.SIGCONT)
-        self.wait_for_all()
-        wait_until(lambda: len(self.state()["files"]) == 1, "the removed file is closed")
-        self.stop()
 
     def test_a_log_may_come_late_also_with_its_folder_or_behind_a_link(self):
         self.log.unlink()
@@ -279,10 +137,6 @@ class Follow(Sending):
         self.MODE = ("--follow", str(current / "logs" / "app.log"))
         self.follow()
         self.log.unlink()
-        (self.logs / "app.log.old").touch()
-        wait_until(lambda: self.state()["passed_over"], "the folder was listed without the log")
-        (self.logs / "app.log.old").unlink()
-        wait_until(lambda: not self.state()["passed_over"], "the empty folder was listed")
         self.logs.rmdir()
         self.logs.mkdir()
         self.write(2)
@@ -300,6 +154,49 @@ class Follow(Sending):
         self.rotate()
         self.write(2)
         self.ring.nodes[0].start()
+        self.stop()
+
+    def test_a_dry_run_lists_the_files_and_changes_nothing(self):
+        self.follow()
+        wait_until(lambda: self.state()["durable"] == 3, "the sender has saved its acks")
+        self.freeze()  # it has the lock of the state file
+        self.write(2)
+        self.rotate()
+        self.write(1, self.logs / "other.txt", expected=False)
+        state = self.state_file.read_bytes()
+        self.send("--dry-run", "--follow", "*.txt")
+        self.assertRegex(self.printed.decode(), r"^app.log.1: from line 4, byte 21\nother.txt: from line 1, byte 0\n"
+                                                r"app.log: from line 1, when it comes\n$")
+        self.assertEqual((self.state_file.read_bytes(), len(self.ring.output().messages)), (state, 3))
+
+    def test_a_pattern_leaves_the_state_file_out_and_must_be_quoted(self):
+        self.state_file = self.logs / "state"
+        self.MODE = ("--follow", "*", "--state", "state")
+        self.follow()
+        self.stop()
+        self.assertIn("put a pattern in quotes", self.send(mode=("--follow", "app.log", "app.log.1"), code=2))
+
+    def test_an_id_does_not_pass_to_another_log_by_mistake(self):
+        self.follow()
+        self.stop()
+        self.assertIn("give each log its own --id", self.send(mode=("--follow", "other.log"), code=2))
+
+    def test_a_file_that_may_not_be_read_is_named_and_is_sent_when_it_may(self):
+        # Without this capability, root obeys the mode of a file, too.
+        obeys = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] if os.getuid() == 0 else []
+        self.sender = self.start_welcomed(before=obeys)
+        self.wait_for_all()
+        self.freeze()
+        closed = self.logs / "app.log.20260131"
+        late = self.write(2, closed, expected=False)
+        closed.chmod(0)
+        self.sender.send_signal(signal.SIGCONT)
+        wait_until(lambda: "app.log.20260131: Permission denied; trying again" in self.said(), "the file is named")
+        self.rotate()
+        self.write(2)
+        self.wait_for_all()
+        closed.chmod(0o644)
+        self.expected += late
         self.stop()
 
     def test_a_follower_can_be_told_where_to_begin(self):

@@ -1,5 +1,4 @@
-"""The system calls of `anel send --follow`, under strace: it is killed at each step, syncs before it pushes, and does not
-poll."""
+"""The system calls of `anel send --follow`, under strace: it is killed at each step, and syncs before it pushes."""
 
 import itertools
 import os
@@ -56,16 +55,6 @@ class Steps(Sending):
             self.assertEqual(self.ring.output().messages, [])
         self.send(mode=resume)
         self.assert_all()
-
-    def test_an_idle_tailing_sender_does_not_touch_its_file(self):
-        self.write(1)
-        sender = self.start_traced()
-        wait_until(lambda: self.state().get("durable") == 1, "the sender is idle")
-        begin = len(self.trace.read_text())
-        wait_until(lambda: self.trace.read_text()[begin:].count("(Timeout)") >= 4, "the sender has waited four times")
-        self.assertNotIn(str(self.logs), self.trace.read_text()[begin:])
-        sender.terminate()
-        self.assertEqual(sender.wait(), 0)
 
 
 if __name__ == "__main__":

@@ -5,6 +5,6 @@ if(NOT ANEL_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)
 endif()
 # g++ takes a file that is compiled together with others for a header, where a fixture must not be local.
 add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
-foreach(folder common core client ledger replicated transport status feed signing)
+foreach(folder common core client follow ledger replicated transport status feed signing)
   add_subdirectory(${folder})
 endforeach()

@@ -16,10 +16,15 @@ int run_send(const SendOptions& options) {
         if (options.state.empty() && options.restart_at.empty()) return send_plainly(options);
         return usage("--state and --restart-at need --resume or --follow");
     }
+    if (!options.follow.empty() && !options.messages.empty())
+        return usage(
+            "--follow takes one name or pattern, and no messages: put a pattern in quotes, and repeat --follow for "
+            "more");
+    if (options.dry_run) return print_dry_run(options);
     if (options.id.empty()) return usage("--resume and --follow need an --id, the same in each run");
     const bool is_stream = options.resume && options.file.empty() && options.messages == std::vector<std::string>{"-"};
     if (options.messages.empty() || is_stream) return send_resuming(options);
-    return usage("--resume and --follow take one source and no messages: standard input, --file FILE or --follow FILE");
+    return usage("--resume takes one source and no messages: standard input, or --file FILE");
 }
 
 void add_resume_options(Command& command, SendOptions& options) {
@@ -29,10 +34,11 @@ void add_resume_options(Command& command, SendOptions& options) {
              "Send only those lines of --file or standard input that earlier runs with this --id have not sent. The "
              "source must begin with the same lines each time")
         .excludes = not_with;
-    auto& follow = command.add("--follow", &options.follow,
-                               "Like --resume for a log: send its lines as they come, also across rotations, until a "
-                               "signal. It never gives up on the ring",
-                               "FILE");
+    auto& follow =
+        command.add("--follow", &options.follow,
+                    "Like --resume for a log: send the lines of this file, or of all that match this pattern, "
+                    "as they come, until a signal. It may be repeated. It never gives up on the ring",
+                    "FILE|PATTERN");
     follow.excludes = not_with;
     follow.excludes.insert(follow.excludes.end(), {"--resume", "--file"});
     command.add("--state", &options.state,
@@ -43,6 +49,10 @@ void add_resume_options(Command& command, SendOptions& options) {
     command.add("--restart-at", &options.restart_at,
                 "After a refusal: send nothing, but let the next run go on at this line, or after the last acked one",
                 "N|acked");
+    auto& dry_run = command.add("--dry-run", &options.dry_run,
+                                "Only list the files that --follow would read, in their order, and from which line");
+    dry_run.needs = "--follow";
+    dry_run.excludes = {"--restart-at", "--json"};
 }
 
 }  // namespace
@@ -89,11 +99,14 @@ Command send_command() {
         "that it had acked, because a backup or a snapshot was restored.\n\n"
         "Without --resume or --follow, a second run sends its input a second time. With them, a line that is longer\n"
         "than a message may be (1 MiB, or the limit of the ring) is sent as several.\n\n"
+        "A name such as app.log also stands for app.log.1, app.1.log, app.log-DATE and app-DATE.log, with or without\n"
+        ".gz or .zst, unless they were there before the first run. For other names use a pattern, in quotes.\n\n"
         "Examples:\n  anel send \"hello, ring\"\n"
         "  n=$(anel send --sequences hello)\n"
         "  find . -print0 | anel send -z -\n"
         "  anel send --id orders --resume --file orders.csv\n"
-        "  anel send --id web --follow /var/log/nginx/access.log";
+        "  anel send --id web --follow /var/log/nginx/access.log\n"
+        "  anel send --id db --follow '/var/log/postgresql/*.log'";
     return command;
 }
 

@@ -21,6 +21,7 @@ namespace {
 /// The longest line that is one message, and its separator.
 constexpr std::size_t batch_bytes_max = limits::ClientLimits{}.message_bytes + 1;
 constexpr std::size_t compared_tail_bytes = 4096;
+constexpr std::size_t tail_bytes_min = 256 * 1024;
 
 struct CutText {
     std::vector<std::string_view> messages{};
@@ -48,6 +49,18 @@ CutText cut_text(std::string_view text, char separator, std::size_t piece_bytes,
     return cut;
 }
 
+/// Where the first zeros are that are not a part of a line: any at the start of a line or at the end of the text, or 64
+/// in a row. So a NUL that a program has logged inside a line stays.
+std::size_t find_hole(std::string_view text) {
+    constexpr std::size_t hole_bytes_min = 64;
+    for (auto at = text.find('\0'); at != text.npos;) {
+        const auto end = text.find_first_not_of('\0', at);
+        if (at == 0 || text[at - 1] == '\n' || end == text.npos || end - at >= hole_bytes_min) return at;
+        at = text.find('\0', end);
+    }
+    return text.npos;
+}
+
 void free_hash(XXH3_state_t* hash) { XXH3_freeState(hash); }
 
 }  // namespace
@@ -60,50 +73,92 @@ LineReader::LineReader(Descriptor file, Wanted wanted)
     XXH3_64bits_reset(hash_.get());
     is_file_ = status_at(file_.get(), "").value_or(FileStatus{}).is_regular;
     if (is_file_) origin_ = static_cast<std::uint64_t>(::lseek(file_.get(), 0, SEEK_CUR));
-    // Each portion costs a sync. Meanwhile the writer of a pipe can fill the next one.
+    // Each batch costs a sync. Meanwhile the writer of a pipe can fill the next one.
     else ::fcntl(file_.get(), F_SETPIPE_SZ, static_cast<int>(batch_bytes_max - 1));
 }
 
-Result<std::uint64_t> LineReader::size() {
-    const auto bytes = ANEL_TRY(status_of(file_.get(), name())).bytes;
-    if (bytes < size_) changed_ = true;
-    size_ = bytes;
-    return bytes;
+Result<LineReader> LineReader::of_log(int file, Wanted wanted) {
+    Descriptor own{::fcntl(file, F_DUPFD_CLOEXEC, 0)};
+    if (!own.valid()) return io_failure("read " + wanted.name, errno);
+    LineReader reader{std::move(own), std::move(wanted)};
+    reader.is_log_ = true;
+    reader.archive_ = ANEL_TRY(Decompressor::open(reader.file_.get(), reader.name()));
+    return reader;
+}
+
+Result<std::uint64_t> bytes_before_zeros(int file, std::uint64_t bytes, std::string_view name) {
+    constexpr std::uint64_t block_bytes_max = 256 * 1024;
+    std::string block;
+    for (std::uint64_t wanted = 1; bytes > 0; wanted = std::min(wanted * 64, block_bytes_max)) {
+        block.assign(std::min(wanted, bytes), '\0');
+        bytes -= block.size();
+        ANEL_TRY(read_at(file, std::as_writable_bytes(std::span{block}), bytes, name));
+        // Comparing a block with itself, shifted by one, is far quicker than a search.
+        if (block[0] == '\0' && std::memcmp(block.data(), block.data() + 1, block.size() - 1) == 0) continue;
+        return bytes + block.find_last_not_of('\0') + 1;
+    }
+    return 0;
 }
 
 Result<bool> LineReader::fill(std::chrono::milliseconds wait) {
-    buffer_.resize(compared_tail_bytes + batch_bytes_max);
-    return is_file_ ? fill_from_file() : fill_from_stream(wait);
+    if (!buffer_) buffer_ = std::make_unique_for_overwrite<char[]>(compared_tail_bytes + batch_bytes_max);
+    return is_file_ && !archive_ ? fill_from_file() : fill_from_stream(wait);
 }
 
-/// Reads the last bytes before the position once more, in the same call. So a file that was truncated is noticed even if it
-/// has grown beyond the position again.
+Result<bool> LineReader::fill_without_zeros(std::uint64_t text_bytes) {
+    text_bytes_ = text_bytes;
+    while (true) {
+        text_ = {text_.data(), text_.size() + std::exchange(hidden_bytes_, 0)};
+        ANEL_TRY(fill());
+        const auto hole = wanted_.separator == '\0' ? text_.npos : find_hole(text_);
+        if (hole == text_.npos) return false;
+        // A program may fill a mapped file while we read it. So zeros count as a hole only if there was text after them
+        // before this read began.
+        const bool is_hole = archive_ || position_.bytes + hole < text_bytes;
+        if (is_hole && hole == 0) {
+            consume(std::min(text_.find_first_not_of('\0'), text_.size()), 0);
+            continue;
+        }
+        hidden_bytes_ = text_.size() - hole;
+        text_ = text_.substr(0, hole);
+        at_end_ = !is_hole;
+        return is_hole && text_.find('\n') == text_.npos;
+    }
+}
+
+/// Reads the last bytes before the position once more, in the same call. So a file that was truncated is noticed even
+/// if it has grown beyond the position again.
 Result<bool> LineReader::fill_from_file() {
     text_ = {};
-    const auto wanted = tail_.size() + batch_bytes_max;
-    const auto from = static_cast<off_t>(origin_ + position_.bytes - tail_.size());
-    const auto got = ::pread(file_.get(), buffer_.data(), wanted, from);
+    const auto known = tail().substr(tail_.size() - std::min(tail_.size(), compared_tail_bytes));
+    const auto wanted = known.size() + std::min<std::uint64_t>(batch_bytes_max, limit_ - position_.bytes);
+    const auto from = static_cast<off_t>(origin_ + position_.bytes - known.size());
+    const auto got = ::pread(file_.get(), buffer_.get(), wanted, from);
     if (got < 0) return io_failure("read " + name(), errno);
-    const std::string_view all{buffer_.data(), static_cast<std::size_t>(got)};
-    if (!all.starts_with(tail_)) changed_ = true;
-    if (!changed_) text_ = all.substr(tail_.size());
-    at_end_ = changed_ || all.size() < wanted;
+    const std::string_view all{buffer_.get(), static_cast<std::size_t>(got)};
+    if (!all.starts_with(known)) changed_ = true;
+    if (!changed_) text_ = all.substr(known.size());
+    at_end_ = text_.size() < batch_bytes_max;
     return false;
 }
 
 Result<bool> LineReader::fill_from_stream(std::chrono::milliseconds wait) {
     const auto before = text_.size();
-    if (before > 0) std::memmove(buffer_.data(), text_.data(), before);
+    if (before > 0) std::memmove(buffer_.get(), text_.data(), before);
     auto filled = before;
-    for (pollfd readable{file_.get(), POLLIN, 0}; filled < batch_bytes_max && !at_end_;) {
+    if (archive_) {
+        filled += ANEL_TRY(archive_->read({buffer_.get() + filled, batch_bytes_max - filled}));
+        at_end_ = filled < batch_bytes_max;
+    }
+    for (pollfd readable{file_.get(), POLLIN, 0}; !archive_ && filled < batch_bytes_max && !at_end_;) {
         if (::poll(&readable, 1, filled == before ? static_cast<int>(wait.count()) : 0) <= 0) break;
-        const auto got = ::read(file_.get(), buffer_.data() + filled, batch_bytes_max - filled);
+        const auto got = ::read(file_.get(), buffer_.get() + filled, batch_bytes_max - filled);
         if (got < 0 && (errno == EINTR || errno == EAGAIN)) break;
         if (got < 0) return io_failure("read " + name(), errno);
         filled += static_cast<std::size_t>(got);
         at_end_ = got == 0;
     }
-    text_ = {buffer_.data(), filled};
+    text_ = {buffer_.get(), filled};
     return filled > before;
 }
 
@@ -111,7 +166,7 @@ Result<bool> LineReader::fill_from_stream(std::chrono::milliseconds wait) {
 Result<bool> LineReader::need(std::size_t bytes) {
     using std::chrono::steady_clock;
     for (auto heard = steady_clock::now(); text_.size() < bytes;) {
-        if (signalled()) return failure(ErrorCode::io_failed, "stopped before the end of the input");
+        if (!is_log_ && signalled()) return failure(ErrorCode::io_failed, "stopped before the end of the input");
         if (ANEL_TRY(fill(std::chrono::milliseconds{100}))) heard = steady_clock::now();
         const std::chrono::duration<double> silence = steady_clock::now() - heard;
         if (is_file_ || at_end_ || silence.count() > wanted_.silence_s) break;
@@ -121,13 +176,34 @@ Result<bool> LineReader::need(std::size_t bytes) {
 
 void LineReader::consume(std::size_t bytes, std::uint64_t lines) {
     if (bytes == 0) return;
-    XXH3_64bits_update(hash_.get(), text_.data(), bytes);
+    auto left = text_.substr(0, bytes);
+    const auto hash = [&](std::size_t count) {
+        XXH3_64bits_update(hash_.get(), left.data(), count);
+        left.remove_prefix(count);
+    };
+    for (std::size_t end = 0;
+         is_log_ && marked_lines_ < Fingerprint::lines_max && (end = left.find(wanted_.separator)) != left.npos;) {
+        hash(end + 1);
+        if (Fingerprint::has_mark_for(++marked_lines_)) fingerprint_.add(XXH3_64bits_digest(hash_.get()));
+    }
+    hash(left.size());
     position_ = {position_.bytes + bytes, position_.lines + lines, XXH3_64bits_digest(hash_.get())};
-    tail_ += text_.substr(0, bytes).substr(bytes - std::min(bytes, compared_tail_bytes));
-    tail_.erase(0, tail_.size() - std::min(tail_.size(), compared_tail_bytes));
+    const auto kept = is_log_ ? tail_bytes_min : compared_tail_bytes;
+    if (bytes >= kept) tail_.clear();
+    else if (tail_.size() > 2 * kept) tail_.erase(0, tail_.size() - kept);
+    tail_ += text_.substr(0, bytes).substr(bytes - std::min(bytes, kept));
     text_.remove_prefix(bytes);
 }
 
+std::uint64_t LineReader::hash_with(std::string_view more) const {
+    const Hash whole{XXH3_createState(), free_hash};
+    ANEL_ASSERT(whole != nullptr);
+    XXH3_copyState(whole.get(), hash_.get());
+    XXH3_64bits_update(whole.get(), more.data(), more.size());
+    return XXH3_64bits_digest(whole.get());
+}
+
+/// It takes the number of lines from the prefix, because to count them would take longer than to hash them.
 Result<bool> LineReader::pass(const Prefix& prefix) {
     while (position_.bytes < prefix.bytes) {
         if (!ANEL_TRY(need(1))) return false;
@@ -137,26 +213,42 @@ Result<bool> LineReader::pass(const Prefix& prefix) {
     return position_ == prefix;
 }
 
-/// The ledger's count ends inside this portion. Only the hash at its end is known, so all of it is compared.
+/// The ledger's count ends inside this batch. Only the hash at its end is known, so all of it is compared.
 Result<bool> LineReader::pass_begun(const SavedBatch& batch, std::uint64_t messages) {
-    const auto bytes = batch.end.bytes - position_.bytes;
-    if (!ANEL_TRY(need(bytes))) return false;
-    const Hash whole{XXH3_createState(), free_hash};
-    ANEL_ASSERT(whole != nullptr);
-    XXH3_copyState(whole.get(), hash_.get());
-    XXH3_64bits_update(whole.get(), text_.data(), bytes);
-    if (XXH3_64bits_digest(whole.get()) != batch.end.hash) return false;
+    const auto bytes = batch.end.bytes - batch.begin;
+    if (!ANEL_TRY(pass_bytes(batch.begin)) || !ANEL_TRY(need(bytes))) return false;
+    if (hash_with(text_.substr(0, bytes)) != batch.end.hash) return false;
     const auto cut = cut_text(text_.substr(0, bytes), wanted_.separator, batch.piece_bytes, messages);
     ANEL_ASSERT(cut.messages.size() == messages);
     consume(cut.bytes, cut.lines);
     return true;
 }
 
-Result<bool> LineReader::pass_counted(const SendState& state, const CountedFile& file) {
-    if (!ANEL_TRY(pass(file.head))) return false;
-    if (!ANEL_TRY(pass(file.counted))) return false;
-    const auto begun = state.begun_of(file.key);
-    return begun == 0 ? Result<bool>{true} : pass_begun(state.batches.front(), begun);
+Result<bool> LineReader::pass_counted(const CountedFile& file) {
+    if (!ANEL_TRY(pass(file.first_batch)) || !ANEL_TRY(pass(file.counted))) return false;
+    return file.begun_messages == 0 ? Result<bool>{true} : pass_begun(file.begun, file.begun_messages);
+}
+
+Result<bool> LineReader::pass_bytes(std::uint64_t bytes) {
+    while (position_.bytes < bytes) {
+        if (!ANEL_TRY(need(1))) return false;
+        const auto next = text_.substr(0, bytes - position_.bytes);
+        consume(next.size(), static_cast<std::uint64_t>(std::ranges::count(next, wanted_.separator)));
+    }
+    return true;
+}
+
+Result<void> LineReader::pass_common(LineReader& other) {
+    while (true) {
+        ANEL_TRY(need(1));
+        ANEL_TRY(other.need(1));
+        auto same = std::min(text_.size(), other.text_.size());
+        if (text_.substr(0, same) != other.text_.substr(0, same))
+            same = static_cast<std::size_t>(std::ranges::mismatch(text_, other.text_).in1 - text_.begin());
+        if (same == 0) return {};
+        consume(same, 0);
+        other.consume(same, 0);
+    }
 }
 
 Result<bool> LineReader::pass_lines(std::uint64_t lines) {
@@ -171,11 +263,13 @@ Result<bool> LineReader::pass_lines(std::uint64_t lines) {
 Result<ReadLines> LineReader::give(ReadLines lines, std::size_t bytes, std::uint64_t whole_lines) {
     if (lines.messages.empty()) return lines;
     if (is_file_ && origin_ + position_.bytes + bytes > synced_) {
-        synced_ = ANEL_TRY(status_of(file_.get(), name())).bytes;
+        // The zeros at the end of a mapped file are not written yet, so a log counts only as far as it has text.
+        synced_ = archive_ ? UINT64_MAX : is_log_ ? text_bytes_ : ANEL_TRY(status_of(file_.get(), name())).bytes;
         // Some file systems cannot sync, because they cannot be written.
         if (::fdatasync(file_.get()) != 0 && errno != EINVAL && errno != EROFS)
             return io_failure("sync " + name(), errno);
     }
+    lines.batch.begin = position_.bytes;
     consume(bytes, whole_lines);
     lines.batch.end = position_;
     lines.batch.messages = lines.messages.size();

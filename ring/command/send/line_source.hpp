@@ -1,15 +1,18 @@
 // Where the lines of `anel send --resume` and `--follow` come from.
 #pragma once
 
+#include <fmt/format.h>
+
 #include <chrono>
 #include <memory>
 
+#include "common/try.hpp"
 #include "ring/command/send/line_reader.hpp"
 #include "ring/command/send/options.hpp"
 
 namespace anel::command {
 
-/// A source keeps the list of files in the state up to date. The sender keeps the portions, and saves the state.
+/// A source keeps the files of the state up to date. The sender keeps the batches, and saves the state.
 class LineSource {
 public:
     LineSource() = default;
@@ -17,13 +20,15 @@ public:
     LineSource& operator=(const LineSource&) = delete;
     virtual ~LineSource() = default;
 
-    /// Reads up to the first message that is not in the ledger. The state has been settled by the ledger's count. If this
-    /// succeeds, its portions are not needed any more. `bad_configuration`: this is not the source that was counted.
+    /// Reads up to the first message that is not in the ledger. The state has the ledger's count, and no batches.
+    /// `bad_configuration`: this is not the source that was counted.
     [[nodiscard]] virtual Result<void> catch_up() = 0;
-    /// The next portion; one without messages if none has come within `wait`, or sooner.
+    /// The next batch; one without messages if none has come within `wait`, or sooner.
     [[nodiscard]] virtual Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) = 0;
     /// Called in place of next() while the ring takes nothing.
-    [[nodiscard]] virtual Result<void> keep_up() { return {}; }
+    virtual void keep_up() {}
+    /// A source that has no end of its own is to end where it ends now.
+    virtual void stop() {}
     /// Nothing more will come. An error says what is left behind.
     [[nodiscard]] virtual Result<bool> has_ended() const { return false; }
     /// How many possible losses it has reported.
@@ -32,8 +37,6 @@ public:
 
 /// For `--resume`: a file, or standard input. The state must outlive the source.
 [[nodiscard]] Result<std::unique_ptr<LineSource>> open_one_source(const SendOptions& options, SendState& state);
-/// For `--follow`: a log and its rotated files.
-[[nodiscard]] Result<std::unique_ptr<LineSource>> open_follower(const SendOptions& options, SendState& state);
 
 /// A refusal to go on, in two lines: why, and what to do.
 /// @param ways  the values of `--restart-at` that may help, and what each does
@@ -44,13 +47,24 @@ public:
                        " this command once with one more option, and then again without it: " + ways);
 }
 
-/// Takes the place of a reader that has caught up as what is counted of its file.
-inline void count_up_to(const LineReader& reader, CountedFile& file) {
-    file.counted = reader.position();
-    if (file.head.bytes == 0) file.head = file.counted;
+/// Takes the position of a reader that has caught up as what is counted of its file.
+inline void count_up_to(const Prefix& position, CountedFile& file) {
+    file.counted = position;
+    if (file.first_batch.bytes == 0) file.first_batch = position;
+    file.begun = {};
+    file.begun_messages = 0;
 }
 
 /// Leaves out the lines that `--restart-at N` has named.
-[[nodiscard]] Result<void> skip_named_lines(LineReader& reader, SendState& state);
+[[nodiscard]] inline Result<void> skip_named_lines(LineReader& reader, SendState& state, std::uint64_t key) {
+    if (!ANEL_TRY(reader.pass_lines(state.skip_lines))) {
+        return refuse_to_guess(fmt::format("--restart-at {} was given, but {} has only {} lines", state.skip_lines + 1,
+                                           reader.name(), reader.position().lines),
+                               "", "--restart-at N goes on at line N");
+    }
+    state.skip_lines = 0;
+    count_up_to(reader.position(), state.files.change(key));
+    return {};
+}
 
 }  // namespace anel::command

@@ -17,11 +17,9 @@ public:
         : reader_{std::move(reader)}, is_finished_{options.finished}, state_{state} {}
 
     Result<void> catch_up() override {
-        if (state_.files.empty()) state_.files.emplace_back();
-        auto& file = state_.files.front();
-        if (!ANEL_TRY(reader_.pass_counted(state_, file))) return differs(state_.durable_lines(file));
-        count_up_to(reader_, file);
-        return skip_named_lines(reader_, state_);
+        // Its key is 0, which is also what a batch has by default.
+        if (!ANEL_TRY(reader_.pass_counted(state_.files.change(0)))) return differs(state_.durable_lines(0));
+        return skip_named_lines(reader_, state_, 0);
     }
 
     Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) override {
@@ -32,13 +30,13 @@ public:
         if (reader_.changed()) return differs(reader_.position().lines);
         lines = ANEL_TRY(reader_.take(piece_bytes));
         if (!lines.messages.empty() || !reader_.at_end()) return lines;
-        if (is_finished_ && reader_.rest_bytes() > 0) return reader_.take_rest(piece_bytes);
+        if (is_finished_ && !reader_.rest().empty()) return reader_.take_rest(piece_bytes);
         has_ended_ = true;
         return lines;
     }
 
     [[nodiscard]] Result<bool> has_ended() const override {
-        if (!has_ended_ || reader_.rest_bytes() == 0) return has_ended_;
+        if (!has_ended_ || reader_.rest().empty()) return has_ended_;
         return failure(ErrorCode::io_failed,
                        fmt::format("{}: line {} has no end yet, and was not sent. Run the command again when it has "
                                    "one, or with --finished if the source will not grow",
@@ -64,18 +62,6 @@ private:
 };
 
 }  // namespace
-
-Result<void> skip_named_lines(LineReader& reader, SendState& state) {
-    if (state.skip_lines == 0) return {};
-    if (!ANEL_TRY(reader.pass_lines(state.skip_lines))) {
-        return refuse_to_guess(fmt::format("--restart-at {} was given, but {} has only {} lines", state.skip_lines + 1,
-                                           reader.name(), reader.position().lines),
-                               "", "--restart-at N goes on at line N");
-    }
-    state.skip_lines = 0;
-    count_up_to(reader, state.files.front());
-    return {};
-}
 
 Result<std::unique_ptr<LineSource>> open_one_source(const SendOptions& options, SendState& state) {
     const bool named = !options.file.empty();

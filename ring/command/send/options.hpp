@@ -29,20 +29,23 @@ struct SendOptions {
     bool json = false;
     bool quiet = false;
     bool resume = false;
-    std::string follow;
+    std::vector<std::string> follow;  ///< names and patterns
     std::string state;
     std::string restart_at;
     bool finished = false;
+    bool dry_run = false;
 
     [[nodiscard]] char separator() const { return split_at_nul ? '\0' : '\n'; }
 };
 
-/// The options of the library that every way has. Its push() does not wait for room.
+/// The options of the library that every way has. Its push() does not wait for capacity.
 [[nodiscard]] Result<client::Options> client_options(const SendOptions& options);
 
 /// Sends the input from its beginning. @return the exit code
 [[nodiscard]] int send_plainly(const SendOptions& options);
 /// Sends what earlier runs have not sent: `--resume` and `--follow`. @return the exit code
 [[nodiscard]] int send_resuming(const SendOptions& options);
+/// Prints what `--follow` would send. It changes nothing, and asks no node. @return the exit code
+[[nodiscard]] int print_dry_run(const SendOptions& options);
 
 }  // namespace anel::command

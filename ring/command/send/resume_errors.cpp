@@ -13,7 +13,7 @@ constexpr auto at_any_line =
     "--restart-at N goes on at line N (anel read -n 20 shows the last messages of the ring); --restart-at 1 sends all";
 
 std::string ways_from_the_state(const SendState& state) {
-    const auto open = state.noted() - state.durable;
+    const auto open = state.saved_count() - state.durable;
     const auto doubled = open == 0 ? "" : fmt::format(", and may write up to {} twice", open);
     return fmt::format("--restart-at acked goes on after the last line that this state file knows as acked{}; {}",
                        doubled, at_any_line);
@@ -35,7 +35,7 @@ tl::unexpected<Error> explain(const client::ClientError& error, const SendState&
     }
     if (error.code == Code::state_stale) {
         return refuse_to_guess(
-            fmt::format("state file {}: {}. That is more than that file has noted: it is an old copy", file.name(),
+            fmt::format("state file {}: {}. That is more than that file has recorded: it is an old copy", file.name(),
                         error.text),
             "use the newest state file", at_any_line);
     }

@@ -1,4 +1,4 @@
-// `anel send --resume` and `--follow`: notes each portion of the source in the state file, and then pushes it.
+// `anel send --resume` and `--follow`: records each batch of the source in the state file, and then pushes it.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -9,10 +9,10 @@
 
 #include "client/checks.hpp"
 #include "client/producer.hpp"
-#include "common/escape.hpp"
+#include "common/limits.hpp"
 #include "common/lines.hpp"
 #include "ring/command/commands.hpp"
-#include "ring/command/send/line_source.hpp"
+#include "ring/command/send/follow/follower.hpp"
 #include "ring/command/send/resume_errors.hpp"
 #include "ring/command/send/summary.hpp"
 #include "ring/daemon/clock.hpp"
@@ -22,31 +22,46 @@ namespace {
 
 using client::Code;
 
-/// Each line of the state file has all portions without an ack, so their number has a limit.
+/// Each line of the state file has all batches without an ack, so their number has a limit.
 constexpr std::size_t open_batches_max = 16;
 constexpr std::chrono::milliseconds ring_wait{100};
-/// How long it waits for the source before it looks for signals and notes acks. It does not look at the source then.
+/// How long it waits for the source before it checks for signals and records acks.
 constexpr std::chrono::milliseconds wait_while_idle{250};
 constexpr std::chrono::milliseconds wait_before_acks{50};
 constexpr double warn_after_s = 5;
 /// After a signal, a follower reads on for at most so long, and then every sender waits as long for its acks.
 constexpr double time_after_signal_s = 2;
 
-std::string escaped_for_state(std::string_view text) {
-    std::string escaped;
-    append_escaped(escaped, text);
-    return escaped;
-}
-
 /// The state of a first run.
 SendState fresh_state(const SendOptions& options) {
-    const auto log = std::filesystem::path{options.follow}.filename().string();
-    const auto source = (options.resume ? "--resume" : "--follow " + log) + (options.split_at_nul ? " -z" : "");
-    return {.client_id = escaped_for_state(options.id), .source = escaped_for_state(source)};
+    const auto source =
+        fmt::format("{}{}", options.resume ? "--resume" : "--follow", options.split_at_nul ? " -z" : "");
+    return {.client_id = escaped_for_state(options.id), .source = source};
+}
+
+Result<std::filesystem::path> state_path(const SendOptions& options) {
+    return options.state.empty() ? default_state_path(options.id) : std::filesystem::path{options.state};
+}
+
+/// The state with which a run begins. `bad_configuration`: the saved one is of another id or source.
+Result<SendState> state_to_go_on(const SendOptions& options, const std::string& file, std::optional<SendState> saved) {
+    const auto fresh = fresh_state(options);
+    auto state = std::move(saved).value_or(fresh);
+    if (state.source == fresh.source) return state;
+    if (!state.is_unused()) {
+        return refuse_to_guess(fmt::format("client id '{}' has sent with {}, not with {}, as the state file {} says",
+                                           state.client_id, state.source, fresh.source, file),
+                               "give each source its own --id",
+                               "--restart-at 1 sends all of this source; --restart-at N goes on at line N");
+    }
+    state.source = fresh.source;
+    state.names.clear();
+    state.files = {};
+    return state;
 }
 
 /// `--restart-at` changes the state and sends nothing. So it cannot be left in a command that is run again and again.
-Result<void> restart_at(const SendOptions& options, StateFile& file) {
+Result<void> restart_at(const SendOptions& options, StateFile& file, const std::optional<SendState>& saved) {
     auto state = fresh_state(options);
     if (options.restart_at != "acked") {
         const auto line = parse_number(options.restart_at);
@@ -54,11 +69,10 @@ Result<void> restart_at(const SendOptions& options, StateFile& file) {
             return failure(ErrorCode::bad_configuration,
                            "--restart-at: allowed: acked, or the number of a line, from 1");
         state.skip_lines = *line - 1;
-        // This notes which file is meant, because the log may be rotated before the next run.
-        if (!options.resume) ANEL_TRY(open_follower(options, state));
-    } else if (file.saved() && file.saved()->source == state.source &&
-               (file.saved()->runs > 0 || file.saved()->restarts)) {
-        state = *file.saved();
+        // This records which file is meant, because the log may be rotated before the next run.
+        if (!options.resume) ANEL_TRY(open_follower(options, state, {.state_file = file.name()}));
+    } else if (saved && saved->source == state.source && (saved->runs > 0 || saved->restarts)) {
+        state = *saved;
     } else {
         return failure(ErrorCode::bad_configuration,
                        fmt::format("--restart-at acked: the state file {} knows no acks of this source", file.name()));
@@ -66,7 +80,7 @@ Result<void> restart_at(const SendOptions& options, StateFile& file) {
     state.producer = client::Producer::state_at(state.durable);
     state.restarts = true;
     ANEL_TRY(file.save(state));
-    if (!options.quiet) tell_sender("noted, and nothing was sent. Now run the command without --restart-at");
+    if (!options.quiet) tell_sender("saved, and nothing was sent. Now run the command without --restart-at");
     return {};
 }
 
@@ -101,12 +115,11 @@ private:
             return file_.save(state_).map_error(&Error::message);
         };
         producer_.emplace(ANEL_TRY(client_options(options_)),
-                          client::ProducerOptions{state_.producer, save, state_.noted()});
+                          client::ProducerOptions{state_.producer, save, state_.saved_count()});
         first_ = ANEL_TRY(resume());
         state_.settle(first_);
+        state_.drop_batches();
         ANEL_TRY(source_.catch_up());
-        state_.count = first_;
-        state_.batches.clear();
         state_.restarts = false;
         ++state_.runs;
         piece_bytes_ = producer_->max_message_bytes();
@@ -125,7 +138,7 @@ private:
     }
 
     Result<void> push_all() {
-        while (record_acks()) {
+        for (bool saved_batches = false; record_acks();) {
             if (must_stop_reading()) {
                 return failure(ErrorCode::io_failed,
                                "stopped before the end of the input; the same command sends the rest");
@@ -139,12 +152,13 @@ private:
                 ANEL_TRY(keep_up());
                 continue;
             }
-            const auto wait = file_.saved()->batches.empty() ? wait_while_idle : wait_before_acks;
-            const auto lines = ANEL_TRY(source_.next(piece_bytes_, wait));
+            const auto lines = ANEL_TRY(source_.next(piece_bytes_, saved_batches ? wait_before_acks : wait_while_idle));
+            if (lines.needs_acks) (void)producer_->flush(ring_wait);
             if (!record_acks()) break;
-            const auto first = state_.noted() + 1;
+            const auto first = state_.saved_count() + 1;
             if (!lines.messages.empty()) state_.batches.push_back(lines.batch);
             ANEL_TRY(file_.save(state_));
+            saved_batches = !state_.batches.empty();
             const auto taken =
                 producer_->post(first, lines.messages, options_.timestamp.value_or(moment_now().wall_us));
             if (!taken || *taken < lines.messages.size()) {
@@ -158,7 +172,10 @@ private:
 
     bool must_stop_reading() {
         if (!signalled()) return false;
-        if (!reads_on_since_) reads_on_since_ = Clock::now();
+        if (!reads_on_since_) {
+            reads_on_since_ = Clock::now();
+            source_.stop();
+        }
         return options_.resume || seconds_since(*reads_on_since_) >= time_after_signal_s;
     }
 
@@ -180,11 +197,11 @@ private:
         return failure(ErrorCode::unreachable,
                        fmt::format("{} messages have no ack{}\nwhat to do: run the same command again; it sends what "
                                    "is missing, exactly once",
-                                   state_.noted() - state_.durable, why));
+                                   state_.saved_count() - state_.durable, why));
     }
 
     Result<void> keep_up() {
-        ANEL_TRY(source_.keep_up());
+        source_.keep_up();
         return options_.resume ? Result<void>{} : file_.save(state_);
     }
 
@@ -225,7 +242,10 @@ private:
 
     void print_summary() const {
         const auto durable = state_.durable - first_;
-        const auto lines = state_.files.empty() ? 0 : state_.durable_lines(state_.files.back());
+        std::uint64_t lines = 0;
+        for (const auto& [key, file] : state_.files.all()) {
+            if (!file.is_copy && !file.is_skipped && state_.durable_lines(key) > 0) lines = state_.durable_lines(key);
+        }
         if (options_.json) {
             Tally::Result result;
             result.durable = durable;
@@ -252,38 +272,55 @@ private:
 
 Result<int> send_with_state(const SendOptions& options) {
     ANEL_TRY(client_options(options).and_then(client::check));
-    const auto path =
-        options.state.empty() ? ANEL_TRY(default_state_path(options.id)) : std::filesystem::path{options.state};
-    auto file = ANEL_TRY(StateFile::open(path));
-    const auto fresh = fresh_state(options);
-    auto state = file.saved().value_or(fresh);
-    if (state.client_id != fresh.client_id) {
+    auto file = ANEL_TRY(state_path(options).and_then(StateFile::open));
+    auto saved = ANEL_TRY(read_state(file.name()));
+    if (const auto id = escaped_for_state(options.id); saved && saved->client_id != id) {
         return failure(ErrorCode::bad_configuration, fmt::format("state file {} belongs to client id '{}', not '{}'",
-                                                                 file.name(), state.client_id, fresh.client_id));
+                                                                 file.name(), saved->client_id, id));
     }
-    if (!options.restart_at.empty()) return restart_at(options, file).map([] { return exit_success; });
-    const auto is_begun = [](const CountedFile& one) { return one.counted.bytes > 0; };
-    const bool is_unused = state.noted() == 0 && !state.restarts && std::ranges::none_of(state.files, is_begun);
-    if (state.source != fresh.source && is_unused) {
-        // Nothing was sent, perhaps because the name of the log was mistyped.
-        state.source = fresh.source;
-        state.files.clear();
-        state.looked = false;
-    } else if (state.source != fresh.source) {
-        return refuse_to_guess(fmt::format("client id '{}' has sent with {}, not with {}, as the state file {} says",
-                                           state.client_id, state.source, fresh.source, file.name()),
-                               "give each source its own --id",
-                               "--restart-at 1 sends all of this source; --restart-at N goes on at line N");
-    }
+    if (!options.restart_at.empty()) return restart_at(options, file, saved).map([] { return exit_success; });
+    auto state = ANEL_TRY(state_to_go_on(options, file.name(), std::move(saved)));
     catch_signals();
-    const auto source = ANEL_TRY(options.resume ? open_one_source(options, state) : open_follower(options, state));
+    const auto source = ANEL_TRY(options.resume ? open_one_source(options, state)
+                                                : open_follower(options, state, {.state_file = file.name()}));
     return ResumingSender{options, file, state, *source}.run();
+}
+
+/// Reads as a run would, and takes each batch as acked.
+Result<int> list_unsent(const SendOptions& options) {
+    const auto path = options.id.empty() && options.state.empty() ? "" : ANEL_TRY(state_path(options)).string();
+    auto saved = ANEL_TRY(read_state(path));
+    auto state = ANEL_TRY(state_to_go_on(options, path, std::move(saved)));
+    state.drop_batches();
+    const auto source = ANEL_TRY(open_follower(options, state, {.state_file = path}));
+    ANEL_TRY(source->catch_up());
+    source->stop();
+    std::set<std::uint64_t> printed;
+    for (bool has_ended = false; !has_ended; has_ended = ANEL_TRY(source->has_ended())) {
+        const auto lines = ANEL_TRY(source->next(limits::ClientLimits{}.message_bytes, wait_before_acks));
+        if (lines.messages.empty()) continue;
+        const auto& file = state.files.at(lines.batch.file);
+        if (printed.insert(lines.batch.file).second)
+            fmt::print("{}: from line {}, byte {}\n", file.name, file.counted.lines + 1, lines.batch.begin);
+        state.batches.push_back(lines.batch);
+        state.settle(state.saved_count());
+    }
+    for (const auto& [key, file] : state.files.all()) {
+        if (printed.contains(key) || file.finished || file.is_copy || file.is_reported) continue;
+        fmt::print("{}: from line {}, when it comes\n", file.name, file.counted.lines + 1);
+    }
+    return source->possible_losses() > 0 ? exit_send_unknown : exit_success;
 }
 
 }  // namespace
 
 int send_resuming(const SendOptions& options) {
     const auto code = send_with_state(options);
+    return code ? *code : fail("send", code.error());
+}
+
+int print_dry_run(const SendOptions& options) {
+    const auto code = list_unsent(options);
     return code ? *code : fail("send", code.error());
 }
 

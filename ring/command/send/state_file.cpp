@@ -18,8 +18,7 @@
 namespace anel::command {
 namespace {
 
-constexpr std::uint64_t state_bytes_max = 256 * 1024;
-constexpr std::uint64_t foreign_state_bytes = 64 * 1024 * 1024;  ///< a file of this size is not read: it is no state
+constexpr std::uint64_t foreign_state_bytes = 1024 * 1024 * 1024;  ///< a file of this size is not read: it is no state
 
 tl::unexpected<Error> refuse_state(const std::filesystem::path& path, std::string_view why) {
     return failure(ErrorCode::bad_configuration, fmt::format("state file {}: {}", path.string(), why));
@@ -36,7 +35,7 @@ std::error_code make_durable_folders(const std::filesystem::path& folder) {
 
 Result<StateFile> StateFile::open(const std::filesystem::path& path) {
     const auto unwritable = [&](const std::string& why) {
-        return refuse_state(path, fmt::format("cannot be written: {}; name another place with --state", why));
+        return refuse_state(path, fmt::format("cannot be written: {}; name another file with --state", why));
     };
     if (!path.has_filename()) return refuse_state(path, "allowed: the name of a file");
     StateFile file;
@@ -49,37 +48,38 @@ Result<StateFile> StateFile::open(const std::filesystem::path& path) {
         if (errno != EWOULDBLOCK) return unwritable(std::strerror(errno));
         return refuse_state(path, "another anel send is using it; run one at a time, or give each its own --id");
     }
-    ANEL_TRY(file.read_last());
     return file;
 }
 
-Result<void> StateFile::read_last() {
+Result<std::optional<SendState>> read_state(const std::filesystem::path& path) {
     constexpr auto no_state = "it is damaged, or is something else; move it away, or name another file with --state";
-    const Descriptor file{::open(path_.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
-    if (!file.valid() && errno == ENOENT) return {};
-    if (!file.valid()) return refuse_state(path_, fmt::format("cannot be read: {}", std::strerror(errno)));
-    const auto status = ANEL_TRY(status_of(file.get(), name()));
-    if (!status.is_regular || status.bytes > foreign_state_bytes) return refuse_state(path_, no_state);
+    const Descriptor file{::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+    if (!file.valid() && errno == ENOENT) return std::nullopt;
+    if (!file.valid()) return refuse_state(path, fmt::format("cannot be read: {}", std::strerror(errno)));
+    const auto status = ANEL_TRY(status_of(file.get(), path.string()));
+    if (!status.is_regular || status.bytes > foreign_state_bytes) return refuse_state(path, no_state);
     Bytes bytes(status.bytes);
-    bytes.resize(ANEL_TRY(read_at(file.get(), bytes, 0, name())));
+    bytes.resize(ANEL_TRY(read_at(file.get(), bytes, 0, path.string())));
+    if (bytes.empty()) return std::nullopt;
     // A torn line was never synced, so nothing of it was pushed. If a later damage hides a line that was, the ledger's
     // count lies beyond the state, and that is refused.
-    std::vector<std::string_view> lines;
-    for (auto rest = as_text(bytes); !rest.empty();) lines.push_back(take_until('\n', rest));
-    for (; !lines.empty() && !saved_; lines.pop_back()) {
-        auto parsed = parse_state(lines.back());
-        if (!parsed) return refuse_state(path_, parsed.error().message());
-        saved_ = std::move(*parsed);
+    SendState state;
+    bool has_line = false;
+    for (auto rest = as_text(bytes); !rest.empty(); has_line = true) {
+        const auto applied = apply_line(take_until('\n', rest), state);
+        if (!applied) return refuse_state(path, applied.error().message());
+        if (!*applied) break;
     }
-    if (!saved_ && !bytes.empty()) return refuse_state(path_, no_state);
-    return {};
+    if (!has_line) return refuse_state(path, no_state);
+    return state;
 }
 
-Result<void> StateFile::save(const SendState& state) {
-    if (!last_save_ || (file_.valid() && saved_ == state)) return last_save_;
-    const auto line = line_of_state(state);
-    last_save_ = file_.valid() && bytes_ < state_bytes_max ? append(line) : replace(line);
-    if (last_save_) saved_ = state;
+Result<void> StateFile::save(SendState& state) {
+    const auto changed = state.files.take_changed();
+    auto without_files = line_of_state(state, {});
+    if (!last_save_ || (changed.empty() && without_files == saved_)) return last_save_;
+    saved_ = std::move(without_files);
+    last_save_ = bytes_ < bytes_max_ ? append(line_of_state(state, changed)) : replace(state);
     return last_save_;
 }
 
@@ -92,10 +92,15 @@ Result<void> StateFile::append(const std::string& line) {
     return {};
 }
 
-Result<void> StateFile::replace(const std::string& line) {
+Result<void> StateFile::replace(const SendState& state) {
+    std::set<std::uint64_t> keys;
+    for (const auto& one : state.files.all()) keys.insert(one.first);
+    const auto line = line_of_state(state, keys);
     FileSystem files;
     file_ = ANEL_TRY(replace_file(files, path_, line));
     bytes_ = line.size();
+    // So the first lines are at most a quarter of all that is written, however many files a log has.
+    bytes_max_ = 4 * bytes_ + 256 * 1024;
     return {};
 }
 

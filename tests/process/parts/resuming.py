@@ -81,7 +81,7 @@ class Sending(unittest.TestCase):
         self.assertEqual((len(messages), wrong), (len(self.expected), []), self.said())
 
     def state(self):
-        """The last whole line of the state file."""
+        """The last whole line of the state file. It has only the files that changed last."""
         lines = self.state_file.read_bytes().split(b"\n")[:-1] if self.state_file.exists() else []
         return json.loads(lines[-1].rpartition(b" ")[0]) if lines else {"runs": 0, "batches": []}
 

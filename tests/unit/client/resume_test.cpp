@@ -17,13 +17,14 @@ BOOST_AUTO_TEST_SUITE(resume)
 
 namespace {
 
-/// Lines 1 to 500 are in the ledger. Two portions of 100 lines follow, and a line of the second is cut in three.
+/// Lines 1 to 500 are in the ledger. Two batches of 100 lines follow, and a line of the second is cut in three.
 command::SendState state_with_batches() {
-    return {.client_id = "tea",
-            .count = 500,
-            .durable = 500,
-            .batches = {{7, {6000, 600, 2}, 100, 64}, {7, {7000, 700, 3}, 102, 64}},
-            .files = {{.key = 7, .head = {10, 1, 9}, .counted = {5000, 500, 1}}}};
+    command::SendState state{.client_id = "tea",
+                             .count = 500,
+                             .durable = 500,
+                             .batches = {{7, 5000, {6000, 600, 2}, 100, 64}, {7, 6000, {7000, 700, 3}, 102, 64}}};
+    state.files.change(7) = {.first_batch = {10, 1, 9}, .counted = {5000, 500, 1}};
+    return state;
 }
 
 }  // namespace
@@ -44,26 +45,28 @@ BOOST_AUTO_TEST_CASE(the_state_of_a_producer_keeps_its_text_and_any_damage_is_fo
 BOOST_AUTO_TEST_CASE(a_state_file_of_a_newer_version_is_called_newer_also_after_lines_of_this_one) {
     const test_disk::Folder folder;
     const std::string newer = R"({"version":2})";
-    std::ofstream{folder.file()} << command::line_of_state({})
+    std::ofstream{folder.file()} << command::line_of_state({}, {})
                                  << fmt::format("{} {:016x}\n", newer, XXH3_64bits(newer.data(), newer.size()));
-    const auto file = command::StateFile::open(folder.file());
+    const auto file = command::read_state(folder.file());
     BOOST_REQUIRE(!file);
     BOOST_TEST(file.error().message().find("a newer anel") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(a_count_inside_a_batch_says_how_many_of_its_messages_are_in_the_ledger) {
     auto state = state_with_batches();
-    BOOST_TEST(state.noted() == 702U);
+    BOOST_TEST(state.saved_count() == 702U);
     state.settle(599);
-    BOOST_TEST(state.durable_lines(state.files[0]) == 599U);
+    BOOST_TEST(state.durable_lines(7) == 599U);
     state.settle(630);
-    BOOST_TEST(state.files[0].counted.bytes == 6000U);
-    BOOST_TEST(state.begun_of(7) == 30U);
-    BOOST_TEST(state.begun_of(8) == 0U);
-    BOOST_TEST(state.durable_lines(state.files[0]) == 628U);
+    BOOST_TEST(state.files.at(7).counted.bytes == 6000U);
+    auto next_run = state;
+    next_run.drop_batches();
+    BOOST_TEST(next_run.files.at(7).begun_messages == 30U);
+    BOOST_TEST(next_run.durable_lines(7) == 628U);
+    BOOST_TEST(state.durable_lines(7) == 628U);
     state.settle(702);
     BOOST_TEST(state.batches.empty());
-    BOOST_TEST(state.durable_lines(state.files[0]) == 700U);
+    BOOST_TEST(state.durable_lines(7) == 700U);
 }
 
 BOOST_AUTO_TEST_CASE(a_state_file_that_is_torn_at_any_byte_of_its_last_line_has_the_state_before) {
@@ -71,12 +74,12 @@ BOOST_AUTO_TEST_CASE(a_state_file_that_is_torn_at_any_byte_of_its_last_line_has_
     const auto before = state_with_batches();
     auto after = before;
     after.settle(630);
-    const auto last = command::line_of_state(after);
+    const auto last = command::line_of_state(after, {7});
     for (std::size_t bytes = 0; bytes <= last.size(); ++bytes) {
-        std::ofstream{folder.file()} << command::line_of_state(before) << last.substr(0, bytes);
-        const auto file = command::StateFile::open(folder.file());
+        std::ofstream{folder.file()} << command::line_of_state(before, {7}) << last.substr(0, bytes);
+        const auto file = command::read_state(folder.file());
         BOOST_REQUIRE(file);
-        BOOST_TEST((file->saved() == (bytes + 1 < last.size() ? before : after)), bytes);
+        BOOST_TEST((*file == (bytes + 1 < last.size() ? before : after)), bytes);
     }
 }
 

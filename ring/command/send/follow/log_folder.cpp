@@ -1,0 +1,171 @@
+#include "ring/command/send/follow/log_folder.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <fnmatch.h>
+#include <glob.h>
+#include <poll.h>
+#include <sys/inotify.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <tuple>
+
+#include "client/target_of_links.hpp"
+#include "ring/command/send/follow/log_names.hpp"
+
+namespace anel::command {
+namespace {
+
+std::uint64_t nanoseconds_of(const statx_timestamp& time) {
+    return static_cast<std::uint64_t>(time.tv_sec) * 1'000'000'000U + time.tv_nsec;
+}
+
+std::vector<std::filesystem::path> matching_folders(const std::filesystem::path& pattern) {
+    if (std::error_code ignored; !is_pattern(pattern.native()) || is_directory(pattern, ignored)) return {pattern};
+    glob_t found{};
+    std::vector<std::filesystem::path> folders;
+    if (::glob(pattern.c_str(), GLOB_ONLYDIR, nullptr, &found) == 0)
+        folders.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
+    ::globfree(&found);
+    return folders;
+}
+
+std::string path_of_descriptor(int file) { return fmt::format("/proc/self/fd/{}", file); }
+
+}  // namespace
+
+Result<bool> LogFile::stat(int descriptor) {
+    struct statx status {};
+    const bool is_open = descriptor >= 0;
+    if (::statx(is_open ? descriptor : AT_FDCWD, is_open ? "" : path.c_str(), AT_EMPTY_PATH,
+                STATX_BASIC_STATS | STATX_BTIME, &status) != 0) {
+        if (errno == ENOENT || errno == ENOTDIR) return false;
+        return io_failure("read " + path.string(), errno);
+    }
+    stamp = {status.stx_size, nanoseconds_of(status.stx_mtime)};
+    names = status.stx_nlink;
+    const bool knows_creation = (status.stx_mask & STATX_BTIME) != 0;
+    if (created_ns == 0) created_ns = knows_creation ? nanoseconds_of(status.stx_btime) : stamp.written_ns;
+    // An inode's number comes again, here and on other devices. The number of a device may change with each boot, so it
+    // is only the second choice.
+    identity = {status.stx_ino, knows_creation ? nanoseconds_of(status.stx_btime)
+                                               : makedev(status.stx_dev_major, status.stx_dev_minor)};
+    return S_ISREG(status.stx_mode);
+}
+
+bool is_older(const LogFile& one, const LogFile& other) {
+    const auto age = [](const LogFile& file) {
+        return std::tuple{file.role == Role::live, file.stamp.written_ns, file.created_ns};
+    };
+    return age(one) != age(other) ? age(one) < age(other) : has_older_name(one.path, other.path);
+}
+
+Role LogFolders::Rule::role_of(const std::string& file) const {
+    if (is_pattern)
+        return file == name || ::fnmatch(name.c_str(), file.c_str(), FNM_PERIOD) == 0 ? Role::matched : Role::other;
+    if (file == name) return Role::live;
+    if (is_rotation_of(file, name)) return Role::rotated;
+    return looks_related(file, name) ? Role::related : Role::other;
+}
+
+void LogFolders::find_folders() {
+    folders_.clear();
+    for (const std::filesystem::path given : names_) {
+        const auto name = given.filename().string();
+        for (const auto& folder : matching_folders(given.parent_path())) {
+            folders_[folder].push_back({name, is_pattern(name)});
+            // A log behind a link is rotated where it really is.
+            const auto target = client::target_of_links(folder / name);
+            if (target != folder / name) folders_[target.parent_path()].push_back({target.filename().string()});
+        }
+    }
+}
+
+void LogFolders::list_folder(const std::filesystem::path& folder, const std::vector<Rule>& rules, Role least,
+                             LogListing& listing) {
+    const auto where = folder.empty() ? "." : folder.string();
+    watch_.add(where, IN_CREATE | IN_DELETE | IN_MOVE | IN_MOVE_SELF | IN_ATTRIB);
+    const Descriptor opened{::open(where.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (!opened.valid() && (errno == ENOENT || errno == ENOTDIR)) return;
+    const auto names = opened.valid() ? list_names(opened.get(), where) : io_failure("list " + where, errno);
+    if (!names) listing.errors.emplace(where, names.error());
+    std::error_code ignored;
+    const auto state = state_file_.filename().string();
+    const bool has_state = !state.empty() && equivalent(absolute(state_file_, ignored).parent_path(), where, ignored);
+    for (const auto& name : names.value_or(std::vector<std::string>{})) {
+        if (has_state && (name == state || name == state + ".lock")) continue;
+        LogFile file{folder / name};
+        for (const auto& rule : rules) {
+            if (const auto role = rule.role_of(name); role > file.role)
+                std::tie(file.role, file.log) = std::tie(role, rule.name);
+        }
+        if (file.role < least) continue;
+        const auto is_regular = file.stat();
+        if (!is_regular && file.is_of_log()) listing.errors.emplace(file.path, is_regular.error());
+        if (is_regular.value_or(false)) listing.files.push_back(std::move(file));
+    }
+}
+
+LogListing LogFolders::list(Role least) {
+    // A file that is renamed during a listing may be missing from it. So we list again if the kernel tells of that.
+    constexpr int tries_max = 5;
+    LogListing listing;
+    read_events();
+    for (int tries = 0; tries == 0 || (names_changed_ && tries < tries_max); ++tries) {
+        names_changed_ = false;
+        listing = {};
+        find_folders();
+        for (const auto& [folder, rules] : folders_) list_folder(folder, rules, least, listing);
+        read_events();
+    }
+    const auto by_identity = [](const LogFile& file) {
+        return std::pair{file.identity.inode, file.identity.created_ns};
+    };
+    std::ranges::sort(listing.files, std::greater{}, [&](const LogFile& file) {
+        return std::pair{by_identity(file), file.role};
+    });
+    listing.files.erase(std::ranges::unique(listing.files, {}, by_identity).begin(), listing.files.end());
+    listing.created = std::exchange(created_, 0);
+    return listing;
+}
+
+void LogFolders::watch(int file) { watch_.add(path_of_descriptor(file), IN_MODIFY); }
+
+/// A user may have only some thousand watches. Adding one again is the way to learn its number.
+void LogFolders::unwatch(int file) {
+    ::inotify_rm_watch(watch_.descriptor(),
+                       ::inotify_add_watch(watch_.descriptor(), path_of_descriptor(file).c_str(), IN_MODIFY));
+}
+
+void LogFolders::read_events() {
+    std::array<char, 4096> bytes{};
+    for (ssize_t got = 0; (got = ::read(watch_.descriptor(), bytes.data(), bytes.size())) > 0;) {
+        inotify_event event;
+        for (std::size_t at = 0; at < static_cast<std::size_t>(got); at += sizeof event + event.len) {
+            std::memcpy(&event, bytes.data() + at, sizeof event);
+            if ((event.mask & (IN_MOVE_SELF | IN_Q_OVERFLOW)) != 0) names_changed_ = true;
+            if ((event.mask & IN_MODIFY) != 0) has_changed_ = true;
+            if (event.len == 0) continue;
+            const std::string name = bytes.data() + at + sizeof event;
+            auto role = Role::other;
+            for (const auto& folder : folders_) {
+                for (const auto& rule : folder.second) role = std::max(role, rule.role_of(name));
+            }
+            if (role < Role::rotated) continue;
+            names_changed_ = true;
+            if ((event.mask & IN_CREATE) != 0 || ((event.mask & IN_MOVED_TO) != 0 && role == Role::live)) ++created_;
+        }
+    }
+}
+
+void LogFolders::wait(std::chrono::milliseconds most) {
+    pollfd events{watch_.descriptor(), POLLIN, 0};
+    if (::poll(&events, 1, names_changed_ || has_changed_ ? 0 : static_cast<int>(most.count())) > 0) read_events();
+}
+
+}  // namespace anel::command

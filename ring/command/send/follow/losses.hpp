@@ -1,0 +1,52 @@
+// Reports a possible loss: bytes that were not sent are gone, or may be. It also warns of files that are not read.
+//
+// A report comes before the state forgets its reason, so a crash can repeat it, but not lose it.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "ring/command/send/follow/log_files.hpp"
+
+namespace anel::command {
+
+class Losses {
+public:
+    Losses(LogFiles& files, SendState& state, const FollowContext& context)
+        : files_{files}, state_{state}, context_{context} {}
+
+    /// Scans the folders, and checks whether files may have come and gone since the last scan.
+    void scan();
+    /// Checks the entries. No file that could continue one of them may be left to compare.
+    /// @param grace  for so long a file may be missing, because it may be under way to another name
+    void check(std::chrono::milliseconds grace);
+    /// Before another file takes over this entry.
+    void taken_over(std::uint64_t key, const OpenFile& by);
+    void report(const std::string& why);
+
+    [[nodiscard]] std::uint64_t count() const { return count_; }
+    /// An error if the writer seems to have gone on in a file that is not read.
+    [[nodiscard]] std::optional<Error> unread_successor() const;
+
+private:
+    [[nodiscard]] std::uint64_t newest_key() const;
+    [[nodiscard]] std::optional<std::string> missing_number(std::uint64_t newest,
+                                                            const std::set<std::uint64_t>& added) const;
+    void check_unread_siblings(const LogFile& renamed);
+    [[nodiscard]] std::optional<std::string> loss_of(std::uint64_t key) const;
+    [[nodiscard]] bool has_text_elsewhere(std::uint64_t key) const;
+    [[nodiscard]] bool was_rotated_unread(std::uint64_t key) const;
+    void warn_of_related(std::chrono::milliseconds grace);
+
+    LogFiles& files_;
+    SendState& state_;
+    const FollowContext& context_;
+    std::map<std::uint64_t, FollowTime> missing_since_;  ///< by key
+    std::map<std::string, FollowTime> related_since_;    ///< by path; the highest time once it was named
+    std::uint64_t count_ = 0;
+};
+
+}  // namespace anel::command

@@ -1,0 +1,46 @@
+// What the name of a file says about it.
+#include "ring/command/send/follow/log_names.hpp"
+
+#include <algorithm>
+#include <boost/test/unit_test.hpp>
+
+using namespace anel::command;
+
+BOOST_AUTO_TEST_SUITE(log_names)
+
+BOOST_AUTO_TEST_CASE(a_plain_name_stands_for_its_usual_rotations_and_for_no_other_log) {
+    for (const auto* name :
+         {"app.log.1", "app.log.01", "app.log.2.gz", "app.1.log", "app.log-20260131", "app.log-20260131.zst",
+          "app.log.1769860800", "app-2026-01.log", "app-2026-01-31T12-00-00.000.log.gz"})
+        BOOST_TEST(is_rotation_of(name, "app.log"), name);
+    for (const auto* name : {"app_8080.log", "app.8080.log", "app-1.log", "app1.log", "app-314159.log", "app.log.old",
+                             "app.log.1.xz", "app.log.1.tmp", "20260131-1200-01-app.log"}) {
+        BOOST_TEST(!is_rotation_of(name, "app.log"), name);
+        BOOST_TEST(looks_related(name, "app.log"), name);
+    }
+    for (const auto* name : {"app-errors.log", "app.log.lck", "app.log.state", ".app.log.Ab3xYz", "web.log.1", "app"})
+        BOOST_TEST(!(is_rotation_of(name, "app.log") || looks_related(name, "app.log")), name);
+}
+
+BOOST_AUTO_TEST_CASE(the_pattern_that_is_advised_matches_the_other_files_of_that_writer) {
+    BOOST_TEST(pattern_for("app1.log") == "app*.log");
+    BOOST_TEST(pattern_for("app-1.log.gz") == "app-*.log*");
+    BOOST_TEST(pattern_for("20260131-1200-01-app.log") == "*-app.log");
+    BOOST_TEST(pattern_for("@400000006b338e01167cc46c.s") == "@*.s");
+    BOOST_TEST(pattern_for("app.log.old") == "app.log.old");
+}
+
+BOOST_AUTO_TEST_CASE(names_give_the_order_of_files_that_were_written_in_one_tick_of_the_clock) {
+    // Docker calls a log after its container's id.
+    for (const std::vector<std::string>& names :
+         {std::vector<std::string>{"3f4a91c0-json.log.10", "3f4a91c0-json.log.9", "3f4a91c0-json.log.1",
+                                   "3f4a91c0-json.log"},
+          {"app.log-20260131", "app.log-20260201"},
+          {"app-2026-01-31.9.log", "app-2026-01-31.10.log", "app-2026-02-01.0.log"}}) {
+        auto sorted = std::vector(names.rbegin(), names.rend());
+        std::ranges::sort(sorted, has_older_name);
+        BOOST_TEST(sorted == names, boost::test_tools::per_element());
+    }
+}
+
+BOOST_AUTO_TEST_SUITE_END()

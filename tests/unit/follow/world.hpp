@@ -1,0 +1,194 @@
+// A folder with the files of a log, and a sender whose ring is a vector. The test turns the clock.
+#pragma once
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <sys/stat.h>
+#include <zlib.h>
+#include <zstd.h>
+
+#include <boost/test/unit_test.hpp>
+#include <deque>
+#include <fstream>
+#include <thread>
+
+#include "common/lines.hpp"
+#include "ring/command/send/follow/follower.hpp"
+#include "tests/unit/temporary_folder.hpp"
+#include "tests/unit/why.hpp"
+
+namespace anel::testing {
+
+inline std::string gzip_of(std::string text) {
+    z_stream stream{};
+    deflateInit2_(&stream, 1, Z_DEFLATED, MAX_WBITS + 16, 8, Z_DEFAULT_STRATEGY, ZLIB_VERSION, sizeof stream);
+    std::string packed(deflateBound(&stream, text.size()), '\0');
+    stream.next_in = reinterpret_cast<Bytef*>(text.data());
+    stream.avail_in = static_cast<uInt>(text.size());
+    stream.next_out = reinterpret_cast<Bytef*>(packed.data());
+    stream.avail_out = static_cast<uInt>(packed.size());
+    deflate(&stream, Z_FINISH);
+    packed.resize(stream.total_out);
+    deflateEnd(&stream);
+    return packed;
+}
+
+inline std::string zstd_of(const std::string& text) {
+    std::string packed(ZSTD_compressBound(text.size()), '\0');
+    packed.resize(ZSTD_compress(packed.data(), packed.size(), text.data(), text.size(), 1));
+    return packed;
+}
+
+/// Each file is made in a later tick of the kernel's clock than the last, and each write has a later time. So the times
+/// of the files compare in the same way on every machine.
+class LogDisk {
+public:
+    [[nodiscard]] std::filesystem::path path(const std::string& name) const { return folder_.path() / name; }
+    [[nodiscard]] bool has(const std::string& name) const { return exists(path(name)); }
+
+    /// Makes the file if it is not there.
+    void append(const std::string& name, std::string_view text) {
+        if (!has(name)) create(name);
+        std::ofstream{path(name), std::ios::app | std::ios::binary} << text;
+        touch(name);
+    }
+    void write_at(const std::string& name, std::uint64_t offset, std::string_view text) {
+        std::ofstream{path(name), std::ios::in | std::ios::binary}.seekp(static_cast<std::streamoff>(offset)) << text;
+    }
+    void truncate(const std::string& name, std::uint64_t bytes = 0) {
+        resize_file(path(name), bytes);
+        touch(name);
+    }
+    void rename(const std::string& from, const std::string& to) { std::filesystem::rename(path(from), path(to)); }
+    void remove(const std::string& name) { std::filesystem::remove(path(name)); }
+    [[nodiscard]] std::string read(const std::string& name) const {
+        return (std::ostringstream{} << std::ifstream{path(name), std::ios::binary}.rdbuf()).str();
+    }
+
+private:
+    void create(const std::string& name) {
+        const auto tick = [] {
+            timespec now{};
+            ::clock_gettime(CLOCK_REALTIME_COARSE, &now);
+            return std::chrono::seconds{now.tv_sec} + std::chrono::nanoseconds{now.tv_nsec};
+        };
+        while (tick() <= written_) std::this_thread::sleep_for(std::chrono::microseconds{500});
+        create_directories(path(name).parent_path());
+        // While it is open, no later file gets its inode.
+        const auto& file = files_.emplace_back(::open(path(name).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
+        struct stat status {};
+        BOOST_REQUIRE(::fstat(file.get(), &status) == 0);
+        written_ = std::chrono::seconds{status.st_mtim.tv_sec} + std::chrono::nanoseconds{status.st_mtim.tv_nsec};
+    }
+    void touch(const std::string& name) {
+        const timespec time{(++written_).count() / 1'000'000'000, written_.count() % 1'000'000'000};
+        const std::array times{time, time};
+        BOOST_REQUIRE(::utimensat(AT_FDCWD, path(name).c_str(), times.data(), 0) == 0);
+    }
+
+    TemporaryFolder folder_{"follow"};
+    std::vector<Descriptor> files_;
+    std::chrono::nanoseconds written_{};
+};
+
+/// What `anel send --follow` does with its source and its state.
+class FollowWorld : public LogDisk {
+public:
+    std::vector<std::string> ledger;
+    std::string said;
+    std::string history;  ///< for the message of a failure
+    std::string journal;  ///< the state file
+    std::size_t piece_bytes = 1024 * 1024;
+
+    /// Starts a run. @param names  none: those of the last run
+    void start(const std::vector<std::string>& names = {}) {
+        if (!names.empty()) options_.follow.clear();
+        for (const auto& name : names) options_.follow.push_back(path(name));
+        state_ = {};
+        for (std::string_view rest = journal; !rest.empty();)
+            BOOST_REQUIRE(command::apply_line(take_until('\n', rest), state_).value());
+        auto opened = open_follower(options_, state_,
+                                    {.say =
+                                         [this](const std::string& line) {
+                                             said += line + "\n";
+                                             history += "<" + line + "> ";
+                                         },
+                                     .now = [this] { return now_; },
+                                     .wall = [] { return std::chrono::system_clock::time_point{}; }});
+        BOOST_REQUIRE_MESSAGE(opened, why(opened));
+        source_ = std::move(*opened);
+        state_.settle(ledger.size());
+        state_.drop_batches();
+        BOOST_REQUIRE(source_->catch_up());
+        save();
+    }
+    [[nodiscard]] bool runs() const { return source_ != nullptr; }
+
+    /// Asks the source for one batch, and pushes it. @return whether it had one, or needs acks
+    bool step() {
+        const auto lines = source_->next(piece_bytes, {});
+        BOOST_REQUIRE_MESSAGE(lines, why(lines));
+        if (!lines->messages.empty()) {
+            state_.batches.push_back(lines->batch);
+            history += fmt::format("<{} to line {}> ", state_.files.at(lines->batch.file).name, lines->batch.end.lines);
+        }
+        save();
+        in_flight_.insert(in_flight_.end(), lines->messages.begin(), lines->messages.end());
+        return !lines->messages.empty() || lines->needs_acks;
+    }
+    /// The ring writes so many of the messages that were pushed.
+    void ack(std::size_t most = SIZE_MAX) {
+        for (; most > 0 && !in_flight_.empty(); --most, in_flight_.pop_front()) ledger.push_back(in_flight_.front());
+        state_.settle(ledger.size());
+    }
+    /// As while the ring takes nothing.
+    void keep_up() {
+        source_->keep_up();
+        save();
+    }
+    void pass_time(std::chrono::milliseconds time) { now_ += time; }
+    /// Sends all that can be sent within this time.
+    void run(std::chrono::milliseconds time = std::chrono::seconds{5}) {
+        constexpr std::chrono::milliseconds wait{250};
+        for (const auto until = now_ + time; now_ <= until; pass_time(wait)) {
+            for (ack(); step();) ack();
+        }
+    }
+    /// @param written  so many of the messages in flight reach the ledger all the same
+    void kill(std::size_t written = 0) {
+        ack(written);
+        in_flight_.clear();
+        source_.reset();
+    }
+    /// As after a signal. @return why it has not sent all; empty: it has
+    std::string stop() {
+        source_->stop();
+        Result<bool> ended = false;
+        for (int turns = 0; ended == false; ended = source_->has_ended()) {
+            BOOST_REQUIRE_MESSAGE(++turns < 10'000, "it does not end: " + said);
+            if (!step()) pass_time(std::chrono::milliseconds{250});
+            ack();
+        }
+        save();
+        kill();
+        return why(ended);
+    }
+
+    [[nodiscard]] std::size_t times_said(std::string_view words) const {
+        std::size_t count = 0;
+        for (auto at = said.find(words); at != said.npos; at = said.find(words, at + 1)) ++count;
+        return count;
+    }
+
+private:
+    void save() { journal += line_of_state(state_, state_.files.take_changed()); }
+
+    command::SendOptions options_;
+    command::SendState state_;
+    command::FollowTime now_{std::chrono::hours{1}};
+    std::unique_ptr<command::LineSource> source_;
+    std::deque<std::string> in_flight_;
+};
+
+}  // namespace anel::testing

@@ -1,0 +1,399 @@
+// What real writers do to their files, one case for each kind.
+#include "tests/unit/follow/world.hpp"
+
+using namespace anel;
+using namespace anel::testing;
+using namespace std::chrono_literals;
+
+namespace {
+
+struct Log : FollowWorld {
+    std::vector<std::string> expected;
+    int count = 0;
+
+    /// New lines, which are expected in the ledger.
+    std::string lines(int more) {
+        std::string text;
+        for (; more > 0; --more) text += expected.emplace_back(fmt::format("line {}", ++count)) + "\n";
+        return text;
+    }
+    std::string header() { return expected.emplace_back("time,text") + "\n"; }
+    /// A log of ten lines that were sent.
+    void begin(const std::vector<std::string>& names = {"app.log"}, const std::string& file = "app.log") {
+        append(file, lines(10));
+        start(names);
+        run();
+    }
+    void shift() {
+        for (int number = 9; number > 0; --number) {
+            if (const auto name = fmt::format("app.log.{}", number); has(name))
+                rename(name, fmt::format("app.log.{}", number + 1));
+        }
+        rename("app.log", "app.log.1");
+    }
+    void compress(const std::string& name) {
+        append(name + ".gz", gzip_of(read(name)));
+        remove(name);
+    }
+    /// Sends the rest, and checks the ledger and the number of warnings of each kind.
+    void end(std::size_t losses = 0, std::size_t repeats = 0) {
+        if (!runs()) start();
+        BOOST_TEST_CONTEXT(said) BOOST_TEST(stop() == "");
+        BOOST_TEST_CONTEXT(said) {
+            BOOST_TEST(ledger == expected, boost::test_tools::per_element());
+            BOOST_TEST(times_said("possible loss") == losses);
+            BOOST_TEST(times_said("may be repeated") == repeats);
+        }
+    }
+};
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_SUITE(names, Log)
+
+BOOST_AUTO_TEST_CASE(patterns_name_files_in_several_folders_and_the_oldest_comes_first) {
+    append("old/b/9.log", lines(2));
+    append("old/a/10.log.gz", gzip_of(""));
+    append("old/a/11.log", lines(2));
+    begin({"old/*/*.log*", "app.log"});
+    stop();
+    append("app.log", lines(2));
+    rename("app.log", "old/a/12.log");
+    append("old/c/13.log", lines(2));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(files_that_were_rotated_before_the_first_run_are_not_sent_even_when_they_are_compressed) {
+    append("app.log.2.gz", gzip_of("older\n"));
+    append("app.log.1", "old\n");
+    begin();
+    rename("app.log.2.gz", "app.log.3.gz");
+    rename("app.log.1", "app.log.2");
+    compress("app.log.2");
+    end();
+    BOOST_TEST(times_said("2 files were rotated before this first run") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(another_log_beside_it_is_named_once_and_is_not_read) {
+    append("app_8080.log", "other\n");
+    begin();
+    shift();
+    append("app.log", lines(1));
+    run();
+    end();
+    BOOST_TEST(times_said("add --follow '" + path("app_*.log'").string()) == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_writer_that_goes_on_under_a_new_name_is_an_error_until_a_pattern_is_added) {
+    begin();
+    append("app1.log", lines(3));
+    BOOST_TEST(stop().find("app*.log") != std::string::npos);
+    start({"app*.log"});
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_known_file_is_read_under_any_name_but_unread_ones_after_it_are_reported) {
+    begin();
+    stop();
+    append("app.log", lines(2));
+    rename("app.log", "old_1.log");
+    append("old_2.log", "unread\n");
+    end(1);
+    BOOST_TEST(times_said("old_*.log") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_worker_may_write_to_a_file_however_old_it_is) {
+    begin();
+    for (int day = 1; day <= 8; ++day) {
+        rename("app.log", fmt::format("app.log.2026-01-0{}", day));
+        append("app.log", lines(1));
+        run();
+        append("app.log.2026-01-01", lines(1));
+        run();
+    }
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_busy_old_file_keeps_no_newer_one_waiting) {
+    begin({"*.log"});
+    append("new.log", "new\n");
+    for (int turn = 0; turn < 10; ++turn) {
+        append("app.log", "old\n");
+        step();
+        ack();
+    }
+    BOOST_TEST(std::ranges::count(ledger, "new") == 1);
+}
+
+BOOST_AUTO_TEST_CASE(the_state_for_a_line_does_not_grow_with_the_old_files) {
+    for (int hour = 0; hour < 300; ++hour) std::ofstream{path(fmt::format("app.log.2025{:06}", hour))} << "old\n";
+    begin();
+    const auto before = journal.size();
+    shift();
+    append("app.log", lines(1));
+    run({});
+    BOOST_TEST(journal.size() - before < 5000U);
+    end();
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+BOOST_FIXTURE_TEST_SUITE(copies, Log)
+
+BOOST_AUTO_TEST_CASE(a_longer_copy_and_a_new_inode_go_on_after_the_match) {
+    begin();
+    for (const int more : {0, 3, 0, 3}) {
+        if (more == 0) stop();
+        append(".new", read("app.log") + lines(more));
+        rename(".new", "app.log");
+        if (more == 0) start();
+        run();
+    }
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_file_that_is_written_anew_in_place_goes_on_after_the_match) {
+    begin();
+    const auto text = read("app.log");
+    truncate("app.log", 31);
+    run(500ms);
+    append("app.log", text.substr(31) + lines(2));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_copy_is_not_sent_whenever_it_was_made) {
+    begin();
+    append("app.log.20260130", read("app.log"));
+    run();
+    stop();
+    append("app.log", lines(3));
+    append("app.log.20260131", read("app.log"));
+    append("app.log", lines(3));
+    shift();
+    compress("app.log.20260130");
+    append("app.log", lines(3));
+    end();
+    BOOST_TEST(times_said("is a copy of") == 2U);
+}
+
+BOOST_AUTO_TEST_CASE(files_with_the_same_header_arrive_whole_also_if_one_has_nothing_else) {
+    start({"*.csv"});
+    for (const bool is_away : {false, true}) {
+        if (is_away) stop();
+        for (const int more : {12, 1, 0, 2}) {
+            const auto name = fmt::format("{}.csv", expected.size());
+            append(name, header());
+            if (!is_away) run();
+            if (more > 0) append(name, lines(more));
+            if (!is_away) run();
+        }
+    }
+    start();
+    stop();
+    BOOST_TEST(ledger == expected, boost::test_tools::per_element());
+    BOOST_TEST(times_said("possible loss") == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(a_banner_may_be_longer_than_any_fixed_fingerprint) {
+    const auto banner = [&] { return expected.emplace_back(100'000, '=') + "\n"; };
+    start({"app.log"});
+    for (int file = 0; file < 3; ++file) {
+        append("app.log", banner());
+        append("app.log", lines(3));
+        run();
+        shift();
+    }
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_job_that_logs_the_same_line_each_day_loses_none) {
+    start({"app.log"});
+    for (int day = 0; day < 3; ++day) {
+        append("app.log", expected.emplace_back("backup done") + "\n");
+        run();
+        shift();
+    }
+    end(0, 2);
+}
+
+BOOST_AUTO_TEST_CASE(an_edited_file_is_sent_whole_with_a_warning) {
+    begin();
+    append(".new", "line 10\n");
+    rename(".new", "app.log");
+    expected.emplace_back("line 10");
+    end(0, 1);
+}
+
+BOOST_AUTO_TEST_CASE(after_copytruncate_nothing_is_doubled_if_the_copy_lacks_lines_that_were_sent) {
+    begin();
+    append("app.log", lines(30));
+    const auto copied = read("app.log");
+    append("app.log", lines(2));
+    run();
+    append("app.log.1", copied);
+    truncate("app.log");
+    append("app.log", lines(50));
+    end(1);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+BOOST_FIXTURE_TEST_SUITE(archives, Log)
+
+BOOST_AUTO_TEST_CASE(gzip_and_zstd_are_known_by_their_bytes_and_may_have_several_members) {
+    begin({"current", "@*.s"}, "current");
+    stop();
+    append("@1.s", gzip_of(read("current")) + gzip_of(lines(2)));
+    remove("current");
+    append("@2.s", zstd_of(lines(200'000)));
+    append("current", lines(1));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(half_an_archive_is_waited_for) {
+    begin();
+    stop();
+    const auto archive = gzip_of(read("app.log") + lines(500));
+    remove("app.log");
+    append("app.log.1.gz", archive.substr(0, archive.size() / 2));
+    append("app.log", lines(1));
+    start();
+    run();
+    BOOST_TEST(ledger.size() == 10U);
+    append("app.log.1.gz", archive.substr(archive.size() / 2));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_file_that_cannot_be_read_is_named_once_and_stops_nothing_else) {
+    begin({"app.log*"});
+    const auto archive = gzip_of("some lines that nobody gets\n");
+    append("app.log.3.gz", archive.substr(0, archive.size() - 1));
+    append("app.log.2.gz", archive.substr(0, archive.size() - 8) + "12345678");
+    append("app.log.1.xz", std::string{"\xfd\x37zXZ\0\n", 7});
+    append("app.log.new", lines(2));
+    run(30s);
+    BOOST_TEST(ledger == expected, boost::test_tools::per_element());
+    for (const auto* words : {"3.gz is only a part of an archive", "2.gz is damaged", "1.xz is compressed with xz"})
+        BOOST_TEST(times_said(words) == 1U, said);
+    BOOST_TEST(stop() != "");
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+BOOST_FIXTURE_TEST_SUITE(whole_lines, Log)
+
+BOOST_AUTO_TEST_CASE(half_a_line_waits_for_its_end) {
+    begin();
+    append("app.log", "half");
+    run();
+    shift();
+    append("app.log.1", " and rest\n");
+    expected.emplace_back("half and rest");
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(each_cut_is_reported_and_the_waits_for_them_do_not_add_up) {
+    begin();
+    stop();
+    for (int file = 0; file < 6; ++file) {
+        append("app.log", expected.emplace_back(fmt::format("half {}", file)));
+        shift();
+        append("app.log", expected.emplace_back(fmt::format("rest {}", file)) + "\n");
+    }
+    start();
+    run(1500ms);
+    BOOST_TEST(ledger.size() == expected.size());
+    BOOST_TEST(times_said("is cut") == 6U);
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(the_zeros_of_a_hole_are_not_sent_also_after_a_kill_inside_the_batch) {
+    append("app.log", "");
+    truncate("app.log", 3'000'000);
+    append("app.log", lines(4));
+    append("app.log", expected.emplace_back(std::string{"a\0b", 3}) + "\n");
+    start({"app.log"});
+    BOOST_REQUIRE(step());
+    kill(2);
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_mapped_file_is_followed_through_a_kill_and_a_clean_end_of_its_writer) {
+    append("app.log", "");
+    truncate("app.log", 4'000'000);
+    start({"app.log"});
+    std::uint64_t at = 0;
+    const auto write = [&](const std::string& text) {
+        write_at("app.log", std::exchange(at, at + text.size()), text);
+        run(1500ms);
+    };
+    write(lines(2));
+    write(lines(2));
+    write(expected.emplace_back("killed in the midd"));
+    BOOST_TEST(ledger.size() == 4U);
+    truncate("app.log", 8'000'000);
+    at = 4'000'000;
+    write(lines(2));
+    truncate("app.log", at);
+    end();
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+BOOST_FIXTURE_TEST_SUITE(losses, Log)
+
+BOOST_AUTO_TEST_CASE(a_file_that_went_while_the_sender_was_away_is_reported_once) {
+    begin();
+    stop();
+    remove("app.log");
+    append("app.log", lines(1));
+    end(1);
+    end(1);
+}
+
+BOOST_AUTO_TEST_CASE(an_open_file_that_is_removed_is_read_to_its_end_and_is_no_loss) {
+    begin();
+    append("app.log", lines(2));
+    remove("app.log");
+    append("app.log", lines(2));
+    end();
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(finished_files_may_be_removed_or_used_again) {
+    begin({"day*.log"}, "day0.log");
+    for (int day = 1; day < 20; ++day) {
+        const auto name = fmt::format("day{}.log", day % 7);
+        if (day % 2 == 0) stop();
+        if (has(name) && day % 3 == 0) remove(name);
+        if (has(name)) truncate(name);
+        append(name, lines(2));
+        if (day % 2 == 0) start();
+        run();
+    }
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(files_that_came_and_went_are_reported) {
+    begin();
+    for (int turn = 0; turn < 2; ++turn) {
+        remove("app.log");
+        append("app.log", turn == 0 ? "unseen\n" : lines(1));
+    }
+    end(1);
+    shift();
+    append("app.log", "unseen\n");
+    shift();
+    remove("app.log.1");
+    append("app.log", lines(1));
+    end(2);
+    BOOST_TEST(times_said("app.log.1 is not there") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(lines_that_were_read_and_not_acked_are_reported_if_their_file_is_emptied) {
+    append("app.log", "never acked\n");
+    start({"app.log"});
+    BOOST_REQUIRE(step());
+    kill();
+    truncate("app.log");
+    append("app.log", lines(5));
+    end(1);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
