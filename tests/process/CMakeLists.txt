@@ -23,7 +23,6 @@ anel_test(sign SANITIZED)
 anel_test(editor TIER full SANITIZED)
 anel_test(follow_log TIER full SANITIZED)
 anel_test(resume_steps TIER full)
-# The simulator freezes the same code before every call. This shows it with real processes.
 anel_test(fencing TIER release SANITIZED)
 foreach(name journal names)
   anel_test(${name} TIER full SANITIZED FIGURES)
