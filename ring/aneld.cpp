@@ -214,7 +214,7 @@ Result<Ending> run(Settings settings) {
              .guard = transport->guard(),
              .why_stale = [&]() -> std::string_view {
                  if (is_paused) return "its disk is full";
-                 return health.now().is_in_touch() ? "" : "it reaches no majority of the servers";
+                 return health.now().reaches_quorum() ? "" : "it reaches no majority of the servers";
              }}));
     }
 

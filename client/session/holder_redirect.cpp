@@ -10,7 +10,7 @@ std::string_view port_text_of(std::string_view address) { return address.substr(
 
 }  // namespace
 
-void HolderRedirect::nodes_are(const std::vector<std::string>& living) {
+void HolderRedirect::set_living_nodes(const std::vector<std::string>& living) {
     if (living == living_) return;
     living_ = living;
     unreachable_.clear();
@@ -24,8 +24,8 @@ void HolderRedirect::start_over() {
     target_.reset();
 }
 
-void HolderRedirect::works(Instant now) {
-    if (paused_at_ && now - *paused_at_ > pause_max) start_over();
+void HolderRedirect::on_busy(Instant now) {
+    if (paused_at_ && now - *paused_at_ > idle_gap_max) start_over();
     paused_at_.reset();
     if (!busy_since_) busy_since_ = now;
 }
@@ -37,7 +37,8 @@ void HolderRedirect::acked(const std::string& holder, const std::string& present
         hints_ = 0;
         target_.reset();
     }
-    if (++hints_ < hints_min || !busy_since_ || now < *busy_since_ + busy_min || now < rests_until_) return;
+    if (++hints_ < same_holder_acks_min || !busy_since_ || now < *busy_since_ + busy_min || now < backs_off_until_)
+        return;
     target_ = address_of(holder);
     if (target_ && (*target_ == present || unreachable_.contains(*target_))) target_.reset();
 }
@@ -52,13 +53,13 @@ std::optional<std::string> HolderRedirect::address_of(const std::string& holder)
     return *std::ranges::find_if(named_, has_its_port);
 }
 
-void HolderRedirect::leaves(const std::string& present, Instant now) {
+void HolderRedirect::begin_move(const std::string& present, Instant now) {
     came_from_ = present;
-    rest_ = now > rests_until_ + rest_max ? rest_min : std::clamp(2 * rest_, rest_min, rest_max);
-    rests_until_ = now + rest_;
+    backoff_ = now > backs_off_until_ + backoff_max ? backoff_min : std::clamp(2 * backoff_, backoff_min, backoff_max);
+    backs_off_until_ = now + backoff_;
 }
 
-std::optional<std::string> HolderRedirect::way_back(const std::string& failed) {
+std::optional<std::string> HolderRedirect::abort_move(const std::string& failed) {
     if (came_from_) unreachable_.insert(failed);
     return std::exchange(came_from_, std::nullopt);
 }

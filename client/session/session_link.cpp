@@ -105,7 +105,7 @@ void Session::record_error(const ClientError& error) {
 void Session::fail_over(const ClientError& error, Instant now, Actions& actions) {
     record_error(error);
     close_link(actions);
-    if (const auto back = redirect_.way_back(node()); !back || !go_to(*back)) node_ = (node_ + 1) % nodes_.size();
+    if (const auto back = redirect_.abort_move(node()); !back || !go_to(*back)) node_ = (node_ + 1) % nodes_.size();
     ++failures_in_row_;
     state_ = LinkState::waiting;
     pause_until_ = now;
@@ -125,9 +125,9 @@ bool Session::go_to(const std::string& address) {
 /// @return whether it did.
 bool Session::redirect_to_holder(Instant now, Actions& actions) {
     if (unsettled_messages_ == 0) return false;
-    redirect_.works(now);
+    redirect_.on_busy(now);
     if (!redirect_.target() || has_numbered()) return false;
-    redirect_.leaves(node(), now);
+    redirect_.begin_move(node(), now);
     const bool is_known = go_to(*redirect_.target());
     ANEL_ASSERT(is_known);
     close_link(actions);

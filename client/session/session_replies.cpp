@@ -63,7 +63,7 @@ void Session::on(const Replied& input, Instant now, Actions& actions) {
 /// Learned nodes are tried after the named ones, and may be unreachable from this client. So a named node gets another
 /// turn between any two of them. With node a named, and b, c and d learned, the order is a, b, a, c, a, d.
 void Session::learn_nodes(const std::vector<std::string>& living) {
-    redirect_.nodes_are(living);
+    redirect_.set_living_nodes(living);
     const auto present = node();
     const auto& named = options_.nodes;
     nodes_ = named;
@@ -188,7 +188,7 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     stalls_ = 0;
     final_refusals_ = 0;
     if (!options_.stay) redirect_.acked(ack.holder, node(), now);
-    if (unsettled_messages_ == 0) redirect_.pauses(now);
+    if (unsettled_messages_ == 0) redirect_.on_idle(now);
     if (proves_fast(now)) {  // only a new socket can have another time for heartbeats
         close_link(actions);
         open_link(now, actions);

@@ -144,7 +144,7 @@ private:
     /// For example, this process is frozen before the rename, and retention removes the plain file. It removes the
     /// hidden name, too, so the rename fails, and the file does not come back.
     Result<void> name_archive() {
-        const auto hidden = waiting_archive_name(file_.number);
+        const auto hidden = temporary_archive_name(file_.number);
         files_.unlink(data_, hidden.c_str());  // a crash may have left it
         if (!ANEL_TRY(archive_->publish(hidden))) return fenced("another process has it");
         // Check for another archive again, because compression takes a while.
@@ -218,7 +218,7 @@ Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(FileSystem& fil
     }
     for (const auto& name : names) {
         const auto hidden = waiting_file(name);
-        if (hidden && name == waiting_archive_name(hidden->number) && !plain.contains(hidden->number)) {
+        if (hidden && name == temporary_archive_name(hidden->number) && !plain.contains(hidden->number)) {
             files.unlink(data, name.c_str());
         }
     }

@@ -39,15 +39,16 @@ public:
         for (const auto& [number, bytes] : rotated) {
             const auto& next = manifest_.after(number);
             const bool is_due = is_too_much() || number <= old_files;
-            const bool is_passed = checkpoint_.value > next.base_round;
+            const bool is_checkpointed = checkpoint_.value > next.base_round;
             report_.slowest = slowest_before(readers, next.base_sequence);
-            if (is_due && is_passed && !report_.slowest && !options_.dry_run) {
-                // A name may be new, and a power cut must not move a cursor back into this file.
+            if (is_due && is_checkpointed && !report_.slowest && !options_.dry_run) {
+                // We list the readers again, with a sync: one may just have been made, and after a power cut a cursor
+                // that was not synced could fall back into this file.
                 report_.slowest = slowest_before(ANEL_TRY(list_durable_readers(files_, folders_)), next.base_sequence);
             }
-            if (!is_due || !is_passed || report_.slowest || must_stop_) {
+            if (!is_due || !is_checkpointed || report_.slowest || must_stop_) {
                 report_.oldest = number;
-                if (is_due && !is_passed) report_.obstacle = Obstacle::checkpoint;
+                if (is_due && !is_checkpointed) report_.obstacle = Obstacle::checkpoint;
                 if (is_due && report_.slowest) report_.obstacle = Obstacle::reader;
                 return report_;
             }
@@ -103,19 +104,20 @@ private:
     Result<bool> remove(std::uint64_t number) {
         const int data = folders_.data.get();
         std::vector<Descriptor> removed;
-        // In this order, a process that is frozen while it compresses the file cannot bring it back.
-        for (const auto& name : {rotated_name(number), waiting_archive_name(number), archive_name(number)}) {
+        // The plain file goes first, then the temporary archive, then the archive. So a paused compressor has nothing
+        // left to rename.
+        for (const auto& name : {rotated_name(number), temporary_archive_name(number), archive_name(number)}) {
             auto file = open_to_free(name);
             if (files_.unlink(data, name.c_str()) == 0) removed.push_back(std::move(file));
             else if (errno != ENOENT) return io_failure("remove " + name, errno);
         }
         if (files_.fsync(data) != 0) return io_failure("sync the data folder", errno);
-        for (auto& file : removed) give_back(std::move(file));
+        for (auto& file : removed) free_gradually(std::move(file));
         auto index = open_to_free(index_name(number));
-        // A late checkpoint may have made an index again after the entry of its file was trimmed.
+        // A delayed checkpoint may have made this index again after the file's entry in the manifest was trimmed.
         const auto gone = manifest_.is_trimmed(number) ? OutputFile{.number = number} : manifest_.file(number);
         auto dropped = drop_index(files_, folders_, gone, manifest_.after(number));
-        if (dropped) give_back(std::move(index));
+        if (dropped) free_gradually(std::move(index));
         if (dropped) dropped = trim_manifest(files_, folders_.anel.get(), number);
         // On a full disk removing the next file may free the space that this needs. The next call finds the index
         // again.
@@ -123,14 +125,14 @@ private:
         return !removed.empty();
     }
 
-    /// Invalid: the file has to be freed at once.
+    /// Opens a large file, so that it can be shrunk in steps after the unlink. Invalid: the unlink is to free it all.
     Descriptor open_to_free(const std::string& name) {
         if (!options_.pause || bytes_of_file(name).value_or(0) <= free_step_bytes) return {};
         auto fd = open_existing(files_, folders_.data.get(), name, O_RDWR | O_NOFOLLOW);
         return fd ? std::move(*fd) : Descriptor{};
     }
 
-    void give_back(Descriptor file) {
+    void free_gradually(Descriptor file) {
         must_stop_ = must_stop_ || !free_in_steps(files_, std::move(file), options_.pause);
     }
 
@@ -148,7 +150,7 @@ private:
 std::uint64_t count_old_files(const Manifest& manifest, std::uint64_t days, WallTime now_us) {
     constexpr auto day_us = static_cast<WallTime>(seconds_of_day) * 1'000'000;
     std::set<WallTime> days_since;
-    // A file was rotated before any later one began. So one that was rotated under a fast clock does not block others.
+    // A file counts as rotated at the earliest start of all later ones. So one time in the future cannot stall retention.
     WallTime rotated_us = std::numeric_limits<WallTime>::max();
     for (auto next = manifest.end() - 1; next != manifest.begin() && days != 0; --next) {
         days_since.insert(next->begun_us / day_us);

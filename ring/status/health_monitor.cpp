@@ -67,7 +67,7 @@ void HealthMonitor::ask_outsiders(const Report& report) {
     std::erase_if(others, [&](const auto& one) {
         return one.first == parts_.self || (report.node.phase == Phase::operational && view && view->find(one.first));
     });
-    std::map<NodeId, ClusterHealth::Outsider> outsiders;
+    std::map<NodeId, ClusterHealth::NodeOutsideView> outsiders;
     for (const auto& [node, metrics] : ask_metrics(parts_.context, parts_.key, others, outsider_timeout)) {
         outsiders[node] = {others.at(node).nodes, !metrics.empty(), !names_unreached(metrics, parts_.self)};
     }

@@ -74,7 +74,7 @@ std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& pr
     auto lines = process.warnings();
     const auto health = process.health.now();
     // If the servers cannot be reached, the engine's warnings give the better reason.
-    if (health.is_in_touch() || lines.empty()) {
+    if (health.reaches_quorum() || lines.empty()) {
         for (auto& line : health.warnings()) lines.push_back(std::move(line));
     }
     // A named reader may be the cause of a full disk, even if the limit is not reached or is applied by hand.

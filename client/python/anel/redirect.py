@@ -11,14 +11,14 @@ from typing import Sequence
 from .options import Address
 
 BUSY_MIN = 0.1  # s; a client redirects when it has been busy for this long,
-HINTS_MIN = 16  # and this many acks have named the same holder
-PAUSE_MAX = 0.01  # s; a client that has no message for longer than this is not busy
-REST_MIN, REST_MAX = 0.2, 60.0  # s; the time between two moves doubles, from the first of these to the second
+SAME_HOLDER_ACKS_MIN = 16  # and this many acks have named the same holder
+IDLE_GAP_MAX = 0.01  # s; a client that has no message for longer than this is not busy
+BACKOFF_MIN, BACKOFF_MAX = 0.2, 60.0  # s; the time between two moves doubles, from the first of these to the second
 
 
 class HolderRedirect:
     """For example, a client at node 2 sends one message after the other, and each ack names node 0. After 100 ms node 0
-    is its `target`. With its next message it `leaves`, and has `arrived` when it is welcomed. If it is not, `way_back`
+    is its `target`. With its next message it calls `begin_move`, and has `arrived` when it is welcomed. If it is not, `abort_move`
     says where it came from.
     """
 
@@ -33,10 +33,10 @@ class HolderRedirect:
         self._holder = ""  # the last one that was named
         self._hints = 0  # how many acks have named it
         self._came_from: Address | None = None
-        self._rest = 0.0  # after the last move
-        self._rests_until = -inf
+        self._backoff = 0.0  # after the last move
+        self._backs_off_until = -inf
 
-    def nodes_are(self, living: dict[str, Address]) -> None:
+    def set_living_nodes(self, living: dict[str, Address]) -> None:
         """living: the nodes that acks may name, keyed by the text that an ack uses."""
         if living != self._living:
             self._living, self._unreachable, self.target = living, set(), None
@@ -45,14 +45,14 @@ class HolderRedirect:
         """The load so far does not count any more."""
         self._busy_since, self._paused_at, self._hints, self.target = inf, inf, 0, None
 
-    def works(self, now: float) -> None:
+    def on_busy(self, now: float) -> None:
         """The client has messages without an outcome."""
-        if now - self._paused_at > PAUSE_MAX:
+        if now - self._paused_at > IDLE_GAP_MAX:
             self.start_over()
         self._paused_at = inf
         self._busy_since = min(self._busy_since, now)
 
-    def pauses(self, now: float) -> None:
+    def on_idle(self, now: float) -> None:
         """The client has the outcome of all its messages."""
         self._paused_at = min(self._paused_at, now)
 
@@ -63,20 +63,20 @@ class HolderRedirect:
         if holder != self._holder:
             self._holder, self._hints, self.target = holder, 0, None
         self._hints += 1
-        if self._hints >= HINTS_MIN and now >= max(self._busy_since + BUSY_MIN, self._rests_until):
+        if self._hints >= SAME_HOLDER_ACKS_MIN and now >= max(self._busy_since + BUSY_MIN, self._backs_off_until):
             address = self._address_of(holder)
             self.target = None if address == present or address in self._unreachable else address
 
-    def leaves(self, present: Address, now: float) -> None:
+    def begin_move(self, present: Address, now: float) -> None:
         """The client goes to the target now."""
         self._came_from = present
-        self._rest = REST_MIN if now > self._rests_until + REST_MAX else min(2 * self._rest, REST_MAX)
-        self._rests_until = now + self._rest
+        self._backoff = BACKOFF_MIN if now > self._backs_off_until + BACKOFF_MAX else min(2 * self._backoff, BACKOFF_MAX)
+        self._backs_off_until = now + self._backoff
 
     def arrived(self) -> None:
         self._came_from = None
 
-    def way_back(self, failed: Address) -> Address | None:
+    def abort_move(self, failed: Address) -> Address | None:
         """The link to `failed` is given up. @return the node that the client has left for it; None: it was no move."""
         back, self._came_from = self._came_from, None
         if back is not None:

@@ -37,7 +37,7 @@ class Route:
         """
         present, nodes = self.node, list(self.named)
         addresses = dict(_readable(living))
-        self.redirect.nodes_are({} if self._stays else addresses)
+        self.redirect.set_living_nodes({} if self._stays else addresses)
         learned = [node for node in addresses.values() if node not in self.named]
         for count, node in enumerate(learned):
             nodes += [self.named[(count - 1) % len(self.named)], node] if count else [node]
@@ -51,7 +51,7 @@ class Route:
 
         @return how often all nodes have failed.
         """
-        back = self.redirect.way_back(self.node)
+        back = self.redirect.abort_move(self.node)
         self._index = self.nodes.index(back) if back in self.nodes else (self._index + 1) % len(self.nodes)
         self.failures_in_row += 1
         return self.failures_in_row // len(self.nodes)
@@ -61,6 +61,6 @@ class Route:
         target = self.redirect.target
         if target is None or target not in self.nodes:
             return False
-        self.redirect.leaves(self.node, now)
+        self.redirect.begin_move(self.node, now)
         self._index = self.nodes.index(target)
         return True

@@ -203,7 +203,7 @@ class Session(SessionLink):
         self._clear_error()
         self._redirect.acked(ack.holder, self.node, now)
         if self.backlog.messages == 0:
-            self._redirect.pauses(now)
+            self._redirect.on_idle(now)
         if self._proves_fast(now):  # only a new socket can have another time for heartbeats
             self._relink("the link is not slow", now)
             return
@@ -216,7 +216,7 @@ class Session(SessionLink):
             self.backlog.skip_numbers(returned.ack.last)
         if returned.sent is not None:
             self.backlog.add_sent(*returned.sent)
-            self._redirect.works(now)
+            self._redirect.on_busy(now)
             self._expect_answer(now)
             self._expect_progress(now)
         if returned.ack is not None:

@@ -189,7 +189,7 @@ class SessionLink:
         """Goes to the holder if that is due, a message waits, and none is in flight. @return whether it did."""
         if self.backlog.messages == 0:
             return False
-        self._redirect.works(now)
+        self._redirect.on_busy(now)
         if self.backlog.numbered > 0 or not self._route.redirect_to_holder(now):
             return False
         self._relink("the client redirects to the holder", now)

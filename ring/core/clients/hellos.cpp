@@ -67,19 +67,19 @@ void Hellos::judge_later(NodeClient& client, NodeClient::Greeting greeting) {
 }
 
 bool Hellos::want_poll() const {
-    const bool waits_for_rounds = fresh_at_ && answers_.recheck_at();
+    const bool waits_for_rounds = awaited_round_ && answers_.recheck_at();
     return poll_due_ && any_waits() && !waits_for_rounds;
 }
 
 void Hellos::poll_begins() {
     ++polls_;
     poll_due_ = false;
-    fresh_at_.reset();
+    awaited_round_.reset();
 }
 
 void Hellos::polled(std::optional<Round> decided) {
     const bool fresh = decided && *decided <= context_.tip.round;
-    fresh_at_ = fresh ? std::nullopt : decided;
+    awaited_round_ = fresh ? std::nullopt : decided;
     if (!fresh) return;
     const bool more_came = poll_due_;
     const auto later = std::stable_partition(to_judge_.begin(), to_judge_.end(),
@@ -150,8 +150,8 @@ void Hellos::refuse_hello(NodeClient& client, const SessionEntry* session) {
     if (session && session->instance != client.instance) {
         answers_.reject(client, {}, RejectCode::conflict, refusal_text::another_instance(*session));
     } else if (has_pushed) {
-        // Its session has ended. If its instance has a session all the same, that one was made by an old hello that
-        // had waited in a paused node, and it does not know what this client pushed.
+        // Its session has ended. Any session that this instance has now came from a stale hello in a paused node, and
+        // knows nothing of these pushes.
         answers_.reject(client, {}, RejectCode::session_retired, refusal_text::no_session);
     } else if (may_add_session(sessions, of_family, context_.config.sessions)) {
         // Its session was made, and has ended again.

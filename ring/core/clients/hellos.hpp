@@ -38,9 +38,9 @@ public:
     void polled(std::optional<Round> decided);
     /// The round that the last poll found decided, if the session table lacked it then and has it now.
     [[nodiscard]] std::optional<Round> caught_up_to() const {
-        return fresh_at_ && *fresh_at_ <= context_.tip.round ? fresh_at_ : std::nullopt;
+        return awaited_round_ && *awaited_round_ <= context_.tip.round ? awaited_round_ : std::nullopt;
     }
-    void forget_poll() { fresh_at_.reset(); }
+    void forget_poll() { awaited_round_.reset(); }
 
     /// @return whether a round has decided this queued hello. If so, its answer is on its way.
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
@@ -70,7 +70,7 @@ private:
     std::uint64_t polls_ = 0;  ///< how often this node has read the segment's state
     /// The last poll found this round decided, and the session table did not have it yet. This node waits for that
     /// round instead of polling again: under a busy holder, every new poll would find still more rounds.
-    std::optional<Round> fresh_at_;
+    std::optional<Round> awaited_round_;
 };
 
 }  // namespace anel

@@ -41,7 +41,7 @@ inline constexpr const char* output_name = "output.txt";
     return fmt::format(".output.{:06d}.{:016x}", file.number, file.tag);
 }
 /// The hidden name that an archive has for a moment. It may be removed at any time: then the plain file stays.
-[[nodiscard]] inline std::string waiting_archive_name(std::uint64_t file) { return waiting_name({.number = file}); }
+[[nodiscard]] inline std::string temporary_archive_name(std::uint64_t file) { return waiting_name({.number = file}); }
 /// The number and the tag in a hidden name; none: it is another kind of name.
 [[nodiscard]] std::optional<OutputFile> waiting_file(const std::string& name);
 

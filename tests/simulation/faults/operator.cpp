@@ -38,7 +38,7 @@ void Operator::remove_oldest_file() {
         world_.strike(Fault::file_removed);
         site_.judge.removed(number);
         // At once and durably. Otherwise a power cut could bring back an older file and not a newer one.
-        for (const auto& name : {rotated_name(number), waiting_archive_name(number), archive_name(number)}) {
+        for (const auto& name : {rotated_name(number), temporary_archive_name(number), archive_name(number)}) {
             kernel_.disk.remove(station.data() + "/" + name);
         }
         world_.tell([&] { return fmt::format("rm removes file {} of {}", number, station.data()); });

@@ -13,9 +13,10 @@ namespace {
 std::string target_for(const std::vector<std::string>& named, const std::vector<std::string>& living,
                        const std::string& holder) {
     HolderRedirect following{named};
-    following.nodes_are(living);
-    following.works(Instant{1s});
-    for (std::size_t ack = 0; ack < HolderRedirect::hints_min; ++ack) following.acked(holder, named[0], Instant{2s});
+    following.set_living_nodes(living);
+    following.on_busy(Instant{1s});
+    for (std::size_t ack = 0; ack < HolderRedirect::same_holder_acks_min; ++ack)
+        following.acked(holder, named[0], Instant{2s});
     return following.target().value_or("");
 }
 

@@ -15,7 +15,7 @@ LogCopies with_second(LogCopies::Replica second, std::uint64_t last = 7) {
 
 template <class... Seen>
 void see_often(ClusterHealth& health, const Seen&... seen) {
-    for (unsigned refresh = 0; refresh < 3 * ClusterHealth::polls_to_believe; ++refresh) health.saw(seen...);
+    for (unsigned refresh = 0; refresh < 3 * ClusterHealth::polls_before_warning; ++refresh) health.saw(seen...);
 }
 
 bool says(const ClusterHealth& health, const char* words) {
@@ -27,7 +27,7 @@ bool says(const ClusterHealth& health, const char* words) {
 
 BOOST_AUTO_TEST_CASE(a_copy_is_missing_only_if_that_lasts) {
     ClusterHealth health;
-    for (unsigned refresh = 1; refresh < ClusterHealth::polls_to_believe; ++refresh)
+    for (unsigned refresh = 1; refresh < ClusterHealth::polls_before_warning; ++refresh)
         health.saw(with_second({"b", true, 0}));
     BOOST_TEST(health.warnings().empty());
     health.saw(with_second({"b", true, 0}));
@@ -57,15 +57,15 @@ BOOST_AUTO_TEST_CASE(a_leader_that_hears_no_follower_is_no_better_than_no_answer
     for (const auto& answer : {std::optional{alone}, std::optional<LogCopies>{}}) {
         ClusterHealth health;
         health.saw(answer);
-        BOOST_TEST(health.is_in_touch());
+        BOOST_TEST(health.reaches_quorum());
         see_often(health, answer);
-        BOOST_TEST(!health.is_in_touch());
+        BOOST_TEST(!health.reaches_quorum());
         BOOST_TEST(says(health, "no majority"));
     }
 }
 
 BOOST_AUTO_TEST_CASE(links_are_blamed_only_if_all_nodes_reach_each_other) {
-    using Outsiders = std::map<NodeId, ClusterHealth::Outsider>;
+    using Outsiders = std::map<NodeId, ClusterHealth::NodeOutsideView>;
     const std::string own = "10.0.0.1:6";
     ClusterHealth health;
     see_often(health, Outsiders{{NodeId{2}, {"10.0.2.15:6", false, true}}}, own, true);
