@@ -28,7 +28,7 @@ find_package(ZLIB REQUIRED)
 add_library(anel_sources STATIC
   send/decompressor.cpp send/line_reader.cpp send/one_source.cpp send/state.cpp send/state_file.cpp
   send/follow/follower.cpp send/follow/log_files.cpp send/follow/log_folder.cpp send/follow/log_names.cpp
-  send/follow/losses.cpp send/follow/match.cpp)
+  send/follow/losses.cpp send/follow/match.cpp send/follow/waiting_files.cpp)
 target_link_libraries(anel_sources PUBLIC anel_local_ring PRIVATE ZLIB::ZLIB PkgConfig::zstd)
 
 add_executable(anel

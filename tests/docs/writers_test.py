@@ -125,6 +125,9 @@ class Writers(Recipe):
     def test_logrotate_renames_and_copies(self):
         self.check("logrotate, also", self.rotated_by("create", "renamecopy"))
 
+    def test_logrotate_shreds_its_old_files(self):
+        self.check("logrotate, also", self.rotated_by("create", "compress", "delaycompress", "shred"))
+
     def test_logrotate_moves_files_to_another_folder(self):
         (self.logs / "old").mkdir(mode=0o755)
         self.check("`olddir`", self.rotated_by("create", "compress", "olddir old"))

@@ -197,7 +197,15 @@ class Follow(Sending):
         self.wait_for_all()
         closed.chmod(0o644)
         self.expected += late
-        self.stop()
+        self.wait_for_all()
+        # One that goes before that is a loss.
+        closed = self.logs / "app.log.20260201"
+        with open(os.open(closed, os.O_WRONLY | os.O_CREAT, 0), "wb") as file:
+            file.write(b"never read\n")
+        self.errors.write_bytes(b"")
+        wait_until(lambda: "app.log.20260201: Permission denied" in self.said(), "the file is named")
+        closed.unlink()
+        self.stop(losses=1)
 
     def test_a_follower_can_be_told_where_to_begin(self):
         self.send("--restart-at", "3")

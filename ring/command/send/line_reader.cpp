@@ -49,13 +49,18 @@ CutText cut_text(std::string_view text, char separator, std::size_t piece_bytes,
     return cut;
 }
 
-/// Where the first zeros are that are not a part of a line: any at the start of a line or at the end of the text, or 64
-/// in a row. So a NUL that a program has logged inside a line stays.
-std::size_t find_hole(std::string_view text) {
-    constexpr std::size_t hole_bytes_min = 64;
+/// Where the first zeros are that are no part of a message; npos: there are none. Those are 64 or more in a row. Where line
+/// feeds end the messages, they are also any at the start of a line or at the end of the text. So a NUL that a program
+/// has logged inside a line stays.
+std::size_t find_hole(std::string_view text, char separator) {
     for (auto at = text.find('\0'); at != text.npos;) {
-        const auto end = text.find_first_not_of('\0', at);
-        if (at == 0 || text[at - 1] == '\n' || end == text.npos || end - at >= hole_bytes_min) return at;
+        const auto end = std::min(text.find_first_not_of('\0', at), text.size());
+        if (separator == '\0') {
+            if (at > 0) ++at;  // this one ends a message
+            if (end - at >= hole_bytes_min - 1) return at;
+        } else if (at == 0 || text[at - 1] == '\n' || end == text.size() || end - at >= hole_bytes_min) {
+            return at;
+        }
         at = text.find('\0', end);
     }
     return text.npos;
@@ -110,7 +115,7 @@ Result<bool> LineReader::fill_without_zeros(std::uint64_t text_bytes) {
     while (true) {
         text_ = {text_.data(), text_.size() + std::exchange(hidden_bytes_, 0)};
         ANEL_TRY(fill());
-        const auto hole = wanted_.separator == '\0' ? text_.npos : find_hole(text_);
+        const auto hole = find_hole(text_, wanted_.separator);
         if (hole == text_.npos) return false;
         // A program may fill a mapped file while we read it. So zeros count as a hole only if there was text after them
         // before this read began.
@@ -122,7 +127,7 @@ Result<bool> LineReader::fill_without_zeros(std::uint64_t text_bytes) {
         hidden_bytes_ = text_.size() - hole;
         text_ = text_.substr(0, hole);
         at_end_ = !is_hole;
-        return is_hole && text_.find('\n') == text_.npos;
+        return is_hole && text_.find(wanted_.separator) == text_.npos;
     }
 }
 
@@ -224,7 +229,7 @@ Result<bool> LineReader::pass_begun(const SavedBatch& batch, std::uint64_t messa
     return true;
 }
 
-Result<bool> LineReader::pass_counted(const CountedFile& file) {
+Result<bool> LineReader::pass_counted(const FileEntry& file) {
     if (!ANEL_TRY(pass(file.first_batch)) || !ANEL_TRY(pass(file.counted))) return false;
     return file.begun_messages == 0 ? Result<bool>{true} : pass_begun(file.begun, file.begun_messages);
 }

@@ -16,6 +16,9 @@ struct XXH3_state_s;
 
 namespace anel::command {
 
+/// So many zeros in a row are a hole, and no text.
+inline constexpr std::size_t hole_bytes_min = 64;
+
 /// Messages of one batch. They are valid until their reader reads again.
 struct ReadLines {
     SavedBatch batch{};
@@ -39,7 +42,7 @@ public:
     void limit_to(std::uint64_t bytes) { limit_ = bytes; }
 
     /// Reads past all of `file` that is in the ledger. @return whether those bytes are the same.
-    [[nodiscard]] Result<bool> pass_counted(const CountedFile& file);
+    [[nodiscard]] Result<bool> pass_counted(const FileEntry& file);
     /// Read on until the position has so many lines, or bytes. @return false if there are fewer.
     [[nodiscard]] Result<bool> pass_lines(std::uint64_t lines);
     [[nodiscard]] Result<bool> pass_bytes(std::uint64_t bytes);
@@ -71,7 +74,7 @@ public:
     /// The bytes before the position are gone, or are others now. Nothing more is read.
     [[nodiscard]] bool changed() const { return changed_; }
     /// At its end: it is an archive whose last part is missing.
-    [[nodiscard]] bool is_half_archive() const { return archive_ && !archive_->is_complete(); }
+    [[nodiscard]] bool is_partial_archive() const { return archive_ && !archive_->is_complete(); }
     [[nodiscard]] bool is_archive() const { return archive_ != nullptr; }
     [[nodiscard]] const std::string& name() const { return wanted_.name; }
     void rename(std::string name) { wanted_.name = std::move(name); }

@@ -48,7 +48,7 @@ public:
 }
 
 /// Takes the position of a reader that has caught up as what is counted of its file.
-inline void count_up_to(const Prefix& position, CountedFile& file) {
+inline void count_up_to(const Prefix& position, FileEntry& file) {
     file.counted = position;
     if (file.first_batch.bytes == 0) file.first_batch = position;
     file.begun = {};

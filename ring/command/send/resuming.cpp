@@ -306,7 +306,7 @@ Result<int> list_unsent(const SendOptions& options) {
         state.settle(state.saved_count());
     }
     for (const auto& [key, file] : state.files.all()) {
-        if (printed.contains(key) || file.finished || file.is_copy || file.is_reported) continue;
+        if (printed.contains(key) || file.finished || file.is_copy || file.is_loss_settled) continue;
         fmt::print("{}: from line {}, when it comes\n", file.name, file.counted.lines + 1);
     }
     return source->possible_losses() > 0 ? exit_send_unknown : exit_success;

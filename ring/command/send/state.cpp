@@ -20,9 +20,10 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Prefix, bytes, lines, hash)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Fingerprint, marks)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SavedBatch, file, begin, end, messages, piece_bytes)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FileStamp, bytes, written_ns)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(CountedFile, first_batch, counted, begun, begun_messages, name, identity,
-                                   fingerprint, created_ns, started_ns, seen_bytes, closed, finished, is_copy,
-                                   is_archive, is_header, is_skipped, is_overwritten, is_overtaken, is_reported)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FileEntry, first_batch, counted, begun, begun_messages, name, identity, fingerprint,
+                                   created_ns, started_ns, seen_bytes, closed, finished, is_copy, is_archive, is_header,
+                                   is_skipped, is_overwritten, may_precede_lost_files, checks_numbers, is_unreadable,
+                                   is_loss_settled)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SendState, client_id, source, names, producer, runs, count, durable, batches,
                                    restarts, skip_lines)
 
@@ -36,11 +37,11 @@ std::string with_checksum(std::string_view text) {
 
 /// A line has only those fields of a file that differ from these.
 const nlohmann::json& default_file() {
-    static const nlohmann::json fields = CountedFile{};
+    static const nlohmann::json fields = FileEntry{};
     return fields;
 }
 
-nlohmann::json without_defaults(const CountedFile& file) {
+nlohmann::json without_defaults(const FileEntry& file) {
     nlohmann::json fields = file;
     for (const auto& [name, value] : default_file().items()) {
         if (fields[name] == value) fields.erase(name);
@@ -139,7 +140,7 @@ Result<bool> apply_line(std::string_view line, SendState& state) {
             auto fields = default_file();
             fields.merge_patch(given);
             if (given.is_null()) state.files.erase(parse_number(key).value_or(0));
-            else state.files.change(parse_number(key).value_or(0)) = fields.get<CountedFile>();
+            else state.files.change(parse_number(key).value_or(0)) = fields.get<FileEntry>();
         }
         return true;
     } catch (const nlohmann::json::exception&) {

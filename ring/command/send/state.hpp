@@ -44,7 +44,7 @@ struct Fingerprint {
 
 /// Lines that were read in one go.
 struct SavedBatch {
-    std::uint64_t file = 0;   ///< the key of a CountedFile
+    std::uint64_t file = 0;   ///< the key of a FileEntry
     std::uint64_t begin = 0;  ///< in bytes: where the last batch of that file ends, or a hole after it
     Prefix end{};
     std::uint64_t messages = 0;
@@ -60,7 +60,7 @@ struct FileStamp {
 };
 
 /// The one source of `--resume`, or one file of a log. When a copy takes over from that file, the entry stays.
-struct CountedFile {
+struct FileEntry {
     Prefix first_batch{};              ///< by this, a stream that is another one is refused at once
     Prefix counted{};                  ///< what is in the ledger, without `begun` and the batches of the state
     SavedBatch begun{};                ///< a batch of an earlier run that follows `counted`, of which the ledger has
@@ -80,35 +80,38 @@ struct CountedFile {
     bool is_header = false;       ///< another file began with all its text, and was sent whole
     bool is_skipped = false;      ///< it was rotated before the first run, so `counted` was never sent
     bool is_overwritten = false;  ///< the file with this identity has other text now
-    bool is_overtaken = false;    ///< it was the newest file, and was removed while more than one other was made
-    bool is_reported = false;     ///< it is gone, and we have reported a possible loss or found that there is none
+    bool may_precede_lost_files =
+        false;                     ///< it was the newest file, and was removed while more than one other was made
+    bool checks_numbers = false;   ///< it was the newest file, and no number of those after it may be missing
+    bool is_unreadable = false;    ///< it has text that we were not allowed to read
+    bool is_loss_settled = false;  ///< it is gone, and we have reported a possible loss or found that there is none
 
     /// Whether the ledger has any of its text.
     [[nodiscard]] bool has_position() const { return counted.bytes > 0 || begun_messages > 0; }
-    friend bool operator==(const CountedFile&, const CountedFile&) = default;
+    friend bool operator==(const FileEntry&, const FileEntry&) = default;
 };
 
 /// The files of a state, by their keys; the oldest has the lowest. It records which ones have changed, so that only
 /// those are saved.
-class CountedFiles {
+class FileEntries {
 public:
-    [[nodiscard]] const std::map<std::uint64_t, CountedFile>& all() const { return files_; }
-    [[nodiscard]] const CountedFile& at(std::uint64_t key) const { return files_.at(key); }
+    [[nodiscard]] const std::map<std::uint64_t, FileEntry>& all() const { return files_; }
+    [[nodiscard]] const FileEntry& at(std::uint64_t key) const { return files_.at(key); }
     /// Adds the file if there is none with this key.
-    CountedFile& change(std::uint64_t key) { return files_[*changed_.insert(key).first]; }
+    FileEntry& change(std::uint64_t key) { return files_[*changed_.insert(key).first]; }
     /// Changes one field, unless it has this value.
     template <class T>
-    void set(std::uint64_t key, T CountedFile::*field, const std::type_identity_t<T>& value) {
+    void set(std::uint64_t key, T FileEntry::*field, const std::type_identity_t<T>& value) {
         if (at(key).*field != value) change(key).*field = value;
     }
     void erase(std::uint64_t key) { files_.erase(*changed_.insert(key).first); }
     [[nodiscard]] std::uint64_t next_key() const { return files_.empty() ? 1 : files_.rbegin()->first + 1; }
     /// The keys of the files that were changed or erased since the last call.
     std::set<std::uint64_t> take_changed() { return std::exchange(changed_, {}); }
-    friend bool operator==(const CountedFiles& one, const CountedFiles& other) { return one.files_ == other.files_; }
+    friend bool operator==(const FileEntries& one, const FileEntries& other) { return one.files_ == other.files_; }
 
 private:
-    std::map<std::uint64_t, CountedFile> files_;
+    std::map<std::uint64_t, FileEntry> files_;
     std::set<std::uint64_t> changed_;
 };
 
@@ -129,7 +132,7 @@ struct SendState {
     std::uint64_t count = 0;
     std::uint64_t durable = 0;  ///< at least this much is in the ledger; it may end inside the first batch
     std::deque<SavedBatch> batches{};
-    CountedFiles files{};
+    FileEntries files{};
 
     bool restarts = false;         ///< the user has said where to go on, and no run has done so yet
     std::uint64_t skip_lines = 0;  ///< of the source of `--resume`, once

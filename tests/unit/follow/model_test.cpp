@@ -52,7 +52,6 @@ private:
         std::string text{};
         std::string suffix{};  ///< of an archive
         std::vector<std::string> copies{};
-        bool was_replaced = false;
         [[nodiscard]] std::string path() const { return name + suffix; }
     };
 
@@ -114,7 +113,6 @@ private:
             live_.text += lines(live_);
             world_.append(".new", live_.text);
             world_.rename(".new", live_.name);
-            live_.was_replaced = true;
         });
     }
 
@@ -143,9 +141,8 @@ private:
                 const auto is_sent = [&](const auto& line) {
                     return written.contains(line) && written[line].first == live_.number;
                 };
-                // A truncation shows only in a file that the sender has read from.
-                destroy(live_.text.substr(copied.size()),
-                        !live_.was_replaced && std::ranges::any_of(world_.ledger, is_sent));
+                // A truncation shows only in a file that the sender has read from, and that no copy has replaced.
+                destroy(live_.text.substr(copied.size()), !copies_ && std::ranges::any_of(world_.ledger, is_sent));
                 old_.push_back({dated, live_.number, copied, "", live_.copies});
                 world_.truncate(live_.name);
             });

@@ -95,6 +95,7 @@ private:
 /// What `anel send --follow` does with its source and its state.
 class FollowWorld : public LogDisk {
 public:
+    command::SendOptions options;
     std::vector<std::string> ledger;
     std::string said;
     std::string history;  ///< for the message of a failure
@@ -103,12 +104,12 @@ public:
 
     /// Starts a run. @param names  none: those of the last run
     void start(const std::vector<std::string>& names = {}) {
-        if (!names.empty()) options_.follow.clear();
-        for (const auto& name : names) options_.follow.push_back(path(name));
+        if (!names.empty()) options.follow.clear();
+        for (const auto& name : names) options.follow.push_back(path(name));
         state_ = {};
         for (std::string_view rest = journal; !rest.empty();)
             BOOST_REQUIRE(command::apply_line(take_until('\n', rest), state_).value());
-        auto opened = open_follower(options_, state_,
+        auto opened = open_follower(options, state_,
                                     {.say =
                                          [this](const std::string& line) {
                                              said += line + "\n";
@@ -184,7 +185,6 @@ public:
 private:
     void save() { journal += line_of_state(state_, state_.files.take_changed()); }
 
-    command::SendOptions options_;
     command::SendState state_;
     command::FollowTime now_{std::chrono::hours{1}};
     std::unique_ptr<command::LineSource> source_;

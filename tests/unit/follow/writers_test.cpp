@@ -71,6 +71,9 @@ BOOST_AUTO_TEST_CASE(files_that_were_rotated_before_the_first_run_are_not_sent_e
     rename("app.log.1", "app.log.2");
     compress("app.log.2");
     end();
+    append("app.log.4.gz", read("app.log.3.gz"));
+    remove("app.log.3.gz");
+    end();
     BOOST_TEST(times_said("2 files were rotated before this first run") == 1U);
 }
 
@@ -100,6 +103,32 @@ BOOST_AUTO_TEST_CASE(a_known_file_is_read_under_any_name_but_unread_ones_after_i
     append("old_2.log", "unread\n");
     end(1);
     BOOST_TEST(times_said("old_*.log") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_pattern_over_several_logs_loses_no_rotated_file_in_silence) {
+    append("error.log", lines(2));
+    begin({"*.log"}, "access.log");
+    stop();
+    append("error.log", lines(2));
+    rename("error.log", "error.log.1");
+    append("access.log", lines(1));
+    append("error.log", lines(1));
+    end();
+    append("new.log", lines(1));
+    end();
+    append("error.log", "only in the copy\n");
+    append("error.log-20260131", read("error.log"));
+    truncate("error.log");
+    end(1);
+    BOOST_TEST(times_said("error.log-*") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(files_whose_names_come_again_are_read_in_the_order_of_their_writes) {
+    for (const auto* day : {"mon.log", "tue.log"}) append(day, lines(1));
+    begin({"*.log"}, "wed.log");
+    stop();
+    for (const auto* day : {"wed.log", "mon.log", "tue.log"}) append(day, lines(1));
+    end();
 }
 
 BOOST_AUTO_TEST_CASE(a_worker_may_write_to_a_file_however_old_it_is) {
@@ -205,6 +234,31 @@ BOOST_AUTO_TEST_CASE(a_banner_may_be_longer_than_any_fixed_fingerprint) {
     end();
 }
 
+BOOST_AUTO_TEST_CASE(many_short_files_with_a_long_banner_arrive_in_their_order) {
+    for (int job = 0; job < 20; ++job) {
+        std::string text;
+        for (int line = 0; line < 9; ++line) text += expected.emplace_back(fmt::format("banner {}", line)) + "\n";
+        append(fmt::format("job-{}.log", job), text + lines(job == 19 ? 1 : 3));
+    }
+    start({"job-*.log"});
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(the_random_bytes_of_shred_are_not_sent) {
+    begin();
+    shift();
+    append("app.log", lines(1));
+    run();
+    std::string noise;
+    for (int at = 0; at < 4096; ++at) noise += static_cast<char>(at * 167 + 1);
+    write_at("app.log.1", 0, noise);
+    run(500ms);
+    truncate("app.log.1");
+    remove("app.log.1");
+    run();
+    end();
+}
+
 BOOST_AUTO_TEST_CASE(a_job_that_logs_the_same_line_each_day_loses_none) {
     start({"app.log"});
     for (int day = 0; day < 3; ++day) {
@@ -213,6 +267,11 @@ BOOST_AUTO_TEST_CASE(a_job_that_logs_the_same_line_each_day_loses_none) {
         shift();
     }
     end(0, 2);
+    for (const auto* day : {"app.log-20260130.gz", "app.log-20260131.gz"}) {
+        append(day, gzip_of("backup begun\nbackup done\n"));
+        expected.insert(expected.end(), {"backup begun", "backup done"});
+    }
+    end(0, 3);
 }
 
 BOOST_AUTO_TEST_CASE(an_edited_file_is_sent_whole_with_a_warning) {
@@ -315,6 +374,14 @@ BOOST_AUTO_TEST_CASE(the_zeros_of_a_hole_are_not_sent_also_after_a_kill_inside_t
     end();
 }
 
+BOOST_AUTO_TEST_CASE(a_hole_is_no_row_of_empty_messages_where_zeros_end_the_messages) {
+    options.split_at_nul = true;
+    append("app.log", std::string(70'000, '\0') + std::string{"a\0\0b\0", 5} + std::string(100, '\0'));
+    expected = {"a", "", "b"};
+    start({"app.log"});
+    end();
+}
+
 BOOST_AUTO_TEST_CASE(a_mapped_file_is_followed_through_a_kill_and_a_clean_end_of_its_writer) {
     append("app.log", "");
     truncate("app.log", 4'000'000);
@@ -384,6 +451,40 @@ BOOST_AUTO_TEST_CASE(files_that_came_and_went_are_reported) {
     append("app.log", lines(1));
     end(2);
     BOOST_TEST(times_said("app.log.1 is not there") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_missing_number_is_reported_among_archives_too) {
+    begin();
+    stop();
+    append("app.log.3.gz", gzip_of(read("app.log")));
+    remove("app.log");
+    append("app.log.1.gz", gzip_of(lines(1)));
+    append("app.log", lines(1));
+    end(1);
+}
+
+BOOST_AUTO_TEST_CASE(a_writer_that_counts_upwards_may_remove_its_lowest_number) {
+    begin();
+    for (int number = 1; number < 6; ++number) {
+        rename("app.log", fmt::format("app.log.{}", number));
+        append("app.log", lines(1));
+        remove(fmt::format("app.log.{}", number - 2));
+        run();
+    }
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(the_archive_of_the_newest_file_is_missed_if_retention_gets_ahead) {
+    begin();
+    shift();
+    append("app.log.1.gz", gzip_of(read("app.log.1")));
+    run();
+    remove("app.log.1");
+    run();
+    stop();
+    remove("app.log.1.gz");
+    append("app.log.1.gz", gzip_of(lines(1)));
+    end(1);
 }
 
 BOOST_AUTO_TEST_CASE(lines_that_were_read_and_not_acked_are_reported_if_their_file_is_emptied) {

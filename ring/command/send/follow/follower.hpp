@@ -1,10 +1,11 @@
 // The source of `anel send --follow`. Decision 0053 has the design.
 //
-//     LogFolders  lists the files that the user has named
-//     LogFiles    keeps an entry of the state for each, and holds those open that may have something to send
-//     match_file  compares a file with what was sent, before it is read from its start
-//     Losses      reports what is gone and was not sent, or may not have been
-//     the source  reads the files in their order
+//     LogFolders    lists the files that the user has named
+//     LogFiles      keeps an entry of the state for each, and holds those open that may have something to send
+//     match_file    compares a file with what was sent, before it is read from its start
+//     WaitingFiles  says when that is done, and acts on the result
+//     Losses        reports what is gone and was not sent, or may not have been
+//     the source    reads the files in their order
 #pragma once
 
 #include <chrono>

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <ranges>
+#include <set>
 
 #include "common/descriptor_limit.hpp"
 
@@ -19,12 +20,11 @@ constexpr std::chrono::seconds scan_interval{1};
 constexpr std::size_t gone_files_max = 10'000;
 constexpr std::size_t tails_max = 8;
 
-/// A writer compresses its oldest files, and not each one keeps their times.
+}  // namespace
+
 bool is_read_earlier(const OpenFile& one, const OpenFile& other) {
     return one.is_archive != other.is_archive ? one.is_archive : is_older(one.file, other.file);
 }
-
-}  // namespace
 
 LogFiles::LogFiles(const SendOptions& options, SendState& state, const FollowContext& context)
     : options_{options}, state_{state}, context_{context}, folders_{options.follow, context.state_file} {
@@ -34,8 +34,10 @@ LogFiles::LogFiles(const SendOptions& options, SendState& state, const FollowCon
 }
 
 bool LogFiles::wait(std::chrono::milliseconds most) {
-    folders_.wait(needs_scan_ ? std::chrono::milliseconds{} : most);
-    return needs_scan_ || folders_.names_changed() || context_.now() >= scan_at_;
+    const auto due = [&] { return needs_scan_ ? FollowTime{} : folders_.names_changed() ? rests_until_ : scan_at_; };
+    const auto now = context_.now();
+    folders_.wait(std::min(most, std::chrono::ceil<std::chrono::milliseconds>(std::max(due(), now) - now)));
+    return context_.now() >= due();
 }
 
 // --- scanning ------------------------------------------------------------------------------------
@@ -54,19 +56,13 @@ void LogFiles::index_listing() {
     }
 }
 
-/// Such a file may have got a name that no rule knows.
-bool LogFiles::misses_a_file() const {
-    return std::ranges::any_of(state_.files.all(), [&](const auto& one) {
-        const auto& [key, entry] = one;
-        return !entry.finished && !entry.is_copy && !entry.is_reported && !entry.is_overwritten &&
-               !listed_.contains(key);
-    });
-}
-
+/// A file that is missing may have got a name that no rule knows. Then all files of the folders are listed.
 void LogFiles::list() {
-    listing_ = folders_.list(Role::related);
+    const auto before = std::move(listed_);
+    const bool is_first = scan_at_ == FollowTime{};
+    listing_ = folders_.list(is_first ? Role::other : Role::related);
     index_listing();
-    if (!misses_a_file()) return;
+    if (std::ranges::all_of(before, [&](const auto& one) { return listed_.contains(one.first); })) return;
     const auto created = listing_.created;
     listing_ = folders_.list(Role::other);
     listing_.created += created;
@@ -79,7 +75,7 @@ void LogFiles::update_open_files() {
         const auto* listed = find_listed(open.key);
         open.file.role = listed ? listed->role : Role::other;
         if (listed) open.file.path = listed->path;
-        state_.files.set(open.key, &CountedFile::name, escaped_for_state(open.name()));
+        state_.files.set(open.key, &FileEntry::name, escaped_for_state(open.name()));
         if (open.reader) open.reader->rename(open.name());
         // Text in a mapped file changes no stamp, so such a file is measured in any case.
         if (open.text_bytes < open.file.stamp.bytes) open.file.stamp.written_ns = 0;
@@ -90,18 +86,16 @@ void LogFiles::update_open_files() {
     for (const auto key : shortened) overwritten(key);
 }
 
-/// @param failing  gets the paths whose errors stay   @return the files that have no entry, in the order of reading
-std::vector<OpenFile> LogFiles::open_changed_files(std::set<std::string>& failing) {
+/// @return the files that have no entry, in the order of reading
+std::vector<OpenFile> LogFiles::open_changed_files() {
     std::set<std::uint64_t> open_keys;
-    const auto is_open = [&](const OpenFile& open) {
-        open_keys.insert(open.key);
-        failing.insert(open.name());
-    };
-    std::ranges::for_each(reading_ | std::views::values, is_open);
-    std::ranges::for_each(waiting_, is_open);
+    for (const auto& one : reading_) open_keys.insert(one.first);
+    for (const auto& open : waiting_) open_keys.insert(open.key);
     std::vector<const LogFile*> changed;
     for (const auto& file : listing_.files) {
         const auto key = key_of(file);
+        if (key != 0 && !file.is_of_log())
+            state_.files.set(key, &FileEntry::name, escaped_for_state(file.path.native()));
         if (key == 0 ? file.is_of_log() : !open_keys.contains(key) && state_.files.at(key).closed != file.stamp)
             changed.push_back(&file);
     }
@@ -110,36 +104,53 @@ std::vector<OpenFile> LogFiles::open_changed_files(std::set<std::string>& failin
     for (const auto* file : changed) {
         has_opened_all_ = reading_.size() + waiting_.size() + found.size() < open_max_;
         if (!has_opened_all_) break;
+        const auto key = key_of(*file);
         const auto done = open(*file).and_then([&](std::optional<OpenFile> opened) -> Result<void> {
             if (!opened) needs_scan_ = true;
-            else if (key_of(*file) == 0 || !ANEL_TRY(reopen(key_of(*file), *opened)))
-                found.push_back(std::move(*opened));
+            else if (key == 0 || !ANEL_TRY(reopen(key, *opened))) found.push_back(std::move(*opened));
             return {};
         });
-        if (!done) set_error(*failing.insert(file->path).first, done.error());
+        if (done) {
+            forget_error(key);
+            continue;
+        }
+        // It gets an entry all the same, so that it is missed if it goes before we may read it.
+        const auto failed = key != 0 ? key : state_.files.next_key();
+        if (key == 0)
+            state_.files.change(failed) = {.name = escaped_for_state(file->path.native()),
+                                           .identity = file->identity,
+                                           .created_ns = file->created_ns};
+        state_.files.set(failed, &FileEntry::is_unreadable, file->stamp.bytes > state_.files.at(failed).counted.bytes);
+        set_error(failed, done.error());
     }
     std::ranges::sort(found, is_read_earlier);
     return found;
 }
 
-std::vector<std::uint64_t> LogFiles::scan() {
+std::size_t LogFiles::scan() {
+    const auto begun = context_.now();
     needs_scan_ = false;
     has_opened_all_ = true;
     list();
     update_open_files();
-    std::set<std::string> failing;
-    std::vector<std::uint64_t> added;
-    for (auto& opened : open_changed_files(failing)) {
+    std::size_t added = 0;
+    for (auto& opened : open_changed_files()) {
         add_entry(opened);
-        added.push_back(opened.key);
+        ++added;
         waiting_.push_back(std::move(opened));
     }
     std::ranges::sort(waiting_, is_read_earlier);
     index_listing();
-    for (const auto& [path, error] : listing_.errors) set_error(*failing.insert(path).first, error);
-    std::erase_if(errors_, [&](const auto& one) { return !failing.contains(one.first); });
+    for (const auto& [path, error] : listing_.errors) set_error({0, path}, error);
+    std::erase_if(errors_, [&](const auto& one) {
+        const auto& [key, path] = one.first;
+        return key == 0 ? !listing_.errors.contains(path) : !listed_.contains(key) && find_open(key) == nullptr;
+    });
     forget_oldest();
-    scan_at_ = context_.now() + scan_interval;
+    // Scans take at most a fifth of the time, however large the folders are.
+    const auto now = context_.now();
+    rests_until_ = now + 4 * (now - begun);
+    scan_at_ = std::max(rests_until_, now + scan_interval);
     return added;
 }
 
@@ -147,28 +158,31 @@ void LogFiles::scan_first() {
     auto old = folders_.list(Role::rotated).files;
     std::erase_if(old, [](const LogFile& file) { return file.role != Role::rotated; });
     std::ranges::sort(old, is_older);
+    if (!old.empty()) {
+        context_.say(fmt::format("{} files were rotated before this first run, and are not sent", old.size()));
+    }
     for (const auto& file : old) {
         // Without a hash, such a file is still known by its identity and stamp.
-        state_.files.change(state_.files.next_key()) = {.identity = file.identity,
+        state_.files.change(state_.files.next_key()) = {.name = escaped_for_state(file.path.native()),
+                                                        .identity = file.identity,
                                                         .created_ns = file.created_ns,
                                                         .closed = file.stamp,
                                                         .finished = true,
                                                         .is_skipped = true};
         (void)skip(file);
     }
-    if (!old.empty()) {
-        context_.say(fmt::format("{} files were rotated before this first run, and are not sent", old.size()));
-    }
     scan();
 }
 
-/// Takes the hash of a plain file, so that it is known again when it has been compressed.
+/// Takes the hash of its text, so that it is known again when it has been compressed or copied.
 Result<void> LogFiles::skip(const LogFile& file) {
     const auto opened = ANEL_TRY(open(file));
-    if (!opened || opened->is_archive) return {};
+    if (!opened) return {};
     auto reader = ANEL_TRY(text_of(*opened));
     ANEL_TRY(reader.pass_bytes(UINT64_MAX));
+    if (reader.is_partial_archive()) return {};
     auto& entry = state_.files.change(state_.files.next_key() - 1);
+    entry.is_archive = opened->is_archive;
     entry.counted = reader.position();
     entry.fingerprint = reader.fingerprint();
     entry.closed = opened->file.stamp;
@@ -191,9 +205,12 @@ Result<void> LogFiles::measure(OpenFile& open) const {
     const int descriptor = open.descriptor.get();
     // A format that is not read is an error only when it is the file's turn.
     if (!open.reader) open.is_archive = Decompressor::open(descriptor, open.name()).value_or(nullptr) != nullptr;
-    open.text_bytes = open.is_archive || options_.split_at_nul
-                          ? open.file.stamp.bytes
-                          : ANEL_TRY(bytes_before_zeros(descriptor, open.file.stamp.bytes, open.name()));
+    const auto bytes = open.file.stamp.bytes;
+    open.text_bytes = open.is_archive ? bytes : ANEL_TRY(bytes_before_zeros(descriptor, bytes, open.name()));
+    // With -z the first of the zeros ends a message, and a few more are empty ones.
+    if (options_.split_at_nul && open.text_bytes < bytes)
+        open.text_bytes =
+            bytes - open.text_bytes < hole_bytes_min ? bytes : open.text_bytes + (open.text_bytes > 0 ? 1 : 0);
     open.changed_at = context_.now();
     open.is_unread = true;
     return {};
@@ -214,6 +231,7 @@ Result<bool> LogFiles::reopen(std::uint64_t key, OpenFile& opened) {
     opened.file.created_ns = std::max(opened.file.created_ns, entry.created_ns);
     state_.files.change(key).name = escaped_for_state(opened.name());
     state_.files.change(key).closed = {};
+    state_.files.change(key).is_unreadable = false;
     folders_.watch(opened.descriptor.get());
     record_size(opened);
     waiting_.push_back(std::move(opened));
@@ -226,12 +244,15 @@ void LogFiles::add_entry(OpenFile& opened) {
     const auto is_same = [&](const auto& one) {
         return one.second.is_overwritten && one.second.identity == opened.file.identity;
     };
-    if (std::ranges::any_of(state_.files.all(), is_same)) opened.file.created_ns = opened.file.stamp.written_ns;
+    opened.was_overwritten = std::ranges::any_of(state_.files.all(), is_same);
+    if (opened.was_overwritten) opened.file.created_ns = opened.file.stamp.written_ns;
     opened.key = state_.files.next_key();
     state_.files.change(opened.key) = {.name = escaped_for_state(opened.name()),
                                        .identity = opened.file.identity,
                                        .created_ns = opened.file.created_ns,
-                                       .seen_bytes = opened.is_archive ? 0 : opened.text_bytes};
+                                       .seen_bytes = opened.is_archive ? 0 : opened.text_bytes,
+                                       // Until we have read lines in it, we take it for a file that is being shredded.
+                                       .is_loss_settled = opened.was_overwritten && opened.file.role == Role::rotated};
     // Of a long queue of old files, none is waited for.
     if (!is_quiet(opened, std::chrono::minutes{1}) || opened.file.role == Role::live)
         folders_.watch(opened.descriptor.get());
@@ -242,7 +263,7 @@ void LogFiles::forget_oldest() {
     auto surplus = state_.files.all().size() - listed_.size() - gone_files_max;
     for (auto next = state_.files.all().begin(); next != state_.files.all().end() && surplus > 0;) {
         const auto& [key, entry] = *next++;
-        const bool is_settled = entry.finished || entry.is_copy || entry.is_reported;
+        const bool is_settled = entry.finished || entry.is_copy || entry.is_loss_settled;
         if (!is_settled || listed_.contains(key) || find_open(key) || state_.has_batch_of(key)) continue;
         state_.files.erase(std::uint64_t{key});
         --surplus;
@@ -256,6 +277,11 @@ Result<bool> LogFiles::refresh(OpenFile& open) {
     ANEL_TRY(open.file.stat(open.descriptor.get()));
     if (open.file.stamp.bytes < open.text_bytes) return false;
     if (open.file.stamp == before) return true;
+    // A finished file may be used again for more text than it had. That must not count as unsent text of the old one.
+    if (open.reader && !open.is_archive && state_.files.at(open.key).finished) {
+        ANEL_TRY(open.reader->fill_without_zeros(open.text_bytes));
+        if (open.reader->changed()) return false;
+    }
     const auto text_before = std::pair{open.text_bytes, open.changed_at};
     ANEL_TRY(measure(open));
     if (open.text_bytes == text_before.first) open.changed_at = text_before.second;
@@ -266,7 +292,7 @@ Result<bool> LogFiles::refresh(OpenFile& open) {
 void LogFiles::record_size(const OpenFile& open) {
     const auto& entry = state_.files.at(open.key);
     // The first bytes of an archive may have been taken for text.
-    if (open.is_archive && entry.fingerprint.marks.empty()) state_.files.set(open.key, &CountedFile::seen_bytes, 0);
+    if (open.is_archive && entry.fingerprint.marks.empty()) state_.files.set(open.key, &FileEntry::seen_bytes, 0);
     if (open.is_archive || open.text_bytes <= std::max(entry.seen_bytes, entry.counted.bytes)) return;
     state_.files.change(open.key).seen_bytes = open.text_bytes;
     state_.files.change(open.key).finished = false;
@@ -297,8 +323,11 @@ void LogFiles::start_reading(std::uint64_t key, LineReader reader) {
     if (entry.started_ns == 0) entry.started_ns = open.file.stamp.written_ns;
     record_size(open);
     entry.is_archive = open.is_archive;
-    entry.is_copy = entry.is_reported = false;
-    if (open.file.role == Role::live) entry.finished = false;
+    entry.is_copy = entry.is_loss_settled = false;
+    // The newest file is never finished, so that it is missed if retention gets ahead of us.
+    const auto& all = state_.files.all();
+    const auto is_later = [&](const auto& one) { return !one.second.is_copy && one.second.identity != entry.identity; };
+    if (open.file.role == Role::live || std::none_of(all.upper_bound(key), all.end(), is_later)) entry.finished = false;
     reader.limit_to(UINT64_MAX);
     open.reader = std::move(reader);
     open.is_unread = true;
@@ -315,7 +344,7 @@ void LogFiles::take_over(std::uint64_t key, std::uint64_t twin, LineReader reade
     entry.name = state_.files.at(key).name;
     entry.identity = state_.files.at(key).identity;
     entry.closed = {};
-    entry.is_overwritten = entry.is_overtaken = false;
+    entry.is_overwritten = entry.may_precede_lost_files = false;
     std::optional<OpenFile> former;
     if (find_open(twin)) former = take_open(twin);
     std::ranges::find(waiting_, key, &OpenFile::key)->key = twin;
@@ -395,6 +424,16 @@ std::string_view LogFiles::tail_of(std::uint64_t key) const {
     return found == tails_.end() ? std::string_view{} : found->second;
 }
 
+bool LogFiles::has_writer_left(const OpenFile& open) const {
+    const auto& all = state_.files.all();
+    const bool is_closed_for_good = open.is_archive || open.is_removed();
+    return open.file.role != Role::live && std::any_of(all.upper_bound(open.key), all.end(), [&](const auto& one) {
+               const auto& later = one.second;
+               return !later.is_copy && later.started_ns != 0 &&
+                      (is_closed_for_good || later.started_ns >= open.file.stamp.written_ns);
+           });
+}
+
 /// By our own clock, or by the time of the file, which another machine may have set.
 bool LogFiles::is_quiet(const OpenFile& open, std::chrono::milliseconds time) const {
     const std::chrono::nanoseconds written{open.file.stamp.written_ns};
@@ -405,12 +444,12 @@ bool LogFiles::is_quiet(const OpenFile& open, std::chrono::milliseconds time) co
 
 // --- errors --------------------------------------------------------------------------------------
 
-void LogFiles::set_error(const std::string& path, Error error) {
-    errors_.try_emplace(path, LastingError{{}, context_.now()}).first->second.error = std::move(error);
+void LogFiles::set_error(const ErrorSource& source, Error error) {
+    errors_.try_emplace(source, LastingError{{}, context_.now()}).first->second.error = std::move(error);
 }
 
 void LogFiles::report_errors() {
-    for (auto& [path, one] : errors_) {
+    for (auto& [source, one] : errors_) {
         if (context_.now() - one.since >= scan_interval && !std::exchange(one.is_reported, true))
             context_.say(one.error.message() + "; trying again");
     }

@@ -3,7 +3,6 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -12,11 +11,15 @@
 
 namespace anel::command {
 
+/// After this long without a write, we take a partial line or a copy as final.
+inline constexpr std::chrono::seconds quiet_time{1};
+
 struct OpenFile {
     std::uint64_t key = 0;  ///< of its entry
     LogFile file;
     Descriptor descriptor{};
     bool is_archive = false;
+    bool was_overwritten = false;  ///< its inode had the text of another entry
     std::uint64_t text_bytes = 0;  ///< its size, without the zeros at the end of a plain file
     FollowTime changed_at{};       ///< when a write was last noticed
 
@@ -26,7 +29,7 @@ struct OpenFile {
 
     /// Only for a file that waits: how its last comparison with the others ended.
     struct Compared {
-        enum Outcome { half_line, half_archive, unclear, copy, failed };
+        enum Outcome { partial_line, partial_archive, unclear, copy, failed };
         Outcome outcome = failed;
         FileStamp stamp{};
         std::uint64_t text_bytes = 0;
@@ -47,6 +50,10 @@ struct OpenFile {
     [[nodiscard]] bool is_removed() const { return file.names == 0; }
 };
 
+/// The order in which files are sent. Archives come first: a writer compresses its oldest files, and not every writer
+/// keeps their times.
+[[nodiscard]] bool is_read_earlier(const OpenFile& one, const OpenFile& other);
+
 /// A file is in one of three states:
 /// - It *waits*: it is open, but has no position yet, or is a copy. It has to be compared before it is read.
 /// - It is *being read*: all after its position is sent.
@@ -55,16 +62,18 @@ class LogFiles {
 public:
     LogFiles(const SendOptions& options, SendState& state, const FollowContext& context);
 
-    /// Lists the folders, and opens the files that are new or have changed. @return the keys of the new ones
-    std::vector<std::uint64_t> scan();
+    /// Lists the folders, and opens the files that are new or have changed. @return how many are new
+    std::size_t scan();
     /// The first scan of a log. Files that only the rule for rotated names finds get their position at their end.
     void scan_first();
     /// Waits for a change of the files. @return whether a scan is due
     [[nodiscard]] bool wait(std::chrono::milliseconds most);
+    /// Whether the listing is known to lack a file.
+    [[nodiscard]] bool needs_scan() const { return needs_scan_; }
     /// Called before all open files are refreshed. After a write, wait() returns at once until then.
     void forget_writes() { folders_.forget_writes(); }
 
-    /// Takes in the present size of a file. @return false: it has become shorter, so call overwritten()
+    /// Takes in the present size of a file. @return false: it has lost text, so call overwritten()
     [[nodiscard]] Result<bool> refresh(OpenFile& open);
     /// The file no longer has the text of its entry. It is closed, and the next scan finds it as a new one.
     void overwritten(std::uint64_t key);
@@ -94,28 +103,31 @@ public:
     [[nodiscard]] Result<std::optional<LineReader>> text_of(std::uint64_t key) const;
     /// The last bytes that were read of a file which was overwritten in this run; else empty.
     [[nodiscard]] std::string_view tail_of(std::uint64_t key) const;
+    /// Whether its writer has gone on to a newer file: nothing was written to this one since we began to read that.
+    [[nodiscard]] bool has_writer_left(const OpenFile& open) const;
     /// Whether nothing was written to the file for so long.
     [[nodiscard]] bool is_quiet(const OpenFile& open, std::chrono::milliseconds time) const;
 
-    /// Records that a file or a folder cannot be read, until forget_error().
-    void set_error(const std::string& path, Error error);
-    void forget_error(const std::string& path) { errors_.erase(path); }
+    /// Records that a file cannot be read, until forget_error(), or until it is gone.
+    void set_error(std::uint64_t key, Error error) { set_error({key, ""}, std::move(error)); }
+    void forget_error(std::uint64_t key) { errors_.erase({key, ""}); }
     /// Says each error once, when it has lasted for a second. A new file may be unreadable only until it has its mode.
     void report_errors();
     [[nodiscard]] std::optional<Error> any_error() const;
 
 private:
+    using ErrorSource = std::pair<std::uint64_t, std::string>;  ///< the key of a file, or the path of what has none
     struct LastingError {
         Error error;
         FollowTime since;
         bool is_reported = false;
     };
 
-    [[nodiscard]] bool misses_a_file() const;
+    void set_error(const ErrorSource& source, Error error);
     void index_listing();
     void list();
     void update_open_files();
-    [[nodiscard]] std::vector<OpenFile> open_changed_files(std::set<std::string>& failing);
+    [[nodiscard]] std::vector<OpenFile> open_changed_files();
     [[nodiscard]] Result<std::optional<OpenFile>> open(const LogFile& file) const;
     [[nodiscard]] Result<void> measure(OpenFile& open) const;
     void record_size(const OpenFile& open);
@@ -136,8 +148,9 @@ private:
     std::map<std::uint64_t, OpenFile> reading_;
     std::vector<OpenFile> waiting_;
     std::map<std::uint64_t, std::string> tails_;
-    std::map<std::string, LastingError> errors_;  ///< by path
+    std::map<ErrorSource, LastingError> errors_;
     FollowTime scan_at_{};
+    FollowTime rests_until_{};  ///< changes of names start no scan before this
     bool needs_scan_ = true;
     bool has_opened_all_ = true;  ///< false: the last scan has reached the limit of descriptors
 };

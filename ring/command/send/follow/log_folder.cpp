@@ -65,12 +65,22 @@ bool is_older(const LogFile& one, const LogFile& other) {
     return age(one) != age(other) ? age(one) < age(other) : has_older_name(one.path, other.path);
 }
 
-Role LogFolders::Rule::role_of(const std::string& file) const {
-    if (is_pattern)
-        return file == name || ::fnmatch(name.c_str(), file.c_str(), FNM_PERIOD) == 0 ? Role::matched : Role::other;
-    if (file == name) return Role::live;
-    if (is_rotation_of(file, name)) return Role::rotated;
-    return looks_related(file, name) ? Role::related : Role::other;
+std::pair<Role, std::string> LogFolders::Rule::role_of(const std::string& file) const {
+    if (!is_pattern) {
+        if (file == name) return {Role::live, name};
+        if (is_rotation_of(file, name)) return {Role::rotated, name};
+        return {looks_related(file, name) ? Role::related : Role::other, name};
+    }
+    const auto matches = [&](const std::string& one) {
+        return one == name || ::fnmatch(name.c_str(), one.c_str(), FNM_PERIOD) == 0;
+    };
+    if (matches(file)) return {Role::matched, ""};
+    // `error.log.1` beside a pattern that matches `error.log`.
+    for (auto end = file.find_first_of(".-_", 1); end != file.npos; end = file.find_first_of(".-_", end + 1)) {
+        if (auto log = file.substr(0, end); is_rotation_of(file, log) && matches(log))
+            return {Role::related, std::move(log)};
+    }
+    return {Role::other, ""};
 }
 
 void LogFolders::find_folders() {
@@ -101,8 +111,8 @@ void LogFolders::list_folder(const std::filesystem::path& folder, const std::vec
         if (has_state && (name == state || name == state + ".lock")) continue;
         LogFile file{folder / name};
         for (const auto& rule : rules) {
-            if (const auto role = rule.role_of(name); role > file.role)
-                std::tie(file.role, file.log) = std::tie(role, rule.name);
+            if (auto found = rule.role_of(name); found.first > file.role)
+                std::tie(file.role, file.log) = std::move(found);
         }
         if (file.role < least) continue;
         const auto is_regular = file.stat();
@@ -116,8 +126,8 @@ LogListing LogFolders::list(Role least) {
     constexpr int tries_max = 5;
     LogListing listing;
     read_events();
-    for (int tries = 0; tries == 0 || (names_changed_ && tries < tries_max); ++tries) {
-        names_changed_ = false;
+    for (int tries = 0; tries == 0 || (was_renamed_ && tries < tries_max); ++tries) {
+        names_changed_ = was_renamed_ = false;
         listing = {};
         find_folders();
         for (const auto& [folder, rules] : folders_) list_folder(folder, rules, least, listing);
@@ -154,10 +164,11 @@ void LogFolders::read_events() {
             const std::string name = bytes.data() + at + sizeof event;
             auto role = Role::other;
             for (const auto& folder : folders_) {
-                for (const auto& rule : folder.second) role = std::max(role, rule.role_of(name));
+                for (const auto& rule : folder.second) role = std::max(role, rule.role_of(name).first);
             }
             if (role < Role::rotated) continue;
             names_changed_ = true;
+            if ((event.mask & IN_MOVE) != 0) was_renamed_ = true;
             if ((event.mask & IN_CREATE) != 0 || ((event.mask & IN_MOVED_TO) != 0 && role == Role::live)) ++created_;
         }
     }
@@ -165,7 +176,7 @@ void LogFolders::read_events() {
 
 void LogFolders::wait(std::chrono::milliseconds most) {
     pollfd events{watch_.descriptor(), POLLIN, 0};
-    if (::poll(&events, 1, names_changed_ || has_changed_ ? 0 : static_cast<int>(most.count())) > 0) read_events();
+    if (::poll(&events, 1, has_changed_ ? 0 : static_cast<int>(most.count())) > 0) read_events();
 }
 
 }  // namespace anel::command

@@ -32,6 +32,7 @@ struct LogFile {
     FileStamp stamp{};
     std::uint64_t names = 0;  ///< 0: it was removed
 
+    [[nodiscard]] bool is_named() const { return role == Role::matched || role == Role::live; }
     [[nodiscard]] bool is_of_log() const { return role >= Role::rotated; }
     /// Reads identity, times and size from an open file, or by the path if there is none.
     /// @return false: there is no regular file
@@ -72,7 +73,8 @@ private:
     struct Rule {
         std::string name;
         bool is_pattern = false;
-        [[nodiscard]] Role role_of(const std::string& file) const;
+        /// @return also the name of the log that the file belongs to, or looks as if it did
+        [[nodiscard]] std::pair<Role, std::string> role_of(const std::string& file) const;
     };
 
     void find_folders();
@@ -85,6 +87,7 @@ private:
     std::map<std::filesystem::path, std::vector<Rule>> folders_;
     FileWatch watch_;
     bool names_changed_ = true;
+    bool was_renamed_ = false;
     bool has_changed_ = false;
     std::uint64_t created_ = 0;
 };

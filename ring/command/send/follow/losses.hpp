@@ -7,7 +7,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "ring/command/send/follow/log_files.hpp"
 
@@ -18,8 +17,10 @@ public:
     Losses(LogFiles& files, SendState& state, const FollowContext& context)
         : files_{files}, state_{state}, context_{context} {}
 
-    /// Scans the folders, and checks whether files may have come and gone since the last scan.
-    void scan();
+    /// These two stand around each scan. They check whether files may have come and gone unseen.
+    void before_scan();
+    /// @param added  how many new files it has found
+    void after_scan(std::size_t added);
     /// Checks the entries. No file that could continue one of them may be left to compare.
     /// @param grace  for so long a file may be missing, because it may be under way to another name
     void check(std::chrono::milliseconds grace);
@@ -33,11 +34,12 @@ public:
 
 private:
     [[nodiscard]] std::uint64_t newest_key() const;
-    [[nodiscard]] std::optional<std::string> missing_number(std::uint64_t newest,
-                                                            const std::set<std::uint64_t>& added) const;
+    [[nodiscard]] std::optional<std::string> missing_number(std::uint64_t key) const;
     void check_unread_siblings(const LogFile& renamed);
     [[nodiscard]] std::optional<std::string> loss_of(std::uint64_t key) const;
-    [[nodiscard]] bool has_text_elsewhere(std::uint64_t key) const;
+    [[nodiscard]] std::uint64_t key_with_text_of(std::uint64_t key) const;
+    void reopen_copy_of_newest();
+    [[nodiscard]] std::set<std::string> logs_with_unread_rotations() const;
     [[nodiscard]] bool was_rotated_unread(std::uint64_t key) const;
     void warn_of_related(std::chrono::milliseconds grace);
 
@@ -46,6 +48,9 @@ private:
     const FollowContext& context_;
     std::map<std::uint64_t, FollowTime> missing_since_;  ///< by key
     std::map<std::string, FollowTime> related_since_;    ///< by path; the highest time once it was named
+    std::set<std::uint64_t> renamed_;  ///< the keys of the files whose names no rule knew at the last scan
+    std::uint64_t newest_ = 0;         ///< the key of the newest file before this scan
+    bool newest_was_open_ = false;
     std::uint64_t count_ = 0;
 };
 

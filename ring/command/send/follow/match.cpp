@@ -2,10 +2,15 @@
 
 #include <algorithm>
 #include <ranges>
+#include <tuple>
 
 namespace anel::command {
 namespace {
 
+/// Different files may begin with the same header or banner, if it is no longer than this.
+constexpr std::uint64_t banner_bytes_max = 64 * 1024;
+/// Most are shorter than this. If two different files have more in common, one may be an edited copy of the other.
+constexpr std::uint64_t usual_banner_bytes = 4096;
 /// So many longer files are read to see whether the file is a copy of one of them.
 constexpr int comparisons_max = 16;
 /// Where the times of two files do not tell which is the copy, only so few lines count as a header.
@@ -22,10 +27,10 @@ public:
         auto reader = ANEL_TRY(files_.text_of(file_));
         ANEL_TRY(find_longest_beginning(reader));
         whole_ = reader.position();
-        if (reader.is_half_archive()) {
+        if (reader.is_partial_archive()) {
             const auto is_open = [&](std::uint64_t key) { return files_.find_open(key) != nullptr; };
             const auto open = std::ranges::find_if(alike_, is_open);
-            return as(Match::half_archive, open == alike_.end() ? 0 : *open);
+            return as(Match::partial_archive, open == alike_.end() ? 0 : *open);
         }
         if (best_ == 0 || whole_.bytes > match_.sent.bytes) {
             if (const auto longer = ANEL_TRY(find_longer(reader))) return as_beginning_of(longer);
@@ -42,7 +47,7 @@ public:
     }
 
 private:
-    [[nodiscard]] const CountedFile& entry(std::uint64_t key) const { return state_.files.at(key); }
+    [[nodiscard]] const FileEntry& entry(std::uint64_t key) const { return state_.files.at(key); }
     [[nodiscard]] bool is_live() const { return file_.file.role == Role::live; }
 
     /// The entries whose fingerprints agree with the file's, the newest first.
@@ -50,14 +55,19 @@ private:
         auto reader = ANEL_TRY(files_.text_of(file_));
         ANEL_TRY(reader.fill());
         const std::string beginning{reader.rest().substr(0, 256 * 1024)};
+        // Random bytes have about 100 of these in a KiB.
+        const auto is_control = [](char byte) {
+            return (byte > '\0' && byte < '\t') || (byte > '\r' && byte < ' ' && byte != '\x1b');
+        };
+        match_.is_binary = std::ranges::count_if(std::string_view{beginning}.substr(0, 1024), is_control) >= 40;
         ANEL_TRY(reader.pass_lines(Fingerprint::lines_max));
         match_.fingerprint = reader.fingerprint();
         const auto name = escaped_for_state(file_.name());
         for (const auto& [key, other] : state_.files.all() | std::views::reverse) {
             if (!other.has_position() || (other.is_skipped && is_live())) continue;
             if (match_.fingerprint.agrees_with(other.fingerprint)) alike_.push_back(key);
-            const bool is_replaced = other.name == name && !other.finished && !other.is_reported && !other.is_copy &&
-                                     files_.find_present(key) == nullptr;
+            const bool is_replaced = other.name == name && !other.finished && !other.is_loss_settled &&
+                                     !other.is_copy && files_.find_present(key) == nullptr;
             if (is_replaced && shares_a_line(key, beginning)) edited_ = key;
         }
         return {};
@@ -83,7 +93,7 @@ private:
                 if (ANEL_TRY(own.pass_counted(other))) consider(key, own.position());
             } else if (ANEL_TRY(reader.pass_bytes(other.counted.bytes))) {
                 if (reader.position().hash == other.counted.hash) consider(key, reader.position());
-                else if (other.counted.bytes > banner_bytes_max) edited_ = key;
+                else if (other.counted.bytes > usual_banner_bytes) edited_ = key;
             }
         }
         ANEL_TRY(reader.pass_bytes(UINT64_MAX));
@@ -96,8 +106,8 @@ private:
         if (entry(key).is_copy) return copies_.push_back(key);
         if (position.lines > 1) match_.contained.push_back(key);
         const auto rank = [&](std::uint64_t one, const Prefix& sent) {
-            return std::pair{sent.bytes,
-                             !entry(one).finished && !entry(one).is_reported && files_.find_present(one) == nullptr};
+            return std::pair{
+                sent.bytes, !entry(one).finished && !entry(one).is_loss_settled && files_.find_present(one) == nullptr};
         };
         if (best_ != 0 && rank(key, position) <= rank(best_, match_.sent)) return;
         best_ = key;
@@ -108,9 +118,9 @@ private:
     [[nodiscard]] bool is_there(std::uint64_t twin) const {
         return files_.find_present(twin) != nullptr || std::ranges::any_of(state_.files.all(), [&](const auto& one) {
                    const auto& [key, other] = one;
-                   return other.is_copy && other.is_archive && other.created_ns == entry(twin).created_ns &&
-                          other.counted == entry(twin).counted && entry(twin).seen_bytes <= other.counted.bytes &&
-                          files_.find_listed(key) != nullptr;
+                   return key != file_.key && other.is_copy && other.is_archive &&
+                          other.created_ns == entry(twin).created_ns && other.counted == entry(twin).counted &&
+                          entry(twin).seen_bytes <= other.counted.bytes && files_.find_listed(key) != nullptr;
                });
     }
 
@@ -118,6 +128,7 @@ private:
     /// @param reader  at the end of the file
     Result<std::uint64_t> find_longer(const LineReader& reader) {
         int comparisons = 0;
+        std::uint64_t unreadable = 0;
         for (const auto key : alike_) {
             const auto& other = entry(key);
             if (key == file_.key || std::max(other.counted.bytes, other.begun.end.bytes) <= whole_.bytes) continue;
@@ -132,16 +143,19 @@ private:
                     return key;
                 continue;
             }
-            auto text = comparisons < comparisons_max ? files_.text_of(key).value_or(std::nullopt) : std::nullopt;
+            if (comparisons == comparisons_max) break;
+            auto text = files_.text_of(key).value_or(std::nullopt);
             if (!text) {
-                if (match_.unclear_twin == 0 && own > 0) match_.unclear_twin = key;
+                if (unreadable == 0 && own > 0) unreadable = key;
                 continue;
             }
             ++comparisons;
             const auto common = ANEL_TRY(common_bytes(*text));
             if (common == whole_.bytes) return key;
-            if (common > banner_bytes_max) edited_ = key;
+            if (common > usual_banner_bytes) edited_ = key;
         }
+        // If other files have the same fingerprint and are no copies, it is only that of their banner.
+        if (comparisons == 0) match_.unclear_twin = unreadable;
         return 0;
     }
 
@@ -161,6 +175,7 @@ private:
     [[nodiscard]] bool came_after(std::uint64_t twin) const {
         const auto* there = files_.find_present(twin);
         if (there == nullptr || file_.is_archive || file_.is_removed() || !may_only_begin_alike(twin)) return false;
+        if (whole_.bytes > usual_banner_bytes) return false;
         // The time of an archive does not say when its text was complete.
         return entry(twin).is_archive ? whole_.lines <= header_lines_max
                                       : file_.file.created_ns > there->stamp.written_ns;
@@ -177,11 +192,20 @@ private:
     }
 
     Match as_equal_to(std::uint64_t twin) {
-        if (is_live() && is_there(twin) && may_only_begin_alike(twin)) return as(Match::fresh, twin);
-        const bool is_original = !is_there(twin) || is_live() || file_.file.created_ns < entry(twin).created_ns;
+        const auto& other = entry(twin);
+        const bool is_short = whole_.lines <= header_lines_max;
+        const bool is_new_live_file = is_live() && (is_there(twin) || other.is_header) && may_only_begin_alike(twin);
+        // One file does not become two archives. So this may be a job that writes the same few lines each time.
+        const bool is_second_archive =
+            file_.is_archive && is_short && is_there(twin) && (other.is_archive || !files_.find_present(twin));
+        if (is_new_live_file || is_second_archive) {
+            match_.twin_is_header = is_short;
+            return as(Match::fresh, twin);
+        }
+        const bool is_original = (!is_there(twin) && (file_.is_archive || !other.is_header)) || is_live() ||
+                                 file_.file.created_ns < other.created_ns;
         // If the twin had more, the file that has that too may be yet to come.
-        if (is_original && whole_.bytes >= entry(twin).seen_bytes && !file_.is_removed())
-            return as(Match::continues, twin);
+        if (is_original && whole_.bytes >= other.seen_bytes && !file_.is_removed()) return as(Match::continues, twin);
         match_.may_be_new = whole_.lines <= 1 && came_after(twin);
         return as(Match::copy, twin);
     }
@@ -193,13 +217,13 @@ private:
             const auto common = ANEL_TRY(common_bytes(**text));
             if (common == whole_.bytes) return as(Match::copy, twin);
             if (common < match_.sent.bytes) match_.unclear_twin = twin;  // it has just been overwritten
-            else if (!(*text)->rest().empty()) return common > banner_bytes_max ? as(Match::fresh, twin) : as_fresh();
+            else if (!(*text)->rest().empty()) return common > usual_banner_bytes ? as(Match::fresh, twin) : as_fresh();
         } else if (!text) {
             match_.unclear_twin = twin;
         }
         // A longer copy replaces its original. If that is still there, or was rotated long ago, this is another file.
-        const bool was_rotated = entry(twin).finished && (!file_.is_archive || entry(twin).is_header) &&
-                                 entry(twin).name != escaped_for_state(file_.name());
+        const bool was_rotated = entry(twin).is_header || (entry(twin).finished && !file_.is_archive &&
+                                                           entry(twin).name != escaped_for_state(file_.name()));
         // But a copy that somebody has put aside says nothing of a rotation.
         const auto* there = files_.find_present(twin);
         const bool is_dated_copy =

@@ -7,15 +7,12 @@
 
 namespace anel::command {
 
-/// Different files may begin with the same header or banner, if it is no longer than this.
-inline constexpr std::uint64_t banner_bytes_max = 4096;
-
 struct Match {
     enum Kind {
-        half_archive,  ///< its end is not there yet
-        fresh,         ///< it is sent whole
-        copy,          ///< all its text is the beginning of the twin's
-        continues,     ///< it has all of the twin's text, and takes its place
+        partial_archive,  ///< its end is not there yet
+        fresh,            ///< it is sent whole
+        copy,             ///< all its text is the beginning of the twin's
+        continues,        ///< it has all of the twin's text, and takes its place
     };
     Kind kind = fresh;
     /// The key of the entry that it begins like; 0: none. If a fresh file has one, lines may be sent a second time.
@@ -29,6 +26,7 @@ struct Match {
     /// Of a short copy: it may as well be a new file that has only its header yet, or the same single line as the last.
     bool may_be_new = false;
     std::vector<std::uint64_t> contained{};  ///< the keys of all entries, other than copies, with whose lines it begins
+    bool is_binary = false;                  ///< it begins with more control characters than any text has
     Fingerprint fingerprint{};
     std::optional<LineReader> reader{};  ///< stands after `sent`, if that is the file's end
 };
