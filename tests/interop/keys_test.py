@@ -263,7 +263,7 @@ class Keys(unittest.TestCase):
                                (["key", "new", "bob", "--ids", '"bob"'], "must not contain quotes"),
                                (["key", "new", "bob", "--rights", "read\r"], "or line ends"),
                                (["key", "new"], "the NAME of a client"),
-                               (["key", "list", "bob"], "list takes none"),
+                               (["key", "list", "bob", "."], "list takes none"),
                                (["key", "new", "bob", "nowhere"], "nowhere is missing"),
                                (["send", "--key", "nowhere", "hello"], "cannot read nowhere"),
                                (["send", "--key", "empty", "hello"], "empty is not a key file"),

@@ -47,7 +47,7 @@ step() {
     wait $plain
     wait_until "$follower" read_on $(($1 * 50 + 50))
     mark followed "$(last_sequence)"
-    sequence=$(anel sign --signing-key signing.key --heads heads --until-end --json | field last)
+    sequence=$(anel sign --signing-key signing.key --heads heads --until-end --json | field last_sequence)
     mark signed "$sequence"
     ! has_recycled_segment || { mark recycled 0 && recycled=yes; }
     ! exists data/output.*.zst || { mark archived 0 && archived=yes; }

@@ -114,7 +114,7 @@ class Resume(Sending):
         self.send()
         newest = self.state_file.read_bytes().splitlines(keepends=True)
         self.write(1)
-        for state, why in ((old, "is an old copy"), (b"".join(newest[:2]), "more than that file has noted"),
+        for state, why in ((old, "is an old copy"), (b"".join(newest[:2]), "more than that file has recorded"),
                            (b"something else\n", "it is damaged")):
             self.state_file.write_bytes(state)
             self.assertIn(why, self.send(code=2))

@@ -106,8 +106,9 @@ private:
         if (entry(key).is_copy) return copies_.push_back(key);
         if (position.lines > 1) match_.contained.push_back(key);
         const auto rank = [&](std::uint64_t one, const Prefix& sent) {
-            return std::pair{
-                sent.bytes, !entry(one).finished && !entry(one).is_loss_settled && files_.find_present(one) == nullptr};
+            const auto& other = entry(one);
+            const bool is_missed = !other.finished && !other.is_loss_settled && files_.find_present(one) == nullptr;
+            return std::tuple{sent.bytes, is_missed, other.seen_bytes > other.counted.bytes};
         };
         if (best_ != 0 && rank(key, position) <= rank(best_, match_.sent)) return;
         best_ = key;
