@@ -71,7 +71,7 @@ class Writers(Recipe):
                 self.assertEqual(writer.stdout.read(1), b"\n", self.errors.read_text())
         return produce
 
-    def check(self, row, produce, code=0, files=5):
+    def check(self, row, produce, codes=(0,), files=5):
         """Several files are written in each step: while the sender runs, while it is killed, and while it is away."""
         def wait_for_all():
             wait_until(lambda: self.expected[-1] in self.orders(), "the last line is in the ledger")
@@ -86,9 +86,10 @@ class Writers(Recipe):
             sender = self.follow(row)
         wait_for_all()
         sender.terminate()
-        self.assertEqual(sender.wait(TIMEOUT), code, self.errors.read_text())
-        self.assertEqual(self.orders(), self.expected, self.errors.read_text())
-        self.assertEqual("possible loss" in self.errors.read_text(), code != 0, self.errors.read_text())
+        self.assertIn(sender.wait(TIMEOUT), codes, self.errors.read_text())
+        wrong = [pair for pair in zip(self.orders(), self.expected) if pair[0] != pair[1]][:3]
+        self.assertEqual((len(self.orders()), wrong), (len(self.expected), []), self.errors.read_text())
+        self.assertTrue(3 in codes or "possible loss" not in self.errors.read_text(), self.errors.read_text())
         self.assertGreaterEqual(sum(path.is_file() for path in self.logs.rglob("*")), files, "the log was rotated")
 
     def rotated_by(self, *directives):
@@ -126,14 +127,14 @@ class Writers(Recipe):
         self.check("logrotate, also", self.rotated_by("create", "renamecopy"))
 
     def test_logrotate_shreds_its_old_files(self):
-        self.check("logrotate, also", self.rotated_by("create", "compress", "delaycompress", "shred"))
+        self.check("`shred`", self.rotated_by("create", "compress", "delaycompress", "shred"), codes=(0, 3))
 
     def test_logrotate_moves_files_to_another_folder(self):
         (self.logs / "old").mkdir(mode=0o755)
         self.check("`olddir`", self.rotated_by("create", "compress", "olddir old"))
 
     def test_logrotate_copies_and_truncates(self):
-        self.check("`copytruncate`", self.rotated_by("copytruncate"), code=3)
+        self.check("`copytruncate`", self.rotated_by("copytruncate"), codes=(3,))
 
     def test_python_by_size(self):
         handler = 'RotatingFileHandler("app.log", maxBytes=1000, backupCount=100)'

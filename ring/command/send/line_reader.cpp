@@ -22,6 +22,8 @@ namespace {
 constexpr std::size_t batch_bytes_max = limits::ClientLimits{}.message_bytes + 1;
 constexpr std::size_t compared_tail_bytes = 4096;
 constexpr std::size_t tail_bytes_min = 256 * 1024;
+constexpr std::uint64_t earlier_gap_bytes = 64 * 1024;
+constexpr std::size_t earlier_max = 1024;
 
 struct CutText {
     std::vector<std::string_view> messages{};
@@ -135,7 +137,8 @@ Result<bool> LineReader::fill_without_zeros(std::uint64_t text_bytes) {
 /// if it has grown beyond the position again.
 Result<bool> LineReader::fill_from_file() {
     text_ = {};
-    const auto known = tail().substr(tail_.size() - std::min(tail_.size(), compared_tail_bytes));
+    const auto known =
+        std::string_view{recent_.tail}.substr(recent_.tail.size() - std::min(recent_.tail.size(), compared_tail_bytes));
     const auto wanted = known.size() + std::min<std::uint64_t>(batch_bytes_max, limit_ - position_.bytes);
     const auto from = static_cast<off_t>(origin_ + position_.bytes - known.size());
     const auto got = ::pread(file_.get(), buffer_.get(), wanted, from);
@@ -194,9 +197,9 @@ void LineReader::consume(std::size_t bytes, std::uint64_t lines) {
     hash(left.size());
     position_ = {position_.bytes + bytes, position_.lines + lines, XXH3_64bits_digest(hash_.get())};
     const auto kept = is_log_ ? tail_bytes_min : compared_tail_bytes;
-    if (bytes >= kept) tail_.clear();
-    else if (tail_.size() > 2 * kept) tail_.erase(0, tail_.size() - kept);
-    tail_ += text_.substr(0, bytes).substr(bytes - std::min(bytes, kept));
+    if (bytes >= kept) recent_.tail.clear();
+    else if (recent_.tail.size() > 2 * kept) recent_.tail.erase(0, recent_.tail.size() - kept);
+    recent_.tail += text_.substr(0, bytes).substr(bytes - std::min(bytes, kept));
     text_.remove_prefix(bytes);
 }
 
@@ -277,6 +280,10 @@ Result<ReadLines> LineReader::give(ReadLines lines, std::size_t bytes, std::uint
     lines.batch.begin = position_.bytes;
     consume(bytes, whole_lines);
     lines.batch.end = position_;
+    auto& earlier = recent_.earlier;
+    if (position_.bytes >= (earlier.empty() ? 0 : earlier.back().bytes) + earlier_gap_bytes)
+        earlier.push_back(position_);
+    if (earlier.size() > earlier_max) earlier.pop_front();
     lines.batch.messages = lines.messages.size();
     return lines;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <deque>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -24,6 +25,12 @@ struct ReadLines {
     SavedBatch batch{};
     std::vector<std::string_view> messages{};
     bool needs_acks = false;  ///< there are no messages, because the source can go on only when all batches are acked
+};
+
+/// What a reader remembers of the text before its position, so that a shorter copy is known when the file is gone.
+struct RecentText {
+    std::string tail;            ///< the last bytes: all of them, or 256 KiB at least
+    std::deque<Prefix> earlier;  ///< up to 1,024 ends of batches, at least 64 KiB apart
 };
 
 /// A line is a message, also an empty one. A line that is longer than a message may be is cut into several.
@@ -65,8 +72,7 @@ public:
     /// The hash of all that was read, and then of `more`.
     [[nodiscard]] std::uint64_t hash_with(std::string_view more) const;
     [[nodiscard]] const Fingerprint& fingerprint() const { return fingerprint_; }
-    /// The last bytes before the position: all of them, or 256 KiB at least.
-    [[nodiscard]] std::string_view tail() const { return tail_; }
+    [[nodiscard]] const RecentText& recent() const { return recent_; }
     /// What fill() has read after the position.
     [[nodiscard]] std::string_view rest() const { return text_; }
     /// The last fill() has reached the end of the text, or the stream is closed.
@@ -100,7 +106,7 @@ private:
     std::unique_ptr<char[]> buffer_;
     std::string_view text_;         ///< the part of the buffer that follows the position
     std::size_t hidden_bytes_ = 0;  ///< follow `text_` in the buffer, and begin with zeros
-    std::string tail_;
+    RecentText recent_;
     Prefix position_;
     Hash hash_;
     Fingerprint fingerprint_;

@@ -131,6 +131,42 @@ BOOST_AUTO_TEST_CASE(files_whose_names_come_again_are_read_in_the_order_of_their
     end();
 }
 
+BOOST_AUTO_TEST_CASE(a_link_that_a_pattern_matches_is_rotated_where_it_points) {
+    append("pods/a/0.log", lines(2));
+    append("links/keep", "");
+    create_symlink(path("pods/a/0.log"), path("links/a.log"));
+    start({"links/*.log"});
+    stop();
+    for (const auto* rotated : {"pods/a/0.log.20260131-120000", "pods/a/0.log.20260131-130000"}) {
+        append("pods/a/0.log", lines(2));
+        rename("pods/a/0.log", rotated);
+    }
+    append("pods/a/0.log", lines(2));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(the_names_may_change_between_runs) {
+    append("app.log.1", "old\n");
+    append("audit.log", lines(1));
+    begin({"app.log", "audit.log"});
+    stop();
+    append("audit.log", "no longer named\n");
+    start({"app.log*"});
+    expected.emplace_back("old");
+    end();
+    start({"app.log*", "audit.log"});
+    expected.emplace_back("no longer named");
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(two_named_logs_are_no_copies_of_each_other) {
+    append("a.log", "");
+    begin({"a.log", "b.log"}, "b.log");
+    expected.insert(expected.end(), ledger.begin(), ledger.end());
+    append("a.log", read("b.log") + lines(2));
+    end(0, 1);
+}
+
 BOOST_AUTO_TEST_CASE(a_worker_may_write_to_a_file_however_old_it_is) {
     begin();
     for (int day = 1; day <= 8; ++day) {
@@ -284,14 +320,19 @@ BOOST_AUTO_TEST_CASE(an_edited_file_is_sent_whole_with_a_warning) {
 
 BOOST_AUTO_TEST_CASE(after_copytruncate_nothing_is_doubled_if_the_copy_lacks_lines_that_were_sent) {
     begin();
-    append("app.log", lines(30));
-    const auto copied = read("app.log");
-    append("app.log", lines(2));
-    run();
-    append("app.log.1", copied);
-    truncate("app.log");
-    append("app.log", lines(50));
-    end(1);
+    for (const int more : {2, 60'000}) {
+        append("app.log", lines(10'000));
+        run();
+        append("app.log", lines(30));
+        const auto copied = read("app.log");
+        append("app.log", lines(more));
+        run();
+        append(fmt::format("app.log-{}", 20260000 + more), copied);
+        truncate("app.log");
+        append("app.log", lines(50));
+        run();
+    }
+    end(2);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
@@ -318,6 +359,18 @@ BOOST_AUTO_TEST_CASE(half_an_archive_is_waited_for) {
     run();
     BOOST_TEST(ledger.size() == 10U);
     append("app.log.1.gz", archive.substr(archive.size() / 2));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(an_archive_that_has_just_begun_is_not_passed_by_a_later_one) {
+    begin({"app*"});
+    const auto first = gzip_of(lines(2));
+    append("app-1.gz", first.substr(0, 10));
+    run({});
+    append("app-2.gz", gzip_of(lines(2)));
+    run({});
+    append("app-1.gz", first.substr(10));
+    std::filesystem::last_write_time(path("app-1.gz"), last_write_time(path("app.log")));
     end();
 }
 
@@ -451,6 +504,16 @@ BOOST_AUTO_TEST_CASE(files_that_came_and_went_are_reported) {
     append("app.log", lines(1));
     end(2);
     BOOST_TEST(times_said("app.log.1 is not there") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_name_that_cannot_be_listed_hides_no_loss_of_another_file) {
+    create_symlink(path("loop.log"), path("loop.log"));
+    begin({"*.log"});
+    stop();
+    remove("app.log");
+    start();
+    stop();
+    BOOST_TEST(times_said("possible loss") == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_missing_number_is_reported_among_archives_too) {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <ranges>
 
 #include "ring/command/send/follow/losses.hpp"
@@ -17,6 +18,8 @@ using namespace std::chrono_literals;
 
 /// So many finished files stay open, for a writer that has not noticed the rotation.
 constexpr std::ptrdiff_t finished_files_max = 4;
+/// At the end, a file that is missing gets only so long to come back. It may be in the middle of a rotation.
+constexpr auto last_grace = 300ms;
 
 /// It works in passes. A pass reads each file that is being read to its end, the oldest first, and then compares the
 /// oldest waiting file with what was sent. So no busy file keeps the others waiting.
@@ -30,12 +33,18 @@ public:
     Result<void> begin() {
         const auto names = escaped_for_state(fmt::format("{}", fmt::join(options_.follow, " ")));
         if (state_.names == names) return {};
-        if (!state_.names.empty() && !state_.is_unused()) {
-            ANEL_TRY(check_same_log());
-        } else {
+        const auto listing = LogFolders{options_.follow, context_.state_file}.list(Role::rotated);
+        if (!state_.names.empty() && is_same_log(listing)) {
+            change_names(listing);
+        } else if (state_.names.empty() || state_.is_unused()) {
             while (!state_.files.all().empty()) state_.files.erase(state_.files.next_key() - 1);
             files_.scan_first();
             ANEL_TRY(skip_lines());
+        } else {
+            return refuse_to_guess(
+                fmt::format("client id '{}' has sent with --follow {}, and none of those files is named now",
+                            state_.client_id, state_.names),
+                "give each log its own --id", "--restart-at 1 sends all of this log");
         }
         state_.names = names;
         return {};
@@ -98,8 +107,7 @@ private:
     // --- the start ---------------------------------------------------------------------------------
 
     /// The user may add a pattern, or change one. But an id must not pass to another log by mistake.
-    Result<void> check_same_log() const {
-        const auto listing = LogFolders{options_.follow, context_.state_file}.list(Role::rotated);
+    [[nodiscard]] bool is_same_log(const LogListing& listing) const {
         const auto is_known = [&](const LogFile& file) {
             return std::ranges::any_of(state_.files.all(), [&](const auto& one) {
                 return one.second.identity == file.identity || one.second.name == escaped_for_state(file.path.native());
@@ -110,11 +118,25 @@ private:
             return (state_.names + " ").find("/" + file + " ") != std::string::npos ||
                    (" " + state_.names + " ").find(" " + file + " ") != std::string::npos;
         };
-        if (std::ranges::any_of(options_.follow, was_named) || std::ranges::any_of(listing.files, is_known)) return {};
-        return refuse_to_guess(
-            fmt::format("client id '{}' has sent with --follow {}, and none of those files is named now",
-                        state_.client_id, state_.names),
-            "give each log its own --id", "--restart-at 1 sends all of this log");
+        return std::ranges::any_of(options_.follow, was_named) || std::ranges::any_of(listing.files, is_known);
+    }
+
+    /// Old files that a new pattern matches are sent after all. Files that are no longer named are neither read nor missed.
+    void change_names(const LogListing& listing) {
+        std::map<std::uint64_t, const LogFile*> by_inode;
+        for (const auto& file : listing.files) by_inode[file.identity.inode] = &file;
+        for (auto next = state_.files.all().begin(); next != state_.files.all().end();) {
+            const auto key = next->first;
+            const auto& known = next++->second;
+            const auto listed = by_inode.find(known.identity.inode);
+            if (listed != by_inode.end() && listed->second->identity == known.identity) {
+                const bool is_unsent = known.is_skipped && known.seen_bytes == 0;
+                if (is_unsent && listed->second->is_named()) state_.files.erase(key);
+            } else if (LogFile there{known.name}; there.stat().value_or(false) && there.identity == known.identity) {
+                state_.files.change(key).identity = {};
+                state_.files.change(key).is_loss_settled = true;
+            }
+        }
     }
 
     /// `--restart-at N` counts in the newest file, and leaves the older ones out.
@@ -131,6 +153,7 @@ private:
             else ANEL_TRY(reader.pass_bytes(UINT64_MAX));
             count_up_to(reader.position(), state_.files.change(file.key));
             state_.files.change(file.key).fingerprint = reader.fingerprint();
+            state_.files.change(file.key).finished = &file != &files_.waiting().back();
         }
         return {};
     }
@@ -169,8 +192,10 @@ private:
         if (step != Step::nothing) return;
         if (stop_ != Stop::last_pass) {
             if (std::exchange(checks_losses_, false)) losses_.check(2 * quiet_time);
+        } else if (!losses_.check(last_grace)) {
+            stop_ = Stop::asked;  // so that the next pass scans again
         } else {
-            losses_.check({});
+            losses_.warn_of_related({});
             for (const auto& [key, file] : files_.reading()) {
                 if (!file.reader->rest().empty()) context_.say(file.name() + ": the last line has no end yet");
             }

@@ -18,7 +18,7 @@ namespace {
 constexpr std::chrono::seconds scan_interval{1};
 /// The entries of so many files that are gone stay in the state, because their text may come back.
 constexpr std::size_t gone_files_max = 10'000;
-constexpr std::size_t tails_max = 8;
+constexpr std::size_t overwritten_max = 8;
 
 }  // namespace
 
@@ -308,8 +308,8 @@ OpenFile LogFiles::take_open(std::uint64_t key) {
 
 void LogFiles::overwritten(std::uint64_t key) {
     const auto open = take_open(key);
-    if (open.reader) tails_[key] = open.reader->tail();
-    if (tails_.size() > tails_max) tails_.erase(tails_.begin());
+    if (open.reader) overwritten_[key] = open.reader->recent();
+    if (overwritten_.size() > overwritten_max) overwritten_.erase(overwritten_.begin());
     state_.files.change(key).is_overwritten = true;
     if (const auto listed = listed_.extract(key)) keys_[listed.mapped()] = 0;
     needs_scan_ = true;
@@ -361,7 +361,7 @@ void LogFiles::take_over(std::uint64_t key, std::uint64_t twin, LineReader reade
         waiting_.insert(waiting_.begin(), std::move(*former));
     }
     index_listing();
-    tails_.erase(twin);
+    overwritten_.erase(twin);
 }
 
 void LogFiles::close(std::uint64_t key) {
@@ -418,10 +418,11 @@ Result<std::optional<LineReader>> LogFiles::text_of(std::uint64_t key) const {
     return ANEL_TRY(text_of(*opened));
 }
 
-std::string_view LogFiles::tail_of(std::uint64_t key) const {
-    if (const auto found = reading_.find(key); found != reading_.end()) return found->second.reader->tail();
-    const auto found = tails_.find(key);
-    return found == tails_.end() ? std::string_view{} : found->second;
+const RecentText& LogFiles::recent_text_of(std::uint64_t key) const {
+    static const RecentText none;
+    if (const auto found = reading_.find(key); found != reading_.end()) return found->second.reader->recent();
+    const auto found = overwritten_.find(key);
+    return found == overwritten_.end() ? none : found->second;
 }
 
 bool LogFiles::has_writer_left(const OpenFile& open) const {

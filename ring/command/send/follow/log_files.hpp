@@ -1,6 +1,7 @@
 // The files of a log: an entry of the state for each, and a descriptor for those that may have something to send.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -45,7 +46,8 @@ struct OpenFile {
     [[nodiscard]] std::string name() const { return file.path.string(); }
     /// The size of its text. For an archive that is known only when its reader is at the end.
     [[nodiscard]] std::uint64_t known_text_bytes() const {
-        return is_archive && reader ? reader->position().bytes + reader->rest().size() : text_bytes;
+        const auto read = reader ? reader->position().bytes + reader->rest().size() : 0;
+        return is_archive && reader ? read : std::max(read, text_bytes);
     }
     [[nodiscard]] bool is_removed() const { return file.names == 0; }
 };
@@ -101,8 +103,8 @@ public:
     [[nodiscard]] Result<LineReader> text_of(const OpenFile& open) const;
     /// The same for any entry. None: its file is gone. An error: it has changed since the last scan, for example.
     [[nodiscard]] Result<std::optional<LineReader>> text_of(std::uint64_t key) const;
-    /// The last bytes that were read of a file which was overwritten in this run; else empty.
-    [[nodiscard]] std::string_view tail_of(std::uint64_t key) const;
+    /// Of a file that is being read, or was overwritten in this run; else empty.
+    [[nodiscard]] const RecentText& recent_text_of(std::uint64_t key) const;
     /// Whether its writer has gone on to a newer file: nothing was written to this one since we began to read that.
     [[nodiscard]] bool has_writer_left(const OpenFile& open) const;
     /// Whether nothing was written to the file for so long.
@@ -147,7 +149,7 @@ private:
     std::vector<std::uint64_t> keys_;              ///< the other way round
     std::map<std::uint64_t, OpenFile> reading_;
     std::vector<OpenFile> waiting_;
-    std::map<std::uint64_t, std::string> tails_;
+    std::map<std::uint64_t, RecentText> overwritten_;
     std::map<ErrorSource, LastingError> errors_;
     FollowTime scan_at_{};
     FollowTime rests_until_{};  ///< changes of names start no scan before this

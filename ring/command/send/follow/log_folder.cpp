@@ -71,9 +71,7 @@ std::pair<Role, std::string> LogFolders::Rule::role_of(const std::string& file) 
         if (is_rotation_of(file, name)) return {Role::rotated, name};
         return {looks_related(file, name) ? Role::related : Role::other, name};
     }
-    const auto matches = [&](const std::string& one) {
-        return one == name || ::fnmatch(name.c_str(), one.c_str(), FNM_PERIOD) == 0;
-    };
+    const auto matches = [&](const std::string& one) { return ::fnmatch(name.c_str(), one.c_str(), FNM_PERIOD) == 0; };
     if (matches(file)) return {Role::matched, ""};
     // `error.log.1` beside a pattern that matches `error.log`.
     for (auto end = file.find_first_of(".-_", 1); end != file.npos; end = file.find_first_of(".-_", end + 1)) {
@@ -85,13 +83,28 @@ std::pair<Role, std::string> LogFolders::Rule::role_of(const std::string& file) 
 
 void LogFolders::find_folders() {
     folders_.clear();
+    // A log behind a link is rotated where it really is.
+    const auto add_target = [&](const std::filesystem::path& link) {
+        const auto target = client::target_of_links(link);
+        if (target != link) folders_[target.parent_path()].push_back({target.filename().string()});
+    };
     for (const std::filesystem::path given : names_) {
         const auto name = given.filename().string();
         for (const auto& folder : matching_folders(given.parent_path())) {
-            folders_[folder].push_back({name, is_pattern(name)});
-            // A log behind a link is rotated where it really is.
-            const auto target = client::target_of_links(folder / name);
-            if (target != folder / name) folders_[target.parent_path()].push_back({target.filename().string()});
+            // Brackets may just be a part of the name.
+            if (name.find_first_of("*?") == name.npos) {
+                folders_[folder].push_back({name});
+                add_target(folder / name);
+            }
+            if (!is_pattern(name)) continue;
+            const Rule rule{name, true};
+            folders_[folder].push_back(rule);
+            std::error_code error;
+            for (std::filesystem::directory_iterator next{folder.empty() ? "." : folder, error}, end; next != end;
+                 next.increment(error)) {
+                const auto file = next->path().filename();
+                if (next->is_symlink(error) && rule.role_of(file).first == Role::matched) add_target(folder / file);
+            }
         }
     }
 }
@@ -122,12 +135,12 @@ void LogFolders::list_folder(const std::filesystem::path& folder, const std::vec
 }
 
 LogListing LogFolders::list(Role least) {
-    // A file that is renamed during a listing may be missing from it. So we list again if the kernel tells of that.
+    // A file that is renamed or compressed during a listing may be missing from it. So we list again if the kernel tells of that.
     constexpr int tries_max = 5;
     LogListing listing;
     read_events();
-    for (int tries = 0; tries == 0 || (was_renamed_ && tries < tries_max); ++tries) {
-        names_changed_ = was_renamed_ = false;
+    for (int tries = 0; tries == 0 || (lost_a_name_ && tries < tries_max); ++tries) {
+        names_changed_ = lost_a_name_ = false;
         listing = {};
         find_folders();
         for (const auto& [folder, rules] : folders_) list_folder(folder, rules, least, listing);
@@ -168,7 +181,7 @@ void LogFolders::read_events() {
             }
             if (role < Role::rotated) continue;
             names_changed_ = true;
-            if ((event.mask & IN_MOVE) != 0) was_renamed_ = true;
+            if ((event.mask & (IN_MOVE | IN_DELETE)) != 0) lost_a_name_ = true;
             if ((event.mask & IN_CREATE) != 0 || ((event.mask & IN_MOVED_TO) != 0 && role == Role::live)) ++created_;
         }
     }

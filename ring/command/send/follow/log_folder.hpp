@@ -87,7 +87,7 @@ private:
     std::map<std::filesystem::path, std::vector<Rule>> folders_;
     FileWatch watch_;
     bool names_changed_ = true;
-    bool was_renamed_ = false;
+    bool lost_a_name_ = false;
     bool has_changed_ = false;
     std::uint64_t created_ = 0;
 };

@@ -129,9 +129,16 @@ std::set<std::string> Losses::logs_with_unread_rotations() const {
     return rotated_unread;
 }
 
-void Losses::check(std::chrono::milliseconds grace) {
+bool Losses::check(std::chrono::milliseconds grace) {
     warn_of_related(grace);
-    if (!files_.listing().errors.empty()) return;  // the files of such a folder are not gone
+    // What cannot be listed is not gone.
+    const auto is_hidden = [&](const std::string& name) {
+        const auto folder = std::filesystem::path{name}.parent_path();
+        return files_.listing().errors.contains(name) ||
+               files_.listing().errors.contains(folder.empty() ? "." : folder);
+    };
+    bool is_judged = true;
+    std::set<std::string> reported;
     reopen_copy_of_newest();
     const auto rotated_unread = logs_with_unread_rotations();
     std::map<std::uint64_t, FollowTime> missing;
@@ -141,14 +148,17 @@ void Losses::check(std::chrono::milliseconds grace) {
         const bool is_finished = entry.finished && !entry.may_precede_lost_files && !entry.is_unreadable &&
                                  !rotated_unread.contains(entry.name);
         const bool is_settled = entry.is_copy || entry.is_loss_settled || is_finished;
-        if (state_.has_batch_of(key)) continue;
+        if (state_.has_batch_of(key) || (!files_.listing().errors.empty() && is_hidden(entry.name))) continue;
         auto why = is_settled ? std::nullopt : loss_of(key);
         if (!why && entry.checks_numbers) why = missing_number(key);
         if (why) {
             const auto since = missing_since_.try_emplace(key, context_.now()).first->second;
             missing[key] = since;
-            if (context_.now() - since < grace) continue;
-            report(*why);
+            if (context_.now() - since < grace) {
+                is_judged = false;
+                continue;
+            }
+            if (reported.insert(*why).second) report(*why);
         }
         state_.files.set(key, &FileEntry::checks_numbers, false);
         const bool is_gone = !files_.find_listed(key) && !files_.find_open(key);
@@ -163,6 +173,7 @@ void Losses::check(std::chrono::milliseconds grace) {
         }
     }
     missing_since_ = std::move(missing);
+    return is_judged;
 }
 
 std::optional<std::string> Losses::loss_of(std::uint64_t key) const {

@@ -23,7 +23,10 @@ public:
     void after_scan(std::size_t added);
     /// Checks the entries. No file that could continue one of them may be left to compare.
     /// @param grace  for so long a file may be missing, because it may be under way to another name
-    void check(std::chrono::milliseconds grace);
+    /// @return false: something is missing, and its grace has not ended
+    bool check(std::chrono::milliseconds grace);
+    /// Names the files that look as if they belonged to the log, when they have been there for so long.
+    void warn_of_related(std::chrono::milliseconds grace);
     /// Before another file takes over this entry.
     void taken_over(std::uint64_t key, const OpenFile& by);
     void report(const std::string& why);
@@ -41,7 +44,6 @@ private:
     void reopen_copy_of_newest();
     [[nodiscard]] std::set<std::string> logs_with_unread_rotations() const;
     [[nodiscard]] bool was_rotated_unread(std::uint64_t key) const;
-    void warn_of_related(std::chrono::milliseconds grace);
 
     LogFiles& files_;
     SendState& state_;

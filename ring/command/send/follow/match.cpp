@@ -30,7 +30,7 @@ public:
         if (reader.is_partial_archive()) {
             const auto is_open = [&](std::uint64_t key) { return files_.find_open(key) != nullptr; };
             const auto open = std::ranges::find_if(alike_, is_open);
-            return as(Match::partial_archive, open == alike_.end() ? 0 : *open);
+            return as(Match::partial_archive, open == alike_.end() || match_.fingerprint.marks.empty() ? 0 : *open);
         }
         if (best_ == 0 || whole_.bytes > match_.sent.bytes) {
             if (const auto longer = ANEL_TRY(find_longer(reader))) return as_beginning_of(longer);
@@ -77,7 +77,7 @@ private:
     [[nodiscard]] bool shares_a_line(std::uint64_t key, std::string_view beginning) const {
         if (!match_.fingerprint.marks.empty() && match_.fingerprint.up_to(1) == entry(key).fingerprint.up_to(1))
             return true;
-        const auto tail = files_.tail_of(key);
+        const std::string_view tail = files_.recent_text_of(key).tail;
         return tail.size() > 2 &&
                beginning.find(tail.substr(tail.rfind(tail.back(), tail.size() - 2) + 1)) != tail.npos;
     }
@@ -138,7 +138,8 @@ private:
                 own > 0 && match_.fingerprint.marks.back() == static_cast<std::uint32_t>(whole_.hash);
             if (ends_at_mark && own <= other.fingerprint.up_to(other.counted.lines).marks.size()) return key;
             // After `copytruncate`, the copy lacks the last lines that we have read, and the original has none.
-            if (const auto tail = files_.tail_of(key); other.counted.bytes - whole_.bytes <= tail.size()) {
+            if (const std::string_view tail = files_.recent_text_of(key).tail;
+                other.counted.bytes - whole_.bytes <= tail.size()) {
                 if (reader.hash_with(tail.substr(tail.size() - (other.counted.bytes - whole_.bytes))) ==
                     other.counted.hash)
                     return key;
@@ -147,6 +148,7 @@ private:
             if (comparisons == comparisons_max) break;
             auto text = files_.text_of(key).value_or(std::nullopt);
             if (!text) {
+                if (ANEL_TRY(has_earlier_position_of(key))) return key;
                 if (unreadable == 0 && own > 0) unreadable = key;
                 continue;
             }
@@ -160,6 +162,15 @@ private:
         return 0;
     }
 
+    /// Whether the file has all of this one's text up to the last batch that ends inside it. That is more than any banner.
+    Result<bool> has_earlier_position_of(std::uint64_t key) const {
+        const auto& earlier = files_.recent_text_of(key).earlier;
+        const auto after = std::ranges::upper_bound(earlier, whole_.bytes, {}, &Prefix::bytes);
+        if (after == earlier.begin()) return false;
+        auto own = ANEL_TRY(files_.text_of(file_));
+        return own.pass_counted({.counted = *std::prev(after)});
+    }
+
     Result<std::uint64_t> common_bytes(LineReader& other) const {
         auto own = ANEL_TRY(files_.text_of(file_));
         ANEL_TRY(own.pass_common(other));
@@ -169,7 +180,10 @@ private:
     /// Whether the text that the two have in common may be no more than a header. An original is never younger than
     /// its copy, so only the later file can be a new one.
     [[nodiscard]] bool may_only_begin_alike(std::uint64_t twin) const {
-        return match_.sent.bytes <= banner_bytes_max && file_.file.created_ns > entry(twin).created_ns;
+        const auto* there = files_.find_present(twin);
+        const bool are_two_logs = is_live() && there != nullptr && there->role == Role::live;
+        return match_.sent.bytes <= banner_bytes_max &&
+               (are_two_logs || file_.file.created_ns > entry(twin).created_ns);
     }
 
     /// Whether the twin was there and complete when the file was made. A copy would then have all of it.

@@ -82,8 +82,9 @@ bool WaitingFiles::is_due(const OpenFile& file, bool has_newer) const {
         if (!has_changed && entry(last.twin).counted != last.twin_position) return true;
     }
     if (has_changed) {
-        return (!file.is_archive && file.text_bytes <= quickly_compared_bytes) || files_.is_quiet(file, pause_time) ||
-               since >= compare_interval;
+        const bool is_small = file.is_archive ? last.text_bytes <= quickly_compared_bytes / 16
+                                              : file.text_bytes <= quickly_compared_bytes;
+        return is_small || files_.is_quiet(file, pause_time) || since >= compare_interval;
     }
     switch (last.outcome) {
         case Compared::partial_line: return is_complete(file, has_newer);
@@ -145,7 +146,8 @@ Result<bool> WaitingFiles::compare(OpenFile& file, bool has_newer, std::size_t p
         compared.twin = match.twin;
         return false;
     }
-    if (file.was_overwritten && file.file.role != Role::live && match.is_binary) {
+    const bool is_old = file.file.role == Role::rotated || (file.was_overwritten && file.file.role != Role::live);
+    if (is_old && match.is_binary && match.kind == Match::fresh && !file.is_archive) {
         state_.files.set(file.key, &FileEntry::is_loss_settled, true);  // it has nothing that could be lost
         return failure(ErrorCode::malformed, file.name() + " was overwritten with bytes that are no text, as by shred");
     }
