@@ -40,7 +40,8 @@ Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folder
         if (!is_written && ANEL_TRY(for_each_frame(output, text, only_read))) continue;
 
         const auto name = rotated_name(file.number);
-        auto plain = ANEL_TRY(NewFile::create(files, data, {.kind = "repair", .what = name}));
+        auto plain =
+            ANEL_TRY(NewFile::create_like(*output.archive_of(file), files, data, {.kind = "repair", .what = name}));
         const auto write_part = [&](BytesView part, std::uint64_t at) {
             return write_all(files, plain.fd(), {part}, at, "repair.write", name);
         };

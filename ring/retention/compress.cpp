@@ -50,7 +50,8 @@ public:
     Result<void> run() {
         ANEL_TRY(take_plain());
         ANEL_TRY(check_other_archive());
-        archive_.emplace(ANEL_TRY(NewFile::create(files_, data_, {.kind = "archive", .what = archive_name_})));
+        archive_.emplace(
+            ANEL_TRY(NewFile::create_like(plain_.get(), files_, data_, {.kind = "archive", .what = archive_name_})));
         ANEL_TRY(write_archive());
         ANEL_TRY(check_text());
         ANEL_TRY(name_archive());

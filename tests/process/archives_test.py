@@ -65,6 +65,23 @@ class Archives(ReadingTest):
         wait_for_archives(ring, 1)
         self.assert_reads(ring, [], numbered(1, 3))
 
+    def test_an_archive_has_the_rights_of_its_file_and_so_has_a_file_that_repair_unpacks(self):
+        def rights(path):
+            return path.stat().st_mode, path.stat().st_uid, path.stat().st_gid
+        ring = self.filled(2)
+        ring.file(1).chmod(0o640)
+        ring.file(2).chmod(0o666)
+        if os.geteuid() == 0:
+            os.chown(ring.file(1), 1234, 4321)
+        before = [rights(ring.file(number)) for number in (1, 2)]
+        restart_compressing(ring)
+        wait_for_archives(ring, 1, 2)
+        self.assertEqual([rights(archive(ring, number)) for number in (1, 2)], before)
+        ring.stop()
+        os.truncate(archive(ring, 1), 20)
+        self.must("repair", "--adopt", ring.data)
+        self.assertEqual(rights(ring.file(1)), before[0])
+
     def test_the_setting_switches_new_files_on_unless_something_else_ends_them(self):
         for flags, size in ([], 256 << 20), (["--output-seconds", "60"], 0), (["--output-bytes", "5000"], 5000):
             printed = subprocess.check_output([ANELD, "--compress", "zstd", *flags, "--print-config"], text=True)

@@ -2,6 +2,8 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -61,6 +63,20 @@ Result<NewFile> NewFile::create(FileSystem& files, int folder, Options options) 
         if (lock_new_file(file.fd(), F_WRLCK) && ANEL_TRY(is_named(folder, file.hidden_))) return file;
     }
     return io_failure("make " + options.what, ENOENT);
+}
+
+Result<NewFile> NewFile::create_like(int original, FileSystem& files, int folder, Options options) {
+    struct stat status {};
+    if (::fstat(original, &status) != 0) return io_failure("make " + options.what, errno);
+    options.mode = S_IRUSR | S_IWUSR;  // whoever opened it before the change of its mode could read on
+    auto file = ANEL_TRY(create(files, folder, options));
+    constexpr auto same_owner = static_cast<uid_t>(-1);
+    const bool has_group =
+        ::fchown(file.fd(), status.st_uid, status.st_gid) == 0 || ::fchown(file.fd(), same_owner, status.st_gid) == 0;
+    mode_t mode = status.st_mode & ACCESSPERMS;
+    if (!has_group) mode &= S_IRWXU | S_IRWXO | (mode & S_IRWXO) << 3;
+    if (::fchmod(file.fd(), mode) != 0) return io_failure("set the rights of " + options.what, errno);
+    return file;
 }
 
 NewFile::~NewFile() {

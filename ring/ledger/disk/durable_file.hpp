@@ -27,6 +27,9 @@ public:
     };
     /// @param folder  stays open as long as this
     [[nodiscard]] static Result<NewFile> create(FileSystem& files, int folder, Options options);
+    /// A file that is to stand in for `original`. It gets the mode of that file, and its owner and group if this process
+    /// may give them. If the group is another one, that has no more rights than everybody.
+    [[nodiscard]] static Result<NewFile> create_like(int original, FileSystem& files, int folder, Options options);
     NewFile(NewFile&&) = default;
     NewFile& operator=(NewFile&&) = delete;
     ~NewFile();
