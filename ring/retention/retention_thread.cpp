@@ -58,6 +58,9 @@ void RetentionThread::tend(const std::stop_token& stop) {
     Seen seen;
     const auto report = scan(seen, stop);
     if (!report && limits_.any()) seen.warning = "retention does not work: " + report.error().message();
+    std::erase_if(not_compressed_,
+                  [&](const auto& one) { return !status_at(AT_FDCWD, (folder_ / rotated_name(one.first)).c_str()); });
+    if (!not_compressed_.empty()) seen.not_compressed = not_compressed_.begin()->second;
     // An obstacle is usually gone a moment later.
     poll_after_ = has_grown ? rest_min : std::min<Clock::duration>(2 * poll_after_, rest_max);
     if (report && report->obstacle == PruneReport::Obstacle::none) poll_after_ = rest_max;
@@ -93,15 +96,12 @@ void RetentionThread::make_archives(const std::stop_token& stop) {
         tend(stop);
         return !stop.stop_requested();
     });
-    const auto warn_once = [&](std::uint64_t file, const std::string& text) {
-        if (std::exchange(not_compressed_[file], text) != text) spdlog::warn("{}", text);
+    const auto warn_once = [](std::string& said, const std::string& text) {
+        if (std::exchange(said, text) != text) spdlog::warn("{}", text);
     };
-    if (!report) return warn_once(0, "no file is compressed: " + report.error().message());
-    for (const auto& [file, error] : report->failed) warn_once(file, error.message());
-    for (const auto file : report->archived) {
-        spdlog::info("{} has become {}", rotated_name(file), archive_name(file));
-        not_compressed_.erase(file);
-    }
+    if (!report) return warn_once(compress_error_, "no file is compressed: " + report.error().message());
+    for (const auto& [file, error] : report->failed) warn_once(not_compressed_[file], error.message());
+    for (const auto file : report->archived) spdlog::info("{} has become {}", rotated_name(file), archive_name(file));
 }
 
 }  // namespace anel

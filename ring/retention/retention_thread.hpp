@@ -25,8 +25,9 @@ public:
     /// As of the last scan, which is about a second ago at most.
     struct Seen {
         std::vector<ReaderName> readers;
-        std::string held;     ///< names the reader that needs the oldest rotated file; empty: none does
-        std::string warning;  ///< why the folder is beyond its limits, with a hint; empty: it is not
+        std::string held;            ///< names the reader that needs the oldest rotated file; empty: none does
+        std::string warning;         ///< why the folder is beyond its limits, with a hint; empty: it is not
+        std::string not_compressed;  ///< why the oldest file that failed stays plain; empty: none has failed
     };
 
     RetentionThread(std::filesystem::path folder, RetentionLimits limits, Compress compress);
@@ -50,7 +51,8 @@ private:
     Compress compress_;
     PutOff put_off_;
     Clock::time_point compress_at_{};
-    std::map<std::uint64_t, std::string> not_compressed_;  ///< what the log says of each such file
+    std::map<std::uint64_t, std::string> not_compressed_;  ///< why each such file stays plain, by its number
+    std::string compress_error_;                           ///< why the last call could compress nothing at all
     FileSystem files_;
     FileStatus output_;  ///< output.txt at the last scan
     Clock::time_point poll_at_{};

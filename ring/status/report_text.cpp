@@ -82,6 +82,7 @@ std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& pr
     const auto& why_full =
         retention.warning.empty() && report.node.readiness == Readiness::no_space ? retention.held : retention.warning;
     if (!why_full.empty()) lines.push_back(why_full);
+    if (!retention.not_compressed.empty()) lines.push_back(retention.not_compressed);
     lines.insert(lines.begin(), report.warnings.begin(), report.warnings.end());
     return lines;
 }

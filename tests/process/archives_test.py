@@ -121,13 +121,19 @@ class Archives(ReadingTest):
         os.truncate(archive(ring, 1), archive(ring, 1).stat().st_size * 59 // 100)
         self.assert_fails(self.everywhere(ring, "--raw"), 1, "sequences 21 to 40 cannot be read", messages[:20])
 
-    def test_a_damaged_file_stays_plain_and_is_named_in_the_log(self):
+    def test_a_damaged_file_stays_plain_and_is_named_in_log_and_status_until_it_is_put_back(self):
+        def status():
+            return run("status", "--nodes", f"127.0.0.1:{ring.nodes[0].port}")[1]
         ring = self.filled(2)
         change(ring.file(2), b"message 8", b"massage 8")
         restart_compressing(ring)
         wait_until(lambda: "output.000002.txt is not compressed" in log_of(ring), "the damage is named")
         wait_for_archives(ring, 1)
+        wait_until(lambda: b"output.000002.txt is not compressed" in status(), "the status names the damage")
         self.assertFalse(archive(ring, 2).exists())
+        change(ring.file(2), b"massage 8", b"message 8")
+        wait_for_archives(ring, 2)
+        wait_until(lambda: b"is not compressed" not in status(), "the warning ends")
 
     def test_the_hint_for_an_archive_with_something_after_its_text_works(self):
         ring = self.filled(1)
