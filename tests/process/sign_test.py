@@ -3,8 +3,10 @@
 import json
 import os
 import random
+import select
 import shutil
 import socket
+import subprocess
 
 from common import TIMEOUT, free_ports, main, wait_until
 from parts.reading import FORMATS, change, numbered, run
@@ -93,6 +95,22 @@ class Heads(SigningTest):
         signer.terminate()
         self.assertEqual(signer.wait(TIMEOUT), 0)
         self.assertEqual(self.place_of(ring, "slow"), self.signed())
+
+    def test_a_signer_goes_on_when_its_name_is_removed(self):
+        ring = self.filled(0)
+        last = 2
+        for where in ring.places():
+            signer = self.start(*self.signing(where), "--interval-ms", 0, stderr=subprocess.PIPE)
+            wait_until(lambda last=last: self.place_of(ring, "signer") == last, "the signer has its name")
+            self.must("reader", "remove", "signer", ring.data)
+            ring.write(numbered(last + 1, last + 1))
+            self.assertTrue(select.select([signer.stderr], [], [], TIMEOUT)[0])
+            self.assertIn(b"was removed; signing goes on", signer.stderr.readline())
+            last += 2
+            ring.write(numbered(last, last))
+            wait_until(lambda last=last: self.signed() == last, "the signer goes on")
+            signer.terminate()
+            self.assertEqual(signer.wait(TIMEOUT), 0)
 
     def place_of(self, ring, name):
         readers = json.loads(self.must("reader", "list", ring.data, "--json"))["readers"]

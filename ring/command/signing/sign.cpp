@@ -111,6 +111,10 @@ private:
             const auto fault = stepped.error().fault;
             // It may be our ledger under a new name, which start() finds out.
             if (fault == ReadFault::other_ledger && std::exchange(end_, std::nullopt)) continue;
+            if (fault == ReadFault::name_refused && has_started_) {
+                give_up_name();
+                continue;
+            }
             if (is_final(fault) || fault == ReadFault::unreadable || flags_.until_end) return stepped;
             warn(stepped.error().text);
             sleep_for(slice);
@@ -132,12 +136,13 @@ private:
         const auto checked = ANEL_TRY(chosen_.source->read(signer_.cursor(), 0, slice));
         if (!checked) return {};
         const Sequence end = checked->end;
-        ReadResult<bool> committed = flags_.unnamed;
+        ReadResult<bool> committed = !is_named_;
         while (committed && !*committed && !signalled())
             committed = named_.commit_cursor(signer_.signed_cursor(), slice);
         // The machine that stores the cursor may be down. That must not delay signing; read_on() tries again.
         if (!committed && is_final(committed.error().fault)) return forward_error(committed);
         end_ = end;
+        has_started_ = true;
         has_found_ = false;
         return {};
     }
@@ -151,8 +156,8 @@ private:
         if (batch) ANEL_TRY(signer_.take(*batch));
         is_idle_ = batch && batch->rounds.empty();
         is_moved_ = is_closed && is_idle_;
-        if (!flags_.unnamed) ANEL_TRY(named_.commit_if_due(signer_.signed_cursor(), steady_now()));
-        if (batch) warn(named_.last_error());
+        if (is_named_) ANEL_TRY(named_.commit_if_due(signer_.signed_cursor(), steady_now()));
+        if (batch) warn(is_named_ ? named_.last_error() : "");
         return {};
     }
 
@@ -164,9 +169,18 @@ private:
         return signer_.sign();
     }
 
+    /// Whoever can write the data folder can remove our name. That must not end the signing.
+    void give_up_name() {
+        is_named_ = false;
+        fmt::print(stderr,
+                   "anel sign: the reader {} was removed; signing goes on, but retention does not wait for it until "
+                   "the next start\n",
+                   flags_.reader);
+    }
+
     /// If this fails, retention only waits until the next run.
     void commit_cursor() {
-        if (flags_.unnamed) return;
+        if (!is_named_) return;
         const auto told = named_.commit_cursor(signer_.signed_cursor(), 10 * slice);
         if (told && *told) return;
         fmt::print(stderr, "anel sign: the reader {} could not commit its cursor: {}\n", flags_.reader,
@@ -204,8 +218,7 @@ private:
         if (error.fault == ReadFault::other_ledger || error.fault == ReadFault::other_history) {
             way = ". Nothing of this history was signed. To go on, " + anew;
         }
-        if (error.fault == ReadFault::name_refused && !end_)
-            way = ". With --unnamed, retention does not wait for the signer";
+        if (error.fault == ReadFault::name_refused) way = ". With --unnamed, retention does not wait for the signer";
         return fail("sign", error.text + way, read_exit_code(error));
     }
 
@@ -215,7 +228,9 @@ private:
     NamedReader named_;
     std::optional<Sequence> end_;  ///< of the ledger at the start; none: the start is not done
     Instant sign_at_{};
-    bool has_found_ = false;  ///< the first step of the start is done
+    bool has_found_ = false;    ///< the first step of the start is done
+    bool has_started_ = false;  ///< the start was done once; after an adoption it is done again
+    bool is_named_ = !flags_.unnamed;
     bool has_error_ = false;
     bool is_idle_ = false;
     bool is_moved_ = false;
