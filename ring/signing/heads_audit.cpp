@@ -38,6 +38,12 @@ Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, con
         }
     }
     std::ranges::stable_sort(found, {}, [](const HeadFile& file) { return file.head.size; });
+    for (std::size_t at = 1; at < found.size(); ++at) {
+        const auto &one = found[at - 1], &other = found[at];
+        if (one.head.size != other.head.size || one.head.root == other.head.root) continue;
+        report.refused.push_back(fmt::format("{} and {} have two roots for the same {} messages", one.path.string(),
+                                             other.path.string(), one.head.size));
+    }
     if (paths.empty()) report.refused.push_back(fmt::format("{} has no head", heads.string()));
     if (!found.empty()) report.newest = found.back().head;
     report.heads = found.size();
@@ -60,6 +66,7 @@ public:
         for (const auto& file : heads) {
             if (file.head.last() > bounds_.end) return report_cut();
             if (file.head.last() >= judged_) judge(file);
+            else if (!last_by_name(file.path)) report_.unchecked.push_back(file.path.string());
         }
         if (!accounted_ || judged_ != bounds_.end) return;
         const std::uint64_t text_end = reader_.output().size().value_or(0);
@@ -94,10 +101,6 @@ private:
     void judge(const HeadFile& file) {
         const SequenceRange range{judged_.next(), file.head.last()};
         const bool has_messages = range.first <= range.last;
-        if (!has_messages && tree_ && tree_->root() != file.head.root) {
-            report_.refused.push_back(fmt::format("{}: another head has another root for the same {} messages",
-                                                  file.path.string(), file.head.size));
-        }
         if (const auto checked = has_messages ? check(file.head) : ReadResult<void>{}; !checked) {
             report_.differing.push_back({range.first, range.last, checked.error().text});
             tree_.reset();
@@ -283,6 +286,7 @@ std::vector<std::string> describe(const HeadsReport& report) {
         lines.push_back(fmt::format("not vouched for: {} bytes of text after sequence {}", report.bytes_after,
                                     report.newest->last().value));
     }
+    list("not checked, because its messages are removed", report.unchecked, std::identity{});
     list("NOT AS SIGNED", report.differing, &SequenceRange::text);
     list("NOT AS SIGNED", report.strays, std::identity{});
     list("BAD HEAD", report.refused, std::identity{});

@@ -24,9 +24,12 @@ struct SequenceRange {
 };
 
 struct HeadsReport {
-    std::uint64_t heads = 0;               ///< that the key has signed
-    std::optional<Head> newest;            ///< of those
-    std::vector<std::string> refused;      ///< a line for each other file, and for each head of another tree
+    std::uint64_t heads = 0;           ///< that the key has signed
+    std::optional<Head> newest;        ///< of those
+    std::vector<std::string> refused;  ///< a line for each other file, and for each head of another tree
+    /// Heads whose messages are all removed, so that they vouch for nothing. That is no fault. Those with the names that
+    /// the signer gives are left out: each removed file has some.
+    std::vector<std::string> unchecked;
     std::vector<SequenceRange> vouched;    ///< these are as they were signed
     std::vector<SequenceRange> unvouched;  ///< before and after what can be checked. That is no fault
     std::vector<SequenceRange> differing;  ///< these were signed and should be there, but differ or cannot be checked

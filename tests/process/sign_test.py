@@ -59,6 +59,27 @@ class Heads(SigningTest):
         self.assertEqual(self.assert_caught(copy, "needs the whole folder, with .anel"), {"differing": [(1, 8)]})
         self.assert_fails(run("verify", self.desk / "typo", "--heads", self.heads, "--public-key", self.public), 2, "typo")
 
+    def test_two_roots_for_one_size_fail_the_audit_after_their_messages_are_gone_and_a_head_without_messages_is_named(self):
+        ring = self.filled(0)
+        self.sign(ring.data, "--unnamed")
+        self.must("backup", ring.data, self.desk / "old")
+        shutil.copytree(self.heads, self.desk / "other")
+        ring.write([b"pay 100"])
+        self.sign(ring.data, "--unnamed", heads=self.desk / "other")
+        ring.restore(self.desk / "old")
+        ring.write([b"pay 900"])
+        self.sign(ring.data, "--unnamed")
+        shutil.copy(self.heads / "checkpoint", self.heads / "held 900")
+        ring.write(numbered(4, 4))
+        ring.rotate()
+        ring.write(numbered(5, 5))
+        self.sign(ring.data, "--unnamed")
+        ring.file(1).unlink()
+        self.assertRegex(self.must("verify", ring.data, "--heads", self.heads, "--public-key", self.public),
+                         rb"as signed: sequence 5\n.*\nnot checked, because its messages are removed: .*/held 900\nclean")
+        shutil.copy(self.desk / "other" / "checkpoint", self.heads / "held 100")
+        self.assert_caught(ring.data, "two roots for the same 3 messages")
+
     def test_a_tree_that_was_begun_late_says_so(self):
         ring = self.filled(2)
         change(ring.file(1), b"message 3", b"massage")

@@ -41,6 +41,7 @@ nlohmann::json heads_as_json(const signing::HeadsReport& report) {
             {"unvouched", ranges_as_json(report.unvouched)},
             {"differing", ranges_as_json(report.differing)},
             {"refused", report.refused},
+            {"unchecked", report.unchecked},
             {"strays", report.strays},
             {"bytes_before", report.bytes_before},
             {"bytes_after", report.bytes_after}};
