@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <signal.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
@@ -20,6 +21,15 @@ std::string default_nodes() {
     // PORT counts only together with ANEL_DATA, because many programs use that name.
     const auto port = variable("ANEL_DATA").empty() ? "" : variable("PORT");
     return "127.0.0.1:" + (port.empty() ? "5000..5004" : port);
+}
+
+void set_handler(int flags) {
+    struct sigaction action {};
+    action.sa_handler = remember;
+    action.sa_flags = flags;
+    sigemptyset(&action.sa_mask);
+    sigaction(SIGINT, &action, nullptr);
+    sigaction(SIGTERM, &action, nullptr);
 }
 
 }  // namespace
@@ -72,13 +82,9 @@ int fail(const char* command, const Error& error) {
 
 bool signalled() { return signal_seen != 0; }
 
-void catch_signals() {
-    struct sigaction action {};
-    action.sa_handler = remember;
-    sigemptyset(&action.sa_mask);
-    sigaction(SIGINT, &action, nullptr);
-    sigaction(SIGTERM, &action, nullptr);
-}
+void catch_signals() { set_handler(0); }
+
+void catch_signals_while_printing() { set_handler(::isatty(STDOUT_FILENO) == 1 ? SA_RESTART : 0); }
 
 void sleep_for(std::chrono::duration<double> time) {
     using std::chrono::steady_clock;

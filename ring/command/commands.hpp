@@ -61,7 +61,11 @@ int fail(const char* command, const Error& error);
 
 /// Whether SIGINT or SIGTERM has come since catch_signals().
 [[nodiscard]] bool signalled();
+/// A signal also ends a blocked call with EINTR, such as a write to a pipe that nobody reads.
 void catch_signals();
+/// For a command that prints until Ctrl-C. If its output is a terminal, interrupted calls are restarted: a write to a
+/// terminal fails on a signal even if it would not block.
+void catch_signals_while_printing();
 /// Sleeps for this long, or until signalled() is true.
 void sleep_for(std::chrono::duration<double> time);
 

@@ -6,6 +6,7 @@ import os
 import pathlib
 import pty
 import re
+import select
 import signal
 import socket
 import struct
@@ -57,7 +58,7 @@ class Watching(unittest.TestCase):
             self.assertEqual([node["status"]["node"] for node in look["nodes"]], [0, 1])
         self.assertLess(looks[0]["time_ms"], looks[2]["time_ms"])
 
-    def on_a_terminal(self, until, columns=200, **environment):
+    def on_a_terminal(self, until, columns=200, stops_output=False, **environment):
         """What it writes to a terminal until that holds for the text; then Ctrl-C is typed."""
         leader, follower = pty.openpty()
         fcntl.ioctl(follower, termios.TIOCSWINSZ, struct.pack("HHHH", 50, columns, 0, 0))
@@ -74,6 +75,10 @@ class Watching(unittest.TestCase):
             return until(text)
         try:
             wait_until(read, "the table is drawn")
+            if stops_output:
+                os.write(leader, b"\x13")  # Ctrl-S, so the next write blocks
+                while select.select([leader], [], [], 0.5)[0]:
+                    read()
             os.write(leader, b"\x03")
             self.assertEqual(watching.wait(20), 0)
         finally:
@@ -86,6 +91,9 @@ class Watching(unittest.TestCase):
         self.assertIn("\x1b[32mring: healthy", text)
         # Up over the head, two nodes and the last line.
         self.assertEqual(text.count("\x1b[4A\r"), text.count("ADDRESS") - 1)
+
+    def test_ctrl_c_during_a_write_to_the_terminal_is_no_error(self):
+        self.on_a_terminal(lambda text: "ring: healthy" in text, stops_output=True)
 
     def test_no_color_is_heeded(self):
         text = self.on_a_terminal(lambda text: text.count("ring: healthy") >= 2, NO_COLOR="1")

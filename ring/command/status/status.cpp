@@ -114,7 +114,7 @@ private:
 };
 
 int watch(const StatusOptions& options, const std::vector<std::string>& nodes, const StatusAccess& access) {
-    catch_signals();
+    catch_signals_while_printing();
     Screen screen;
     while (!signalled()) {
         const auto due = steady_clock::now() + std::chrono::milliseconds{options.interval_ms};

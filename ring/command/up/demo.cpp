@@ -86,7 +86,7 @@ int run(const DemoOptions& options) {
     wanted.first_node = options.first_node;
     wanted.stay = true;         // so that the output shows each client at a node of its own
     wanted.batch_messages = 1;  // or the second of two messages would wait for the ack of the first
-    catch_signals();
+    catch_signals_while_printing();
     const auto asked =
         options.together > 0 ? as_numbers(*nodes) : *nodes;  // before its hello, which the others wait for
     auto started = client::Client::start(std::move(wanted));

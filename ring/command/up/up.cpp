@@ -72,7 +72,7 @@ public:
     explicit Ring(const UpOptions& options) : options_{options} {}
 
     int run() {
-        catch_signals();
+        catch_signals_while_printing();
         // Only new messages are shown. A folder that has no ledger yet has no others.
         const auto before = source_.find({}, {});
         const Sequence first = before && *before ? (*before)->end.next() : Sequence{1};
