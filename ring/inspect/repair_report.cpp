@@ -2,6 +2,7 @@
 
 #include "common/reading/source.hpp"
 #include "ring/inspect/repair.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/markers.hpp"
 
 namespace anel {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "client/options.hpp"
+#include "common/result.hpp"
 
 namespace anel::command {
 
