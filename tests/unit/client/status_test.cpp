@@ -48,11 +48,11 @@ BOOST_AUTO_TEST_CASE(a_node_that_serves_is_healthy_though_another_is_missing) {
 }
 
 BOOST_AUTO_TEST_CASE(a_warning_degrades_the_ring_is_told_once_and_takes_no_node_out_of_service) {
-    auto troubled = node("operational", true, {0, 1, 2});
-    (*troubled.status)["warnings"] = json::array({"a copy is missing"});
-    BOOST_TEST((health_of({troubled}) == Health::degraded));
-    BOOST_TEST(is_serving(troubled));
-    const auto table = table_of({troubled, troubled});
+    auto warning = node("operational", true, {0, 1, 2});
+    (*warning.status)["warnings"] = json::array({"a copy is missing"});
+    BOOST_TEST((health_of({warning}) == Health::degraded));
+    BOOST_TEST(is_serving(warning));
+    const auto table = table_of({warning, warning});
     BOOST_TEST(table.size() == 4U);
     BOOST_TEST(table.back() == "warning: a:1: a copy is missing");
 }

@@ -5,7 +5,7 @@
 
 using namespace anel;
 
-BOOST_AUTO_TEST_SUITE(outlooks)
+BOOST_AUTO_TEST_SUITE(health_of_the_cluster)
 
 namespace {
 
